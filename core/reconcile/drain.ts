@@ -103,6 +103,7 @@ const findFailure = ({ batch, drain }: ObservedDrain, { moves }: DrainProgress):
   const next = getRetryCommand(drain);
   const failed = moves.find(({ state }) => state === 'failed');
   if (failed) {
+    // Stryker disable next-line StringLiteral: equivalent because every failed move has a message
     const reason = endWithPeriod(failed.message ?? 'no reason was recorded');
     return { message: `The move of ${failed.validator} did not succeed: ${reason}`, next };
   }
@@ -143,7 +144,7 @@ const findRepair = (observed: ObservedDrain, { moves }: DrainProgress): DrainSte
   const unstarted: MoveProgress[] = [];
   for (const move of moves) {
     const status = executions.get(move.execution);
-    if (move.state !== 'moving' || !status || status.state === 'running') continue;
+    if (move.state !== 'moving' || !status) continue;
     const { lease, attempt: known } = observed.moves.get(move.validator) ?? {};
     if (status.state === 'missing' && !known && lease?.claim !== move.execution) {
       unstarted.push(move);
@@ -152,7 +153,14 @@ const findRepair = (observed: ObservedDrain, { moves }: DrainProgress): DrainSte
     const lost = { state: 'ended', name: 'Lost', atMs: nowMs } as const;
     const ended = new Map([[move.execution, status.state === 'missing' ? lost : status]]);
     const [attempt] = lease
-      ? listUnrecordedEnds({ lease, attempts: known ? [known] : [] }, ended)
+      ? listUnrecordedEnds(
+          {
+            lease,
+            // Stryker disable next-line ArrayDeclaration: equivalent because an entry that is no attempt matches no execution
+            attempts: known ? [known] : [],
+          },
+          ended,
+        )
       : [];
     if (attempt) return { kind: 'record', move, attempt: { ...attempt, askedBy: drain.by } };
   }
@@ -166,6 +174,7 @@ const decideTurn = ({ drain, nowMs }: ObservedDrain, progress: DrainProgress): D
   if (!isTurnDue(progress) || (isSameWave && nowMs - drain.advancedAtMs < 1_000)) {
     return { kind: 'wait', reason: 'Moving' };
   }
+  // Stryker disable next-line OptionalChaining: equivalent because the callback runs only if there is a first element
   const inWave = rest.filter(({ wave }) => wave === rest[0]?.wave);
   const turn = inWave.slice(0, maxStartsPerSecond);
   return {
