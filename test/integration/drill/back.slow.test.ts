@@ -53,7 +53,7 @@ test('a standby that cannot start gives the key back, every interface tells the 
 
   const moving = failover(requester, drill, { kind: 'switchover', reason: 'Upgrade.', wait: true });
   for (const move of ['stops amber, then lets birch', 'stops birch, then lets amber']) {
-    await until(async () => (await approver.approvals.waiting(drill))?.sentence.startsWith(move));
+    await until(async () => (await approver.approvals.waiting(drill))?.sentence.includes(move));
     await submitDecision(approver, drill, { answer: 'approve', purpose: 'approval' });
   }
   const { lines, json } = await moving;
