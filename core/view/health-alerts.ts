@@ -153,6 +153,7 @@ const planFiring = (key: string, members: readonly Member[], nowMs: number): Pla
   const worst = findMax(firing, 'severity');
   if (worst === undefined) return [];
   const { type, severity } = worst.condition;
+  // Stryker disable next-line OptionalChaining: equivalent because the worst firing member is one of the members, so there is a maximum
   const sent = findMax(members, 'notified')?.condition.notified;
   const isNew = getRank(severity) > getRank(sent);
   const notified = isNew ? severity : sent;
