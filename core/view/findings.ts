@@ -135,7 +135,8 @@ const describeStall = (
   // fail back.
   const watermarkAdvice =
     unfinished?.phase === 'RELEASED'
-      ? tried.find(({ end }) => isWatermarkAdvice(end?.next ?? ''))?.end?.next
+      ? // Stryker disable next-line OptionalChaining,StringLiteral: equivalent because an attempt without an end never has watermark advice
+        tried.find(({ end }) => isWatermarkAdvice(end?.next ?? ''))?.end?.next
       : undefined;
   const holder = nodes.find((node) => node.holder);
   const distress = holder?.current?.distress;
@@ -150,6 +151,7 @@ const describeStall = (
   ].filter(Boolean);
   const command = watermarkAdvice ?? couldMove.next ?? chooseCommand(validator, last, outlook);
   const isOnlyUnsettled =
+    // Stryker disable next-line OptionalChaining: equivalent because there is an outlook only if there is a lease
     outlook?.isAutomatic && health === 'healthy' && lease?.phase === 'RELEASED';
   const level = snapshot.pause || isOnlyUnsettled ? warn : act;
   return {
@@ -248,6 +250,7 @@ const listNodeFindings = (
     const text = `${name} is in quarantine: ${obstacle}. If you know that it works:`;
     return isMoving ? [] : [warn('short of a standby', text, `baton readmit ${validator} ${name}`)];
   }
+  // Stryker disable next-line OptionalChaining: equivalent because only a lease makes a node the holder
   if (node.holder && (isMoving || lease?.phase !== 'HELD' || evaluation.health === 'failing')) {
     return [];
   }
@@ -274,6 +277,7 @@ const listNodeFindings = (
     ];
   }
   const isArmed = current.armed && current.armedTerm === lease?.releasedTerm;
+  // Stryker disable next-line OptionalChaining: equivalent because there are nodes only if there is a configuration
   if (!lease || isArmed || config?.policy.onControlPlaneLoss === 'hold') return [];
   return [
     warn(

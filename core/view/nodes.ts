@@ -83,7 +83,13 @@ const buildNodeView = (
   const quarantined = snapshot.quarantined.includes(id);
   const build = lease && reports[lease.holder]?.build;
   const silent = evaluated.guard === 'silent';
-  const unavailable = findUnavailability({ ...snapshot, config }, lease, id, { isDown: false });
+  const unavailable = findUnavailability(
+    { ...snapshot, config },
+    lease,
+    id,
+    // Stryker disable next-line ObjectLiteral: equivalent because an absent isDown counts as false
+    { isDown: false },
+  );
   const candidate = { config, node: id, report, head, build, silent, quarantined, unavailable };
   return {
     name,

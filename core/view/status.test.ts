@@ -103,7 +103,7 @@ describe('a validator that is down', () => {
       execution: 'one',
     });
   });
-  test.each([{ atMs: nowMs + 600_000, running: [] }, { running: [] }])(
+  test.each([{ atMs: nowMs + 600_000 }, { running: [] }])(
     'shows no request that is closed: %j',
     (change) => {
       expect(buildValidatorStatus({ ...states['approval']!('hub-1'), ...change }).waits).toBeNull();
