@@ -174,3 +174,9 @@ test('after twenty alerts only retries start, and operators learn of the limit',
     atMs: begin,
   });
 });
+
+test('failovers that were not refused count only against the limit', () => {
+  const context = at(begin, maxRefused + 1);
+  const record = countStarts(undefined, names(maxRefused), context).next ?? undefined;
+  expect([...countStarts(record, [run('new')], context).slots.keys()]).toEqual(['new']);
+});

@@ -393,6 +393,7 @@ describe('what Baton leaves to an operator', () => {
       'the watermark stops the holder of a settled term',
       { ...heldByWatermark, lease: makeLease() },
     ],
+    ['no move is interrupted, even in mode watch', { lease: makeLease(), config: inMode('watch') }],
     ['the chain goes on despite the watermark', { ...heldByWatermark, verdict: 'failing' }],
     ['the execution itself moves on from that holder', { ...heldByWatermark, request: onward }],
     ['the holder reports no such watermark', { ...heldByWatermark, reports }],

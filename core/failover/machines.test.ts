@@ -104,6 +104,13 @@ describe('selectMachines', () => {
     );
   });
 
+  test('an ambiguous name is attributed to the validators that use it', () => {
+    const others = [...fleet, makePlaced('c', { cedar: {}, daisy: { name: 'main' } })];
+    expect(() => selectMachines(others, { names: ['main'] })).toThrow(
+      `main is the name of 2 machines: ${amber} for b, ${daisy} for c`,
+    );
+  });
+
   test('needs neither names nor labels', () => {
     expect(selectMachines(fleet, {})).toEqual([]);
   });

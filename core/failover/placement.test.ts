@@ -17,6 +17,7 @@ import { assessRequest, type Assessment } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { countPlacesInUse, type Reservation } from './capacity.ts';
 import {
+  compareNodes,
   findPreferredNode,
   findUnavailability,
   getPriority,
@@ -200,6 +201,13 @@ test('a validator is away only from a node with a higher priority', () => {
 
 test('a node that has left the configuration has no priority', () => {
   expect(getPriority(makePlaced('hub-1', { amber: { priority: 5 } }), cedar)).toBe(0);
+});
+
+test('a node without a report ranks last, also if the holder has left the configuration', () => {
+  const reports = { [cedar]: { height: 1 } };
+  const compare = compareNodes(makePlaced('hub-1', three), { leaving: [daisy], reports });
+  expect([amber, cedar, birch].toSorted(compare)).toEqual([cedar, amber, birch]);
+  expect(compare(amber, birch)).toBe(0);
 });
 
 test('a lease takes a place for its candidate only during the move', () => {

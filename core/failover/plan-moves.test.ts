@@ -1,7 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { byHand, makeAssessInput } from '../../test/support/assess.ts';
-import { amber, birch, cedar, fencing, makeReport, robin } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  fencing,
+  makeLease,
+  makeReport,
+  robin,
+} from '../../test/support/core.ts';
 import { daisy, machineIds, makeSubject, type Nodes } from '../../test/support/placement.ts';
 import { appendProtocols } from '../guard/builds.ts';
 import { digestSettings } from '../guard/settings-digest.ts';
@@ -42,6 +50,11 @@ describe('a drain', () => {
       ],
       blocked: [],
     });
+  });
+
+  test('of an unknown machine does not move a holder that has left the configuration', () => {
+    const fleet = [makeSubject('v1', two, { lease: makeLease({ holder: cedar }) })];
+    expect(summarize(fleet, { kind: 'drain', nodes: [daisy] })).toEqual({});
   });
 
   test('fills the preferred spare, and then the next', () => {
@@ -150,6 +163,14 @@ describe('a drain', () => {
         message: 'No node can take v1 (cedar: its guard is silent; birch: its machine is drained).',
       },
     ]);
+  });
+
+  test('a lost machine is not blocked by a drain if a draining standby is only silent', () => {
+    const fleet = [makeSubject('v1', three, { silent: [cedar] })];
+    const drains = { [birch]: 'drained', [cedar]: 'draining' } as const;
+    expect(summarize(fleet, { kind: 'lost-machine', nodes: [amber] }, drains)).toEqual({
+      v1: 'NotReady',
+    });
   });
 
   test('lists the validators in order, whatever the order of the fleet', () => {
