@@ -16,6 +16,7 @@ import { getChain } from '../chains/registry.ts';
 import { StateFile } from '../chains/watermark-file.ts';
 import { explainTiming } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
+import { endWithPeriod } from '../core/format.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
 import type { KeyFiles } from '../core/guard/key-files.ts';
 import type { NodeReport } from '../core/safety/report.ts';
@@ -481,7 +482,7 @@ setUpNetwork('guard');
 main().catch((error: unknown) => {
   log(
     error instanceof BatonError
-      ? `${error.code}: ${error.message} Next: ${error.fix}`
+      ? `${error.code}: ${endWithPeriod(error.message)} Next: ${error.fix}`
       : `Unexpected: ${String(error)}`,
   );
   // Open connections would keep a failed guard alive. Exiting also stops the validator's unit.

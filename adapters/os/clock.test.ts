@@ -1,6 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { randomHex, createMonotonicClock, systemClock } from './clock.ts';
+import {
+  randomHex,
+  createMonotonicClock,
+  findClockFault,
+  sampleClocks,
+  systemClock,
+} from './clock.ts';
 
 test('the monotonic clock never goes backwards', () => {
   let last = systemClock.monotonicMs();
@@ -70,5 +76,30 @@ describe('combining two monotonic clocks', () => {
     const now = createMonotonicClock({ fineMs: () => at.fine, bootMs: () => at.boot });
     at.fine = 1_200;
     expect(now()).toBe(200);
+  });
+});
+
+describe('on a busy machine', () => {
+  /** Correct clocks. The process is interrupted for 300 ms before the given reading. */
+  const interruptAt = (reading: number) => {
+    const time = { awakeMs: 0, suspendedMs: 0, readings: 0 };
+    const fineMs = (): number => {
+      time.readings += 1;
+      time.awakeMs += time.readings === reading ? 300 : 1;
+      return time.awakeMs;
+    };
+    return { time, fineMs, bootMs: () => fineMs() + time.suspendedMs };
+  };
+
+  test.each([2, 3, 10])('an interruption at reading %i is no clock fault', async (reading) => {
+    expect(findClockFault(await sampleClocks(interruptAt(reading)))).toBeNull();
+  });
+
+  test('an interruption at the start does not hide part of a later suspend', () => {
+    const clocks = interruptAt(2);
+    const now = createMonotonicClock(clocks);
+    const beforeMs = now();
+    clocks.time.suspendedMs = 1_000;
+    expect(now() - beforeMs).toBeGreaterThanOrEqual(1_000);
   });
 });

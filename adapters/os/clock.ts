@@ -26,22 +26,29 @@ const bootMs = (): number | undefined => {
 
 const fineMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
 
+interface Clocks {
+  readonly fineMs: () => number;
+  /** Undefined if unavailable. */
+  readonly bootMs: () => number | undefined;
+}
+
+const systemClocks: Clocks = { fineMs, bootMs };
+
 // The coarse clock ticks every 10 ms, and is used only when it reveals a suspend.
 const suspendThresholdMs = 50;
 
 /**
  * Combines two monotonic clocks, and returns the later: the fine one, and the coarse one that also
- * counts a suspend (undefined if unavailable). A later reading closes the gate earlier, which is
+ * counts a suspend. A later reading closes the gate earlier, which is
  * the safe direction.
  * @throws Error if the coarse clock worked at startup but fails now. Without it, a suspend would
  * extend a lease.
  */
-export const createMonotonicClock = (clocks: {
-  fineMs: () => number;
-  bootMs: () => number | undefined;
-}): (() => MonotonicMs) => {
-  const fineAtStart = clocks.fineMs();
+export const createMonotonicClock = (clocks: Clocks): (() => MonotonicMs) => {
+  // In this order a delay between the two puts the coarse clock ahead. Behind, it would hide part
+  // of a suspend.
   const bootAtStart = clocks.bootMs();
+  const fineAtStart = clocks.fineMs();
   let lastMs = 0;
   return () => {
     const fine = clocks.fineMs() - fineAtStart;
@@ -98,12 +105,15 @@ export const findClockFault = (samples: readonly ClockSample[]): string | null =
 const sampleCount = 5;
 const sampleIntervalMs = 50;
 
-/** Takes a fifth of a second. */
-export const sampleClocks = async (): Promise<ClockSample[]> => {
-  const taken: ClockSample[] = [];
-  for (let index = 0; index < sampleCount; index += 1) {
-    if (index > 0) await delay(sampleIntervalMs);
-    taken.push({ fineMs: fineMs(), bootMs: bootMs() ?? null });
+/**
+ * Takes a fifth of a second. The coarse clock is read first and last, so that it does not look slow
+ * if a busy machine interrupts the process between two readings.
+ */
+export const sampleClocks = async (clocks: Clocks = systemClocks): Promise<ClockSample[]> => {
+  const taken: ClockSample[] = [{ bootMs: clocks.bootMs() ?? null, fineMs: clocks.fineMs() }];
+  while (taken.length < sampleCount) {
+    await delay(sampleIntervalMs);
+    taken.push({ fineMs: clocks.fineMs(), bootMs: clocks.bootMs() ?? null });
   }
   return taken;
 };
@@ -111,7 +121,7 @@ export const sampleClocks = async (): Promise<ClockSample[]> => {
 /** The machine's clock. This is the only place that reads the system time. */
 export const systemClock: Clock = {
   epochMs: () => epochMs(Date.now()),
-  monotonicMs: createMonotonicClock({ fineMs, bootMs }),
+  monotonicMs: createMonotonicClock(systemClocks),
   sleep: async (length, signal) => {
     await delay(length, undefined, signal ? { signal } : undefined);
   },
