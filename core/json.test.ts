@@ -22,3 +22,7 @@ test.each<[string | undefined, unknown]>([
 ])('parses the JSON in %j', (text, value) => {
   expect(tryParseAnyJson(text)).toEqual(value);
 });
+
+test("text that is no JSON does not get the schema's default", () => {
+  expect(tryParseJson(z.number().default(1), '{')).toBeUndefined();
+});

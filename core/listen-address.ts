@@ -22,7 +22,7 @@ export const parseListenAddress = (
   code: 'InputInvalid' | 'ConfigInvalid' = 'InputInvalid',
 ): ListenAddress => {
   const { name, ip, port } = pattern.exec(text)?.groups ?? {};
-  if (port !== undefined && Number(port) <= 65_535) {
+  if (Number(port) <= 65_535) {
     return { host: name ?? ip ?? '127.0.0.1', port: Number(port) };
   }
   throw new BatonError(

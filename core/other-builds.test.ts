@@ -107,11 +107,12 @@ describe('an item from another build', () => {
     ['a list index', { term: 2, entries: [{ by: 'a' }], needs: ['0'] }, '0'],
     ['a name that occurs nowhere', { term: 2, needs: ['quorum of regions'] }, 'quorum of regions'],
     ['something that is not a list', { term: 2, needs: 'term' }, 'more than it can say'],
-    ['something that is not a name', { term: 2, needs: [1] }, 'more than it can say'],
+    ['something that is not a name', { term: 2, needs: ['term', 1] }, 'more than it can say'],
   ])('is refused with a request to upgrade when it needs %s', (_, written, names) => {
     expect(() => read(written)).toThrow(
       expect.objectContaining({
         code: 'LeaseInvalid',
+        reason: 'UpgradeRequired',
         field: 'needs',
         message: `lease#v: upgrade this program: a newer one wrote it, for readers that know ${names}`,
         fix: 'Upgrade this program, and try it again: docs/operations/upgrade.md.',

@@ -6,7 +6,7 @@ import { systemd } from '../chains/systemd/index.ts';
 import { systemdChain, yaml } from '../test/support/core.ts';
 import { parseValidatorsFile } from './config/validators-file.ts';
 import { BatonError } from './errors.ts';
-import { parseWith } from './parse.ts';
+import { describeValue, parseWith } from './parse.ts';
 import { term } from './safety/ids.ts';
 
 const refusal = (act: () => unknown): BatonError => {
@@ -219,6 +219,26 @@ describe('values in error messages', () => {
       }),
     ).toThrow('is (not shown)');
   });
+  test.each<[string, unknown, string]>([
+    ['vantages.0.url', 'a.example/token', '(not shown)'],
+    ['vantages.0.url', 'a.example?token', '(not shown)'],
+    ['vantages.0.url', 'wss://a.example/', '"wss://a.example/"'],
+    ['vantages.0.url', () => 1, 'function'],
+    ['vantages.0.name', 'east/1', '"east/1"'],
+    ['policy.verdict.vantages', '2/3', '"2/3"'],
+    ['chain.headPath', 'status/head', '"status/head"'],
+  ])(
+    "only what follows the host of a vantage's URL is a secret: %s is %s",
+    (field, value, shown) => {
+      const path = field.split('.');
+      expect(
+        describeValue(
+          path.reduceRight((inner, key) => ({ [key]: inner }), value),
+          path,
+        ),
+      ).toBe(shown);
+    },
+  );
   test('a union reports the invalid field', () => {
     const schema = z.object({ power: z.union([z.boolean(), z.object({ uuid: z.string() })]) });
     expect(refusing(schema, { power: { uuid: 1 } })).toThrow('f: power.uuid is 1: ');

@@ -83,8 +83,9 @@ export const tryParseAnyJson = (text: string | undefined): unknown => {
   try {
     return JSON.parse(String(text));
   } catch {
-    return undefined;
+    // Not JSON.
   }
+  return undefined;
 };
 
 /**

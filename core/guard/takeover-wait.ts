@@ -38,10 +38,11 @@ export const encodeTakeoverWait = (writer: string, { beat, remainingMs }: Takeov
 export const getTakeoverWait = (
   report: Pick<NodeReport, 'rival'> | undefined,
 ): TakeoverWait | null => {
+  // Stryker disable next-line StringLiteral,ArrayDeclaration: equivalent because only 32 hex digits match, and the first element is skipped
   const [, beat, remaining] = pattern.exec(report?.rival ?? '') ?? [];
-  if (beat === undefined || remaining === undefined) return null;
+  if (remaining === undefined) return null;
   return {
-    beat: Number.parseInt(beat, 16),
+    beat: Number.parseInt(String(beat), 16),
     remainingMs: remaining === indefinitely ? null : durationMs(Number.parseInt(remaining, 16)),
   };
 };

@@ -239,6 +239,7 @@ describe('the checked views', () => {
     ['a vantage behind the nodes accuses nobody', [signing, idle], {}, [{ height: 999 }]],
     ['a standby is one block past a halt', [halted], {}, [{ height: 101 }]],
     ['the holder has never reported', [halted, dead], undefined, []],
+    ['a new chain has no block yet', [{ ...waiting, head: 0 }], { height: 0 }, []],
     ['blocks still arrive at an upgrade height', [{ ...missing, upgrade: true }], {}, []],
     ['a node cannot apply another block', [waiting], { ...oldBinary, height: 99 }, []],
     ['a crashed holder has no witness', [signing, dead], crashed, []],

@@ -117,6 +117,7 @@ const discardIfBehindNodes = (
 export const hasPassedUpgrade = (report: NodeReport, upgradeHeight: number): boolean =>
   report.synced &&
   report.distress === null &&
+  // Stryker disable next-line ConditionalExpression: equivalent because null is neither at nor above any height
   report.height !== null &&
   (report.height > upgradeHeight ||
     (report.height === upgradeHeight && checksAppliedBlock(report.build)));
@@ -131,7 +132,7 @@ const findUpgradeHeight = (views: readonly VantageView[], guards: GuardReports):
     (view) => isStalled(view) && (view.upgrade === true || isRefused(view.head)),
   );
   const height = found?.head ?? null;
-  return height !== null && getMaxHeight(guards.standbys) <= height + 1 ? height : null;
+  return getMaxHeight(guards.standbys) <= Number(height) + 1 ? height : null;
 };
 
 /**
@@ -179,6 +180,7 @@ const addHolderReport = (
     ...blind,
     observation: 'failing',
     waitsFor: witness.waitsFor ?? null,
+    // Stryker disable next-line OptionalChaining: equivalent because a holder that reports itself down has a report
     sentence: `${blind.sentence} The holder's guard counts in its place, and reports: ${guards.holder?.distress ?? 'it does not sign.'}`,
   };
   return views.map((view) => (view === blind ? replacement : view));

@@ -41,7 +41,14 @@ export const isAwaitingDuty = (
   },
 ): boolean => {
   const { holder, lastMissed, nowMs } = seen;
-  if (!outage || !holder || lastMissed === undefined) return false;
+  if (
+    !outage ||
+    !holder ||
+    // Stryker disable next-line ConditionalExpression: equivalent because undefined is never at or below a head
+    lastMissed === undefined
+  ) {
+    return false;
+  }
   const recovery = outage.recoveries?.[holder.node];
   if (recovery === undefined || !claimsToSign(outage, holder, nowMs)) return false;
   // If Watch has not noted the recovery yet, it came after the record's last head.

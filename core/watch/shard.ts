@@ -87,9 +87,9 @@ interface ShardGroup {
  */
 const buildGroups = (fleet: readonly ShardMember[]): ShardGroup[] => {
   const groups: ValidatorId[][] = [];
-  const open = new Map<string, ValidatorId[]>();
+  const open = new Map<string | null, ValidatorId[]>();
   for (const { validator, shardKey } of fleet) {
-    const known = shardKey === null ? undefined : open.get(shardKey);
+    const known = open.get(shardKey);
     if (known !== undefined && known.length < maxGroupSize) known.push(validator);
     else {
       const group = [validator];
