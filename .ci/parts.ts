@@ -1,4 +1,4 @@
-import { scenarioNames } from '../cli/drill/scenarios.ts';
+import { scenarioNames, scenarios } from '../cli/drill/scenarios.ts';
 import { controls, scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active-bugs.ts';
@@ -212,11 +212,15 @@ export const fullParts: readonly CiPart[] = [
   },
   {
     name: 'drills',
-    description: 'every drill, four of them also on CometBFT, and their controls',
+    description: 'every drill, six of them on CometBFT, and their controls',
     needs: ['cometbft'],
     jobs: [
-      ...scenarioNames.map((name) => drill(`--scenario ${name}`)),
-      ...['crash', 'unfenceable', 'needed', 'needed-unproven'].map((name) =>
+      ...scenarioNames.map((name) =>
+        drill(
+          `--chain ${scenarios[name].needsGuardSigner ? 'cometbft' : 'ticker'} --scenario ${name}`,
+        ),
+      ),
+      ...['crash', 'unfenceable', 'needed'].map((name) =>
         drill(`--chain cometbft --scenario ${name}`),
       ),
       drill('--no-guard', signedTwice),
