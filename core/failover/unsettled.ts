@@ -17,6 +17,7 @@ export const findUnsettledMove = ({ phase, claim, evidence }: Lease): Move | und
 
 /** One entry for each execution, however many nodes it tried. */
 export const listUnsettledMoves = (
+  // Stryker disable next-line ArrayDeclaration: equivalent because an entry without a move adds nothing to the list
   { history, attempts = [] }: Pick<AssessInput, 'history' | 'attempts'>,
   lease: Lease,
 ): Move[] =>
@@ -40,6 +41,7 @@ export const getVerifyLimitMs = ({ timing }: ValidatorConfig, duty?: DutyNumberi
  * Verify would have given it. The next execution then does what that one would have done.
  */
 export const isOnwardMoveDue = (
+  // Stryker disable next-line ArrayDeclaration: equivalent because an entry without an execution matches no claim
   { config, duty, nowMs, attempts = [] }: AssessInput,
   lease: Lease,
 ): boolean => {
