@@ -17,8 +17,11 @@ export const findUnsettledMove = ({ phase, claim, evidence }: Lease): Move | und
 
 /** One entry for each execution, however many nodes it tried. */
 export const listUnsettledMoves = (
-  // Stryker disable next-line ArrayDeclaration: equivalent because an entry without a move adds nothing to the list
-  { history, attempts = [] }: Pick<AssessInput, 'history' | 'attempts'>,
+  {
+    history,
+    // Stryker disable next-line ArrayDeclaration: equivalent because an entry without a move adds nothing to the list
+    attempts = [],
+  }: Pick<AssessInput, 'history' | 'attempts'>,
   lease: Lease,
 ): Move[] =>
   [findUnsettledMove(lease), ...attempts.map(({ move }) => move?.unsettled)]
@@ -41,8 +44,13 @@ export const getVerifyLimitMs = ({ timing }: ValidatorConfig, duty?: DutyNumberi
  * Verify would have given it. The next execution then does what that one would have done.
  */
 export const isOnwardMoveDue = (
-  // Stryker disable next-line ArrayDeclaration: equivalent because an entry without an execution matches no claim
-  { config, duty, nowMs, attempts = [] }: AssessInput,
+  {
+    config,
+    duty,
+    nowMs,
+    // Stryker disable next-line ArrayDeclaration: equivalent because an entry without an execution matches no claim
+    attempts = [],
+  }: AssessInput,
   lease: Lease,
 ): boolean => {
   const move = findUnsettledMove(lease);
