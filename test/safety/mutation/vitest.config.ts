@@ -27,6 +27,7 @@ export default defineConfig({
     isolate: false,
     // Nobody reads a report, and formatting one for each mutant takes longer than the tests.
     reporters: [{}],
+    cache: false,
     // Stryker stops a mutant that hangs. This limit only must not fail a slow test on a busy machine.
     testTimeout: 60_000,
   },
