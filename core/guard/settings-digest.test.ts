@@ -150,3 +150,8 @@ test('every setting that differs is named', () => {
     'differs from the stack in custody, onControlPlaneLoss (',
   );
 });
+
+// Guards and the stack of different versions compare these, so the encoding must not change.
+test('a setting is digested as the first base64url characters of the SHA-256 of its JSON', () => {
+  expect(buildOf(base.chain)).toContain('UhH2');
+});

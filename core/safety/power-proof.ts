@@ -248,6 +248,7 @@ export const provePoweredOff = (
       `the request was about ${request.node}, not about the holder ${lease.holder} in this term`,
     );
   }
+  // Stryker disable next-line ArrayDeclaration: equivalent because an entry without a validator matches no request
   const sharedOrder = findOrderedTerm(options.orderedTerms ?? [], request);
   if (!options.ordered && !sharedOrder) {
     return noProof('no request to cut its power has been accepted in this term yet');

@@ -47,6 +47,12 @@ test.each<[string, Lease, (NodeReport | undefined)[], boolean]>([
   ['a released term', { ...fenced, phase: 'RELEASED' }, [], false],
   ['a node that has seen a later term', fenced, [makeReport({ floor: 3 })], false],
   ['a node that has held this term', fenced, [makeReport({ node: birch, armedTerm: t(2) })], false],
+  [
+    'one node of two that has held this term',
+    fenced,
+    [makeReport(), makeReport({ node: birch, armedTerm: t(2) })],
+    false,
+  ],
 ])('keeping the term with %s', (_, lease, reports, expected) => {
   expect(mayKeepTerm(lease, { evidence: ['relinquished'] }, reports)).toBe(expected);
 });

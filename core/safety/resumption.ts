@@ -40,6 +40,7 @@ export const mayKeepTerm = (
   const kind = lease.evidence?.kind ?? (hasRelinquished ? 'relinquished' : null);
   return (
     isMidMove(lease) &&
+    // Stryker disable next-line ConditionalExpression: equivalent because no policy accepts null as evidence
     kind !== null &&
     acceptsEvidence(policy, kind) &&
     computeNextTerm(lease, reports) === lease.term + 1 &&

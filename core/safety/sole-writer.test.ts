@@ -143,6 +143,7 @@ describe('a starting guard', () => {
     const alive = stored({ armedTerm: t(3), relinquished: { term: t(4), watermark: null } });
     expect(checkTakeover(seenAt(0, alive), nowAt(0, { lease: fenced }))).toContain('35158 ms');
     expect(checkWith({ ...fenced, term: t(3) })).toContain('NodeUnproven');
+    expect(checkWith({ ...fenced, evidence: undefined })).toContain('NodeUnproven');
     expect(checkWith({ ...fenced, evidence: { ...evidence, node: birch } })).toContain(
       'NodeUnproven',
     );

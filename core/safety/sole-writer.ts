@@ -188,7 +188,9 @@ export const checkTakeover = (
   if (seen === null) return "This node's last report has not been read yet.";
   const { report } = seen;
   const remainingMs = getRemainingWaitMs(seen, input);
-  if (report === undefined || remainingMs === 0) return null;
+  // Stryker disable next-line ConditionalExpression: equivalent because without a report no wait remains
+  if (report === undefined) return null;
+  if (remainingMs === 0) return null;
   if (remainingMs !== null) {
     return `The previous guard may still run on another machine. This one takes over once that guard's report has not changed for ${requiredSilenceMs(report, input)} ms.`;
   }

@@ -231,3 +231,11 @@ describe('a starting guard gives up', () => {
     expect(findAbandoned({ highestTermSeen: 2, report: makeReport({ armedTerm: t(2) }) })).toBe(2);
   });
 });
+
+test('without a lease, no node is excused as a holder that can relinquish', () => {
+  const reports = { ...allReportsOn(copy.id), [amber]: reportOn(amber) };
+  expect(findProblem({ reports })).toBeNull();
+  expect(findProblem({ reports, lease: undefined })?.sentence).toContain(
+    `amber (${amber}) is not known to use this table`,
+  );
+});

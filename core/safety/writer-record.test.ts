@@ -93,3 +93,9 @@ describe('the records on a disk', () => {
     expect(findWriterRecord(closed, writer)?.closed).toBeUndefined();
   });
 });
+
+test('a disk whose guards never reported keeps the last eight takeovers', () => {
+  const attempts = [...'123456789'].map((digit) => ({ ...record, writer: digit.repeat(32) }));
+  const none: WriterRecords = { last: null, takeovers: [] };
+  expect(attempts.reduce(withTakeover, none).takeovers).toEqual(attempts.slice(1));
+});

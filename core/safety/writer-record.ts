@@ -95,6 +95,7 @@ export const hasEnded = (
   record: WriterRecord | null,
   here: Location,
 ): boolean =>
+  // Stryker disable next-line ConditionalExpression: equivalent because no report is from this disk without a record
   record !== null &&
   isFromThisDisk(report, record) &&
   (record.closed === true || record.place === here.place || hasRebooted(record, here));

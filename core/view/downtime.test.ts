@@ -116,3 +116,8 @@ test('the last output of Conclude takes precedence over the journal', () => {
   }));
   expect(findDowntimeMs(events, ended('Done'))).toBe(3_000);
 });
+
+test('an outage that began after the move had settled is not its downtime', () => {
+  const unfenced = { ...makeMove(50, null), lease: makeLease() };
+  expect(measureDowntimeMs(unfenced, execution)).toBeNull();
+});
