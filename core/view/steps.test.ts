@@ -191,3 +191,22 @@ describe('an attempt at a step', () => {
     expect(listStepAttempts(events)).toHaveLength(3);
   });
 });
+
+test('retries share a row also when other steps came before them', () => {
+  const refusal = { decision: 'refused', sentence: 'amber lags.' };
+  const events = [
+    ...task('Assess', { decision: 'proceed' }),
+    ...task('Reassess', refusal),
+    ...task('AwaitSync', refusal),
+    ...task('Reassess', refusal),
+  ];
+  expect(listStepAttempts(events)).toMatchObject([
+    { state: 'Assess', passes: 1 },
+    { state: 'Reassess', passes: 2 },
+  ]);
+});
+
+test('operators are not shown the states that only route the workflow', () => {
+  const events = [...task('Plan', {}), ...task('Fence', { sentence: 'No power.' })];
+  expect(listOperatorSteps(events).map(({ state }) => state)).toEqual(['Fence']);
+});
