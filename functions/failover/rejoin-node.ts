@@ -183,11 +183,11 @@ export const tryEndQuarantine = async (
 ): Promise<string | null> => {
   const { records, clock } = deps;
   const { config, node, record, isRetry } = attempt;
-  const [notes, reports] = await Promise.all([
+  const [notes, report] = await Promise.all([
     records.readQuarantineNotes(config.id, node, signal),
-    readAllReports(deps, attempt, signal),
+    records.readReport(config.id, node, signal),
   ]);
-  const fault = getCurrentFault(notes, reports[node]);
+  const fault = getCurrentFault(notes, report);
   const before = notes?.rejoin?.term === record.term ? notes.rejoin : undefined;
   let { isStarted = false, refusals = 0 } = before ?? {};
   const stay = async (obstacle: string): Promise<string> => {
@@ -202,7 +202,8 @@ export const tryEndQuarantine = async (
   const retryLater = (reason: string): Promise<string> =>
     stay(`${reason.replace(/\.$/, '')}. Baton checks it again every minute`);
 
-  const unfit = explainUnfit(attempt, reports);
+  // Without the other nodes' heights: an idle standby reports rarely, so it would always seem behind.
+  const unfit = explainUnfit(attempt, { [node]: report });
   const wasStarted = isStarted;
   if (!isStarted) {
     // The document starts the units, which must not disturb a repair. Ready units run already.

@@ -143,6 +143,16 @@ describe('the schedule', () => {
     await sweep(world);
     expect(isOut(world)).toBe(false);
   });
+  test('takes back an idle node whose last report is older than the holder’s', async () => {
+    const world = afterMove();
+    world.silent.add(amber);
+    await runRejoin(world);
+    world.silent.clear();
+    amberReports(world, { height: 88 });
+    void world.clock.sleep(durationMs(100)).then(() => amberReports(world));
+    await sweep(world);
+    expect(isOut(world)).toBe(false);
+  });
   test('stops sending a command that an unfit node refuses, until the node is ready', async () => {
     const world = afterMove();
     amberReports(world, crashed);
