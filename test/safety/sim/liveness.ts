@@ -31,12 +31,19 @@ const lateEffectsMs = 60_000;
 /** Longer than any process stays down or paused by itself. */
 const minExemptMs = 30_000;
 
-/** True if the lease is HELD, its holder signs, and none of its executions is running. */
+/**
+ * An execution that is redriven into a request that has been closed meanwhile only waits for its
+ * timeout, which can be longer than this check.
+ */
+const isBusy = ({ status, redrivenIn }: Deployment['executions'][number]): boolean =>
+  status === 'RUNNING' && redrivenIn !== 'RequestApproval';
+
+/** True if the lease is HELD, its holder signs, and none of its executions is at work. */
 export const isRecovered = (deployment: Deployment): boolean => {
   const { lease, machines, executions, chain, publicKey } = deployment;
   const holder = machines.get(lease.holder);
   if (lease.phase !== 'HELD' || !holder?.nodeUp || !holder.canSign()) return false;
-  if (executions.some(({ status }) => status === 'RUNNING')) return false;
+  if (executions.some(isBusy)) return false;
   return [0, 1, 2].some((age) => chain.getSigner(chain.head - age, publicKey) === holder.name);
 };
 

@@ -27,6 +27,8 @@ export interface Execution {
   /** The states that it has entered. */
   readonly entered: Set<string>;
   controller: AbortController;
+  /** The state from which it was redriven, until it leaves that state. */
+  redrivenIn?: string;
 }
 
 export interface StatesOptions {
@@ -149,6 +151,7 @@ export class SimStates {
     execution.status = 'RUNNING';
     execution.endedMs = Infinity;
     execution.controller = new AbortController();
+    execution.redrivenIn = from.state;
     this.#launch(execution, from);
   }
 
@@ -164,6 +167,7 @@ export class SimStates {
       onEvent: ({ type, state }) => {
         if (type.endsWith('StateEntered') && state !== undefined) {
           execution.entered.add(state);
+          if (state !== execution.redrivenIn) delete execution.redrivenIn;
           this.#options.log(`Execution ${execution.name} enters ${state}.`);
         }
       },
