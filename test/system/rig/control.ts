@@ -30,7 +30,7 @@ export const codeRemoved: Readonly<Partial<Record<Removal, readonly Edit[]>>> = 
   clock: [
     {
       file: 'adapters/os/clock.ts',
-      find: 'monotonicMs: createMonotonicClock({ fineMs, bootMs }),',
+      find: 'monotonicMs: createMonotonicClock(systemClocks),',
       replace:
         'monotonicMs: ((last) => () => monotonicMs((last = Math.max(last, Date.now()))))(0),',
     },
