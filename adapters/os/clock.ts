@@ -39,8 +39,7 @@ const suspendThresholdMs = 50;
 
 /**
  * Combines two monotonic clocks, and returns the later: the fine one, and the coarse one that also
- * counts a suspend. A later reading closes the gate earlier, which is
- * the safe direction.
+ * counts a suspend. A later reading closes the gate earlier, which is the safe direction.
  * @throws Error if the coarse clock worked at startup but fails now. Without it, a suspend would
  * extend a lease.
  */

@@ -1,4 +1,4 @@
-/** Runs before each test file in the reused thread, and clears what the files before it left in Stryker's global state. */
+/** Runs before each test file in the reused thread, and clears what earlier files left behind. */
 
 interface StrykerState {
   activeMutant?: string;
