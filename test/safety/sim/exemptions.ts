@@ -38,6 +38,8 @@ export interface Deployment {
   readonly publicKey: string;
   /** When its key last signed. */
   readonly lastSignedMs: number;
+  /** An operator gave the holder's guard the file for a new key before the move, so it has none. */
+  readonly isHolderRekeyed?: boolean;
 }
 
 const readItem = <T>({ table }: Deployment, pk: string): T | undefined => {
@@ -128,6 +130,7 @@ const isHealthy = (deployment: Deployment, machine: Machine): boolean => {
   const { config, lease, ec2 } = deployment;
   const { evidence, powerOn = false } = config.policy;
   if (isLockedOut(deployment, machine)) return false;
+  if (machine.id === lease.holder && deployment.isHolderRekeyed === true) return false;
   // After a copy's report it looks like a machine that an operator has started and stopped again.
   if (ec2.isStoppedOnRequest(machine)) return powerOn && !isImpersonated(deployment, machine);
   if (!isRunning(machine) || !(machine.nodeUp || machine.nodeMasked)) return false;

@@ -18,7 +18,9 @@ const listDeployments = ({ chain }: Shared, stack: Stack): Deployment[] =>
     // No approver denies in these runs, so the time of the last signature does not matter.
     const signer = { publicKey: watchedKey(config), lastSignedMs: 0 };
     const name = `${id} in stack ${stack.name}`;
-    return [{ name, config, lease, machines, table, executions, ec2, chain, ...signer }];
+    const isHolderRekeyed = stack.rekeyedIn.get(lease.holder) === lease.releasedTerm;
+    const facts = { machines, table, executions, ec2, chain, isHolderRekeyed };
+    return [{ name, config, lease, ...facts, ...signer }];
   });
 
 export const requireRecovery = (shared: Shared, stacks: readonly Stack[]): Promise<Liveness[]> => {

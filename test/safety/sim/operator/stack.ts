@@ -63,6 +63,8 @@ export class Stack {
   readonly #services: Services;
   /** What the guard of each node was installed with. */
   readonly #installed = new Map<string, { config: ValidatorConfig }>();
+  /** For each node, the released term in which its guard last got the file for another key. */
+  readonly rekeyedIn = new Map<string, number | undefined>();
 
   readonly #destroyed = new Set<string>();
   readonly #watchers = new Set<string>();
@@ -209,6 +211,7 @@ export class Stack {
     } else if (watchedKey(installed.config) !== watchedKey(config)) {
       this.#shared.log(`The guard of ${node.name} is installed for the new key.`);
       installed.config = config;
+      this.rekeyedIn.set(node.id, this.lease(config.id)?.releasedTerm);
       this.machines.get(node.id)?.killGuard();
     }
   }
