@@ -43,10 +43,14 @@ const refuse = (message = 'not a number'): never => {
   throw new BatonError('InputInvalid', message, { fix: 'Give a number.' });
 };
 const good = (text: string): unknown => (/^\d{1,2}$/.test(text) ? Number(text) : refuse());
-/** Burns CPU time in this process, however loaded the machine is. */
+/**
+ * Spends this much CPU time and elapsed time. Neither implies the other: a loaded machine withholds
+ * the CPU, and the garbage collector's threads add CPU time in parallel.
+ */
 const busy = (ms: number): void => {
   const before = process.cpuUsage();
-  while (process.cpuUsage(before).user < ms * 1_000);
+  const endMs = performance.now() + ms;
+  while (performance.now() < endMs || process.cpuUsage(before).user < ms * 1_000);
 };
 
 describe('the harness', () => {
