@@ -58,7 +58,7 @@ const getBaseline = (catcher: Catcher, cleanCopy: string): Promise<CatcherResult
   return baseline;
 };
 
-/** Returns the first catcher that catches the bug, and prints message each earlier one did not. */
+/** Returns the first catcher that catches the bug, and prints why each earlier one did not. */
 const findCatcher = async (
   bug: Bug,
   cleanCopy: string,
