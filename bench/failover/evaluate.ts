@@ -27,7 +27,7 @@ export interface Evaluation {
   readonly lateLines: number;
   /** Ticks for which both wrote. */
   readonly twice: number;
-  /** The node that wrote last, or null if none wrote after the fault. */
+  /** The node that signs at the end, or null if none does. */
   readonly last: string | null;
   /** When the new node wrote its first line, or null if no node took over. */
   readonly tookOverMs: number | null;
@@ -94,12 +94,13 @@ export const evaluateLines = (
   const last = lines.findLast(({ atMs }) => atMs >= run.faultMs);
   const silentMs = run.endMs - (lines.at(-1)?.atMs ?? run.faultMs);
   const longestMs = getMaxGapMs(lines, run.faultMs);
+  const isDown = silentMs > Math.max(longestMs, streakMs);
   return {
-    downtimeMs: silentMs > Math.max(longestMs, streakMs) ? null : longestMs,
+    downtimeMs: isDown ? null : longestMs,
     overlapMs: getOverlapMs(findStreaks(activeLines), findStreaks(otherLines)),
     lateLines: late,
     twice: countConflicts(lines.map(({ height, node }) => ({ duty: height, content: node }))),
-    last: last?.node ?? null,
+    last: isDown ? null : (last?.node ?? null),
     tookOverMs: firstOther?.atMs ?? null,
   };
 };

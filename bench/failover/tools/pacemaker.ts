@@ -62,10 +62,11 @@ XML
 esac
 `;
 
+/** `start` leaves the time limit to Pacemaker, which bans a node after one failed start. */
 const resourceAgent = `#!/bin/sh
 alive() { kill -0 "$(cat ${pidPath} 2>/dev/null)" 2>/dev/null; }
 case "$1" in
-  start) alive && exit 0; systemctl start signer; for _ in 1 2 3 4 5 6 7 8 9 10; do alive && exit 0; sleep 0.05; done; exit 1 ;;
+  start) alive && exit 0; systemctl start signer; until alive; do systemctl -q is-active signer || exit 1; sleep 0.05; done ;;
   stop) systemctl stop signer; ! alive || exit 1 ;;
   monitor) alive || exit 7 ;;
   meta-data) cat <<'XML'

@@ -64,7 +64,10 @@ describe('the checker', () => {
       last: null,
       tookOverMs: null,
     });
-    expect(check(untilFault, lines('birch', 3_500, 3_600)).downtimeMs).toBe(null);
+    expect(check(untilFault, lines('birch', 3_500, 3_600))).toMatchObject({
+      downtimeMs: null,
+      last: null,
+    });
   });
   test('parses signature lines, and ignores other text', () => {
     expect(parseLine('1795981944908 birch 17959819449')).toEqual({
