@@ -25,6 +25,7 @@ export const listClients = (bundle: string): string[] => {
 
 /** The class name of each client. */
 const classes: Readonly<Record<string, string>> = {
+  cloudwatch: 'CloudWatchClient',
   dynamodb: 'DynamoDBClient',
   ec2: 'EC2Client',
   kms: 'KMSClient',
