@@ -297,6 +297,5 @@ process.stdin.resume();
 process.stdin.once('end', () => {
   void endAll();
 });
-process.once('SIGTERM', () => {
-  void endAll();
-});
+// Each unit has its own process group, so a terminal's signals reach only this process.
+for (const name of ['SIGINT', 'SIGHUP', 'SIGTERM']) process.on(name, () => void endAll());

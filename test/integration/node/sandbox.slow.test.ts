@@ -63,6 +63,15 @@ afterEach(async () => {
   await node.close();
 });
 
+test.each(['SIGINT', 'SIGHUP', 'SIGTERM'])('%s to the supervisor ends its units', async (name) => {
+  await node.systemctl('start', 'a.service');
+  const [unit = 0] = pids();
+  const supervisor = /^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${unit}/status`, 'utf8'))?.[1];
+  process.kill(Number(supervisor), name);
+  await until(async () => !isAlive(Number(supervisor)));
+  expect(isAlive(unit)).toBe(false);
+});
+
 describe('units', () => {
   test('start, stop, and are shown as systemd shows them', async () => {
     expect(await show('a.service')).toBe('inactive loaded 0');
