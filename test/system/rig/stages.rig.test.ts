@@ -245,7 +245,7 @@ test('Protect hands the key over within the blocks of one minute', async () => {
   await handingOver;
   expect(output).toContain(`${id} signs through Baton`);
   const missed = await net.missed(from, await waitForSignature());
-  process.stderr.write(`${/It was down.*/.exec(output)?.[0]} It missed ${missed} blocks.\n`);
+  process.stderr.write(`${/Downtime: .*/.exec(output)?.[0]} It missed ${missed} blocks.\n`);
   expect(missed).toBeGreaterThan(0);
   expect(missed).toBeLessThanOrEqual(maxDownMs / (commitMs + 1_000));
   const secret = (JSON.parse(net.key) as { priv_key: { value: string } }).priv_key.value;
