@@ -43,6 +43,9 @@ describe('an exception', () => {
     expect(faults(proven)).toEqual([]);
     expect(faults('')).toEqual([]);
   });
+  test.each(['?', ':'])('may follow the %s of a conditional expression', (operator) => {
+    expect(faults(`  ${operator} ${proven.trim()}`)).toEqual([]);
+  });
   test.each([
     '// Stryker disable next-line Regex',
     '// Stryker disable next-line Regex: equivalent',

@@ -38,8 +38,9 @@ export const computeScore = ({ killed, timeout, survived }: Count): number => {
   return evaluated === 0 ? 100 : ((killed + timeout) / evaluated) * 100;
 };
 
+/** In a conditional expression, Prettier puts the comment after the `?` or `:`. */
 const proof =
-  /^\s*\/\/ Stryker disable next-line (?!all\b)[A-Za-z]+(,[A-Za-z]+)*: equivalent because .{20,}$/;
+  /^\s*([?:] )?\/\/ Stryker disable next-line (?!all\b)[A-Za-z]+(,[A-Za-z]+)*: equivalent because .{20,}$/;
 
 /** Exceptions that are no proof, stand for more than one line, or take nothing out any more. */
 export const proofFaults = (file: string, source: string, mutants: readonly Mutant[]): string[] =>
