@@ -75,7 +75,15 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
     const replaced = ['signerPort', 'feeRecipients', 'declareSource'];
     const kept = Object.entries(file.chain).filter(([field]) => !replaced.includes(field));
     const keymanager: unknown = JSON.parse(guide.file('keymanager'));
-    return JSON.stringify({ ...file, chain: { ...Object.fromEntries(kept), mode, keymanager } });
+    const chain = { ...Object.fromEntries(kept), mode, keymanager };
+    return JSON.stringify({ ...file, chain, timing: JSON.parse(guide.file('timing')) });
+  };
+
+  const buildValidatorsFile = (): string => {
+    const guide = site.getGuide('amber');
+    const text = guide.file('validators.yaml');
+    if (mode === 'signer') return text;
+    return `${text.replace('mode: signer', `mode: ${mode}`)}\n    timing: ${guide.file('timing')}`;
   };
 
   const handOver = async (): Promise<void> => {
@@ -136,11 +144,7 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
   });
 
   test('steps 2 to 4 install both guards, and do not restart the validator', async () => {
-    const validators = site.getGuide('amber').file('validators.yaml');
-    writeFileSync(
-      join(station.cwd, 'validators.yaml'),
-      validators.replace('mode: signer', `mode: ${mode}`),
-    );
+    writeFileSync(join(station.cwd, 'validators.yaml'), buildValidatorsFile());
     for (const name of ['amber', 'birch'] as const) {
       const folder = join(station.cwd, 'guards', name);
       mkdirSync(folder, { recursive: true });
