@@ -40,6 +40,18 @@ describe('the destinations that accepted a message', () => {
       },
     ]);
   });
+  test.each([
+    ['a later resolution of its alert', {}, ['hook']],
+    ['a later resolution of another alert', { key: 'other' }, []],
+    ['a later repetition', { over: false }, []],
+    ['an earlier resolution', { at: '2026-01-01T09:00:00Z' }, []],
+    ['a resolution of the same moment', { at: '2026-01-01T10:00:00Z' }, []],
+  ])('after %s %j are %j', async (_, change, names) => {
+    const alert = { id: 'm1', key: 'down', at: '2026-01-01T10:00:00Z', over: false };
+    const resolution = { id: 'm2', key: 'down', at: '2026-01-01T11:00:00Z', over: true };
+    const { log } = logOver(1, [{ ...resolution, ...change, taken: ['hook'] }]);
+    expect(await log.takenBy(alert)).toEqual(names);
+  });
   test('are empty before the first message', async () => {
     expect(await logOver(0, []).log.takenBy({ id: 'm1' })).toEqual([]);
   });

@@ -516,3 +516,23 @@ describe('a guard', () => {
     ).toBe(1);
   });
 });
+
+test.each([
+  ['holds a sealed key too', { value: true }, 'warn', 'baton gate show hub-1'],
+  ['is empty', { value: false }, 'ok', null],
+  ['was not read', null, 'ok', null],
+])('a key in KMS, while the vault %s', (_, vault, state, next) => {
+  const kmsKey = 'arn:aws:kms:us-east-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab';
+  const config = { value: { ...makeConfig(), kmsKey } };
+  expect(diagnosisFor({ config, vault }, 'key')).toEqual([
+    state,
+    expect.stringContaining('in KMS'),
+    next,
+  ]);
+});
+
+test('a prepared validator is not expected to have a lease', () => {
+  const checks = runValidatorChecks({ isPrepared: true }).map(({ check }) => check);
+  expect(checks).toContain('configuration');
+  expect(checks).not.toContain('lease');
+});

@@ -3,6 +3,7 @@ import {
   findEvidenceKind,
   parseOutputMessage,
   findFirstSignature,
+  wasWithdrawn,
   type WorkflowEvent,
 } from './history.ts';
 
@@ -81,4 +82,9 @@ test.each<[string, string | undefined, string | undefined]>([
   ['no output', undefined, undefined],
 ])('%s', (_, output, message) => {
   expect(parseOutputMessage(output)).toBe(message);
+});
+
+test('an execution is withdrawn only if it has reached that state', () => {
+  expect(wasWithdrawn([startEvent, exit('Withdrawn', 2, {})])).toBe(true);
+  expect(wasWithdrawn([startEvent, exit('Settle', 2, {})])).toBe(false);
 });

@@ -159,3 +159,27 @@ test('a policy that relies only on guards and attestation has nothing to test', 
   });
   expect(fenceTotals([{ config: none, record: undefined }], 0)).toEqual({ failed: 0, ageHours: 0 });
 });
+
+test('a fence fails its test if a stop could not be proven on that node', () => {
+  const output = makeInspectOutput({ obstacle: 'the unit starts tmux' });
+  expect(checkInspectOutput({ validator: v, nonce: 'n', output })).toEqual({
+    code: 'CommandUnusable',
+    how: expect.stringContaining('the unit starts tmux'),
+  });
+});
+
+test('an untested fence is only as overdue as the enrolment is old', () => {
+  const state = { config, record: undefined, enrolledMs: 10 * hourMs };
+  expect(fenceTotals([state], 13 * hourMs).ageHours).toBe(3);
+});
+
+test("a fence does not get the result of another node's fence, or of another kind", () => {
+  const record = recordAt(1, bad);
+  expect(required.map((fence) => untestedHours([fence], record, 3 * hourMs))).toEqual([
+    2,
+    2,
+    2,
+    neverHours,
+  ]);
+  expect(required.map((fence) => listFailedFences([fence], record).length)).toEqual([0, 0, 0, 1]);
+});

@@ -482,3 +482,22 @@ test('a pause silences every finding except two signers', () => {
     paused: true,
   });
 });
+
+describe('a validator without duties', () => {
+  const needsOperator = (options: Partial<SurveyedValidator>) =>
+    evaluate({ claimRunning: false, ...options }).needsPerson !== null;
+
+  test('needs no operator while its new holder waits for a duty', () => {
+    const lease = makeLease({ phase: 'RELEASED' });
+    expect(needsOperator({ lease, verdict: 'inactive' })).toBe(false);
+    expect(needsOperator({ lease, verdict: 'healthy' })).toBe(true);
+  });
+  test('needs an operator if its move has ended before the release', () => {
+    expect(needsOperator({ lease: fencing(), verdict: 'inactive' })).toBe(true);
+  });
+  test('is never overdue for a drill', () => {
+    const history = [{ atMs: now - 100 * dayMs }];
+    expect(evaluate({ history, verdict: 'inactive' })).toEqual(noFindings);
+    expect(evaluate({ history, verdict: 'healthy' })).not.toEqual(noFindings);
+  });
+});
