@@ -1,11 +1,11 @@
-import { describe, expect, test } from 'vitest';
-import { dynamo, ec2, guardDynamo, kms, sfn, sns, ssm, sts } from './clients.ts';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { dynamo, ec2, guardDynamo, kms, sfn, signingKms, sns, ssm, sts } from './clients.ts';
 
 interface ClientInternals {
   readonly config: {
     readonly maxAttempts: () => Promise<number>;
     readonly requestHandler: {
-      handle(request: never): Promise<unknown>;
+      handle(request: never, options: { abortSignal: AbortSignal }): Promise<unknown>;
       httpHandlerConfigs(): object;
     };
   };
@@ -19,7 +19,9 @@ interface ClientInternals {
 const readLimits = async (client: unknown): Promise<object> => {
   const made = client as ClientInternals;
   const { config } = made;
-  await config.requestHandler.handle({} as never).catch(() => undefined);
+  await config.requestHandler
+    .handle({} as never, { abortSignal: AbortSignal.abort() })
+    .catch(() => undefined);
   const found = {
     ...config.requestHandler.httpHandlerConfigs(),
     maxAttempts: await config.maxAttempts(),
@@ -66,5 +68,39 @@ describe('each client has a timeout that throws, and a limit on attempts', () =>
       throwOnRequestTimeout: true,
     };
     expect(await readLimits(guardDynamo(750))).toMatchObject(limits);
+  });
+});
+
+test('the signing client makes two short attempts', async () => {
+  expect(await readLimits(signingKms({ region: 'eu-north-1' }))).toMatchObject({
+    maxAttempts: 2,
+    connectionTimeout: 500,
+    requestTimeout: 700,
+  });
+});
+
+describe('a proxy', () => {
+  const { versions } = process;
+  const readAgentOptions = async (proxy: string): Promise<object> => {
+    vi.stubEnv('https_proxy', proxy);
+    vi.stubEnv('HTTPS_PROXY', proxy);
+    // A version that supports proxies, whichever runs the test.
+    Object.defineProperty(process, 'versions', { value: { ...versions, node: '24.5.0' } });
+    const limits = (await readLimits(dynamo())) as { httpsAgent: { options: object } };
+    return limits.httpsAgent.options;
+  };
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    Object.defineProperty(process, 'versions', { value: versions });
+  });
+
+  test('comes from the environment, with a timeout for its tunnel', async () => {
+    expect(await readAgentOptions('http://proxy.invalid:3128')).toMatchObject({
+      proxyEnv: { https_proxy: 'http://proxy.invalid:3128/' },
+      timeout: 30_000,
+    });
+  });
+  test.each(['', 'socks5://proxy.invalid'])('of %j is not used', async (proxy) => {
+    expect(await readAgentOptions(proxy)).not.toHaveProperty('proxyEnv');
   });
 });

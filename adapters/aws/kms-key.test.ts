@@ -1,11 +1,11 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import fc from 'fast-check';
 import { createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { toPrivateKey } from '../os/ed25519.ts';
 import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
-import { KmsKey, readKmsKey } from './kms-key.ts';
+import { KmsKey, KmsKeys, readKmsKey } from './kms-key.ts';
 
 const arn = kmsKeyArn.parse(
   'arn:aws:kms:us-east-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab',
@@ -166,6 +166,7 @@ describe('the key itself', () => {
     await expect(keyWith(answer).key.check()).rejects.toMatchObject({
       code: 'KeyInvalid',
       field: 'kmsKey',
+      fix: expect.stringContaining('Name the KMS key') as string,
       message: `${arn} cannot sign for this validator: ${reason}`,
     });
   });
@@ -174,6 +175,42 @@ describe('the key itself', () => {
       code: 'KeyServiceFailed',
       message: 'KMS did not return the public key: DisabledException',
       fix: serviceFix,
+    });
+  });
+});
+
+test('a message that is too long for KMS needs a sealed key', async () => {
+  await expect(keyWith({}).key.sign(Buffer.alloc(4_097))).rejects.toMatchObject({
+    code: 'KeyServiceFailed',
+    fix: expect.stringContaining('Use a sealed key') as string,
+  });
+});
+
+describe('inspecting a key', () => {
+  const keysWith = (response: FakeResponse) => {
+    const { sent, client } = keyWith(response);
+    const clientFor = vi.fn(() => client);
+    return { sent, clientFor, keys: new KmsKeys({ clientFor }) };
+  };
+  test.each([
+    ['GetPublicKey', 'read', {}, { spec: 'none', usage: 'none', publicKey: null }],
+    ['GetKeyPolicy', 'policy', { Policy: '{"Statement":[]}' }, { Statement: [] }],
+  ] as const)("sends %s to the key's own Region", async (action, method, response, result) => {
+    const { sent, clientFor, keys } = keysWith(response);
+    const signal = someSignal();
+    expect(await keys[method](arn, signal)).toEqual(result);
+    expect(clientFor.mock.calls).toEqual([[{ region: 'us-east-1' }]]);
+    expect(sent).toEqual([{ action, input: { KeyId: arn }, signal }]);
+  });
+  test.each<[string, FakeResponse]>([
+    ['AccessDeniedException', new Refusal('AccessDeniedException')],
+    ['SyntaxError', {}],
+  ])('reports an unreadable policy: %s', async (name, response) => {
+    await expect(keysWith(response).keys.policy(arn)).rejects.toMatchObject({
+      code: 'KeyServiceFailed',
+      message: `KMS did not return the key policy: ${name}`,
+      fix: serviceFix,
+      cause: { name },
     });
   });
 });

@@ -1,6 +1,7 @@
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { describe, expect, test } from 'vitest';
 import { amber, birch } from '../../test/support/core.ts';
+import { captureFailures } from '../../test/support/failure-log.ts';
 import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { Power } from './power.ts';
 
@@ -168,6 +169,26 @@ describe('the test', () => {
   ])('%s is a failure', async (_, code, dry) => {
     expect(await testWith(dry).tested).toMatchObject({ works: false, code });
   });
+  test.each<[string, FakeResponse, string]>([
+    [
+      'a missing permission',
+      new Refusal('UnauthorizedOperation'),
+      `not allow Baton to stop ${amber}.`,
+    ],
+    ['an accepted dry run', '<StopInstancesResponse/>', `${amber} failed in EC2: no refusal.`],
+    ['a long error briefly', new Refusal('E'.repeat(101)), `EC2: ${'E'.repeat(100)}.`],
+    ['a missing instance', new Refusal('DryRunOperation'), `no state for ${amber}.`],
+  ])('explains %s', async (_, dry, how) => {
+    expect((await testWith(dry, describeResponse()).tested).how).toContain(how);
+  });
+  test('does not warn of other tags', async () => {
+    const response = describeResponse([{ id: amber, state: 'running' }]).replace(
+      '</item>',
+      '<tagSet><item><key>baton</key><value>baton</value></item></tagSet></item>',
+    );
+    const { how } = await testWith(new Refusal('DryRunOperation'), response).tested;
+    expect(how).toBe('EC2 allows Baton to stop the instance, which is running.');
+  });
   test('warns of an Auto Scaling group', async () => {
     const tags =
       '<tagSet><item><key>baton</key><value>baton</value></item><item><key>aws:autoscaling:groupName</key><value>nodes</value></item></tagSet>';
@@ -201,4 +222,38 @@ describe('the test', () => {
       },
     );
   });
+});
+
+describe('on', () => {
+  const command = `aws ec2 start-instances --instance-ids ${amber}`;
+  test('is one request for exactly this instance', async () => {
+    const { sent, power } = powerWith('<StartInstancesResponse/>');
+    const signal = someSignal();
+    await power.on(amber, signal);
+    expect(sent).toEqual([{ action: 'StartInstances', input: { 'InstanceId.1': amber }, signal }]);
+  });
+  test.each([
+    ['IncorrectInstanceState', undefined, `^${command}$`],
+    ['UnauthorizedOperation', undefined, `has the tag baton.* Meanwhile: ${command}$`],
+    [
+      'UnauthorizedOperation',
+      { region: 'eu-west-1' },
+      `Deploy reach.yaml.* Meanwhile: ${command} --region eu-west-1$`,
+    ],
+  ])('that gets %s at the site %j is reported with the next step', async (name, site, fix) => {
+    await expect(
+      powerWith(new Refusal(name)).power.on(amber, undefined, site),
+    ).rejects.toMatchObject({
+      code: 'PowerFailed',
+      message: `EC2 did not start ${amber}: ${name}`,
+      fix: expect.stringMatching(new RegExp(fix)) as string,
+      cause: { name },
+    });
+  });
+});
+
+test('a failed state query is logged', async () => {
+  const failures = captureFailures();
+  await powerWith(new Error('socket hang up')).power.state(amber);
+  expect(failures).toEqual([{ action: `Describing ${amber}`, error: 'Error: socket hang up' }]);
 });

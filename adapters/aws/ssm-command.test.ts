@@ -1,6 +1,7 @@
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, t, v } from '../../test/support/core.ts';
+import { captureFailures } from '../../test/support/failure-log.ts';
 import {
   Refusal,
   someSignal,
@@ -8,7 +9,7 @@ import {
   type FakeResponse,
   type Sent,
 } from '../../test/support/wire.ts';
-import { Command } from './ssm-command.ts';
+import { Command, explainCommand } from './ssm-command.ts';
 
 const nonce = 'a'.repeat(32);
 const comment = `baton ${nonce}`;
@@ -128,9 +129,20 @@ describe('sending', () => {
   test.each([lost, new Refusal('ThrottlingException'), new Refusal('AccessDeniedException')])(
     'a failed search does not block the command: %o',
     async (failure) => {
+      const logged = captureFailures();
       expect(await serving(() => failure).command.sendOnce(send)).toBe(id);
+      expect(logged).toMatchObject([{ action: 'Searching for an earlier command' }]);
     },
   );
+  test('a document may take other parameters and no term', async () => {
+    const { sent, command } = serving(() => ({}));
+    await command.sendOnce({ node: amber, validator: v, nonce, extraParameters: { Mode: 'test' } });
+    expect(sent[1]?.input['Parameters']).toEqual({
+      Validator: [v],
+      Nonce: [nonce],
+      Mode: ['test'],
+    });
+  });
   test('a new nonce is sent without a search', async () => {
     const { sent, command } = serving(() => ({}));
     await command.sendOnce({ ...send, isNew: true });
@@ -156,6 +168,17 @@ describe('the result', () => {
       { action: 'GetCommandInvocation', input: { CommandId: id, InstanceId: amber }, signal },
     ]);
   });
+  test.each([{}, { code: 'UnitMissing' }])(
+    "has the document's reason, truncated, and %j",
+    async (code) => {
+      const StandardOutputContent = JSON.stringify({ ok: false, reason: 'x'.repeat(301), ...code });
+      expect(await getResult(invocation('Failed', { StandardOutputContent }))).toStrictEqual({
+        outcome: 'failed',
+        reason: 'x'.repeat(300),
+        ...code,
+      });
+    },
+  );
   test('is the JSON of the last line', async () => {
     const StandardOutputContent = 'stopping\n{"ok":false}\n{"ok":true,"term":2}\n\n';
     expect(await getResult(invocation('Success', { StandardOutputContent }))).toEqual({
@@ -238,4 +261,12 @@ describe('the result', () => {
       reason: 'SSM returned the result of another command or node',
     });
   });
+});
+
+test.each([
+  [{ outcome: 'failed', reason: 'no unit' }, 'no unit'],
+  [{ outcome: 'pending' }, 'the node did not respond in time'],
+  [{ outcome: 'pending', failure: 'EPIPE' }, 'its status could not be read from SSM (EPIPE)'],
+] as const)('%j is explained as %j', (result, message) => {
+  expect(explainCommand(result)).toBe(message);
 });

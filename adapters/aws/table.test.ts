@@ -1,10 +1,13 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { durationMs } from '../../core/safety/time.ts';
+import { adoption } from '../../core/safety/table-identity.ts';
+import { durationMs, monotonicMs } from '../../core/safety/time.ts';
+import { conditionFailed, getPuts, tableWith } from '../../test/support/dynamo-wire.ts';
+import { captureFailures } from '../../test/support/failure-log.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
-import { TableCheck } from './table.ts';
+import { TableCheck, describeRestore } from './table.ts';
 
 const checkWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);
@@ -172,4 +175,72 @@ test.each([
 test('the facts of a table include when it was created', async () => {
   const { check } = checkWith(described({ TableId: 'id', CreationDateTime: 1_700_000_000 }));
   expect(await check.identity()).toMatchObject({ createdMs: 1_700_000_000_000 });
+});
+
+test('a restore may name neither its source nor its time', async () => {
+  const { check } = checkWith(described({ TableId: 'id', RestoreSummary: {} }));
+  const restored = { from: null, atMs: 0 };
+  expect(await check.identity()).toEqual({ id: 'id', restored });
+  expect(describeRestore(restored)).toContain('restored from a copy as');
+});
+
+test('a source that is not an ARN is shown whole', () => {
+  expect(describeRestore({ from: 'old', atMs: 0 })).toContain('restored from old as');
+});
+
+test('adoption is not offered for a restored table that cannot serve as a lock', async () => {
+  const RestoreSummary = { RestoreDateTime: 1, RestoreInProgress: false };
+  const { check } = checkWith(described({ TableId: 'id', RestoreSummary, ...replicas }));
+  expect(await check.safety()).toEqual({
+    state: 'unsafe',
+    sentence: expect.stringContaining('eventually consistent replicas') as string,
+  });
+});
+
+test.each(['safety', 'identity'] as const)('a failed query of its %s is logged', async (query) => {
+  const failures = captureFailures();
+  await checkWith(new Error('socket hang up')).check[query]();
+  expect(failures).toEqual([{ action: 'Describing the table', error: 'Error: socket hang up' }]);
+});
+
+test.each([
+  [29_999, 1, 'id'],
+  [30_000, 2, 'id'],
+  [119_999, 2, 'id'],
+  [120_000, 2, undefined],
+])(
+  '%i ms into an outage, there have been %i queries and the id is %s',
+  async (ageMs, queries, id) => {
+    const { sent, table } = tableWith((_, index) =>
+      index === 0 ? described({ TableId: 'id' }) : new Error('socket hang up'),
+    );
+    let nowMs = 5;
+    const check = new TableCheck(table, { monotonicMs: () => monotonicMs(nowMs) });
+    await check.identity();
+    nowMs += ageMs;
+    expect([(await check.identity())?.id, sent.length]).toEqual([id, queries]);
+  },
+);
+
+describe('an adoption', () => {
+  const buildAdoption = (by: string, atMs: number) =>
+    adoption.parse({ table: 'id', validators: ['hub-1'], without: [], by, atMs });
+  test('requires that there is none, or the one that was read', async () => {
+    const { sent, check } = checkWith({});
+    const [first, second] = [buildAdoption('alex', 1), buildAdoption('sam', 2)];
+    expect(await check.adopt(first, undefined)).toBe(true);
+    expect(await check.adopt(second, first)).toBe(true);
+    expect(getPuts(sent)).toMatchObject([
+      { Item: toItem({ pk: 'table', ...first }), ConditionExpression: 'attribute_not_exists(#pk)' },
+      {
+        Item: toItem({ pk: 'table', ...second }),
+        ConditionExpression: '#atMs = :before AND #by = :by',
+        ExpressionAttributeValues: toItem({ ':before': 1, ':by': 'alex' }),
+      },
+    ]);
+  });
+  test('fails if another came first', async () => {
+    const { check } = checkWith(conditionFailed({ pk: 'table', ...buildAdoption('alex', 1) }));
+    expect(await check.adopt(buildAdoption('sam', 2), undefined)).toBe(false);
+  });
 });

@@ -1,7 +1,9 @@
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { describe, expect, test } from 'vitest';
+import { noToken } from '../../core/safety/approval.ts';
+import { captureFailures } from '../../test/support/failure-log.ts';
 import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
-import { DecisionSender } from './task-tokens.ts';
+import { DecisionSender, TaskCanceller } from './task-tokens.ts';
 
 const tasksWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);
@@ -54,4 +56,58 @@ describe('a decision', () => {
       });
     },
   );
+});
+
+test('a decision without a task is not sent', async () => {
+  const { sent, tasks } = tasksWith({});
+  await tasks.sendAnswer(noToken, {});
+  expect(sent).toEqual([]);
+});
+
+test.each([
+  ['TaskTimedOut', { attempts: 2 }, 'delivered'],
+  ['TaskTimedOut', undefined, 'ApprovalExpired'],
+  ['InvalidToken', { attempts: 2 }, 'ApprovalExpired'],
+])('a decision that gets %s after %j counts as %s', async (name, $metadata, expected) => {
+  // A real client would wait between its attempts.
+  const send = () => Promise.reject(Object.assign(new Error('closed'), { name, $metadata }));
+  const outcome = await new DecisionSender({ send } as unknown as SFNClient)
+    .sendAnswer('token-1', {})
+    .then(
+      () => 'delivered',
+      (error: Error) => error.name,
+    );
+  expect(outcome).toBe(expected);
+});
+
+type Cancel = (tasks: TaskCanceller, token: string, signal: AbortSignal) => Promise<void>;
+
+describe.each<[string, string, Cancel]>([
+  ['Replaced', 'two', (tasks, token, signal) => tasks.sendReplaced(token, 'two', signal)],
+  ['Withdrawn', 'watch', (tasks, token, signal) => tasks.sendWithdrawn(token, signal)],
+  [
+    'Withdrawn',
+    'it signs',
+    (tasks, token, signal) => tasks.sendWithdrawn(token, signal, 'it signs'),
+  ],
+])('ending a task as %s with the cause %j', (error, cause, cancel) => {
+  const cancelWith = async (response: FakeResponse, token: string, signal = someSignal()) => {
+    const { sent, options } = createWire(() => response);
+    await cancel(new TaskCanceller(new SFNClient(options)), token, signal);
+    return sent;
+  };
+  test('fails the task with this token', async () => {
+    const signal = someSignal();
+    expect(await cancelWith({}, 'token-1', signal)).toEqual([
+      { action: 'SendTaskFailure', input: { taskToken: 'token-1', error, cause }, signal },
+    ]);
+  });
+  test('sends nothing without a token', async () => {
+    expect(await cancelWith({}, noToken)).toEqual([]);
+  });
+  test('only logs a refusal', async () => {
+    const logged = captureFailures();
+    await cancelWith(new Refusal('TaskTimedOut'), 'token-1');
+    expect(logged).toMatchObject([{ action: `Ending the ${error.toLowerCase()} task` }]);
+  });
 });
