@@ -125,7 +125,10 @@ const planned = async (net: PrysmNet, team: Team): Promise<Move> => {
  */
 const revertedSwitch = async ({ machines: [holder], indices }: Team): Promise<void> => {
   const floor = await relinquish(holder);
-  if (floor === null) throw new Error(`${holder.name} does not know what it signed`);
+  if (floor === null) {
+    const { distress } = await holder.driver.health(false, systemClock.timeout(durationMs(5_000)));
+    throw new Error(`${holder.name} does not know what it signed: ${distress?.message}`);
+  }
   await open(holder, { indices, floor });
   log(`${holder.name} has its keys back, floor ${JSON.stringify(floor)}`);
 };

@@ -77,7 +77,8 @@ const buildConfig = (
   chain,
   unit: `${name}.service`,
   paths: { keyDir: join(net.folder, name, 'keys'), stateDir: join(net.folder, name, 'state') },
-  timing: timing.parse({}),
+  // As in docs/guides/ethereum.md.
+  timing: timing.parse(chain.mode === 'keymanager' ? { stopMs: 7_000 } : {}),
 });
 
 const withSigner = (port: number): string[] => [
