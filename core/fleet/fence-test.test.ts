@@ -164,7 +164,7 @@ test('a fence fails its test if a stop could not be proven on that node', () => 
   const output = makeInspectOutput({ obstacle: 'the unit starts tmux' });
   expect(checkInspectOutput({ validator: v, nonce: 'n', output })).toEqual({
     code: 'CommandUnusable',
-    how: expect.stringContaining('the unit starts tmux'),
+    how: expect.stringContaining('the unit starts tmux') as unknown,
   });
 });
 

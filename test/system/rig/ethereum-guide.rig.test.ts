@@ -76,7 +76,7 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
     const kept = Object.entries(file.chain).filter(([field]) => !replaced.includes(field));
     const keymanager: unknown = JSON.parse(guide.file('keymanager'));
     const chain = { ...Object.fromEntries(kept), mode, keymanager };
-    return JSON.stringify({ ...file, chain, timing: JSON.parse(guide.file('timing')) });
+    return JSON.stringify({ ...file, chain, timing: JSON.parse(guide.file('timing')) as unknown });
   };
 
   const buildValidatorsFile = (): string => {
