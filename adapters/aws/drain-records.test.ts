@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { DrainRecord } from '../../core/drain/record.ts';
 import { drainId } from '../../test/support/batch.ts';
 import { amber, birch } from '../../test/support/core.ts';
+import { get, ifAbsent, ifVersion, put, stored } from '../../test/support/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../test/support/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../test/support/wire.ts';
-import { toItem } from './items.ts';
 import { DrainRecords } from './drain-records.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -17,25 +17,6 @@ const setUp = (...responses: FakeResponse[]) => {
     signal: someSignal(),
   };
 };
-const stored = (pk: string, fields: object) => ({ Item: toItem({ pk, ...fields }) });
-const get = (pk: string, signal?: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
-const put = (pk: string, fields: object, condition: object = {}, signal?: AbortSignal) => ({
-  action: 'PutItem',
-  input: { TableName: 'baton', ...stored(pk, fields), ...condition },
-  signal,
-});
-const onlyIf = (text: string, names: string[], values?: Record<string, unknown>) => ({
-  ConditionExpression: text,
-  ExpressionAttributeNames: Object.fromEntries(names.map((name) => [`#${name}`, name])),
-  ExpressionAttributeValues: values && toItem(values),
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-});
-const ifAbsent = onlyIf('attribute_not_exists(#pk)', ['pk']);
-const ifVersion = (seen: number) => onlyIf('#version = :seen', ['version'], { ':seen': seen });
 const containing = (text: string): unknown => expect.stringContaining(text);
 
 const pk = 'config##drains';

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import { v } from '../../test/support/core.ts';
+import { get, ifAbsent, onlyIf, put, stored } from '../../test/support/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../test/support/dynamo-wire.ts';
 import { Refusal, type FakeResponse } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
@@ -12,24 +13,6 @@ const setUp = (...responses: FakeResponse[]) => {
   );
   return { sent, records: new KeyClaims(table) };
 };
-const stored = (pk: string, fields: object) => ({ Item: toItem({ pk, ...fields }) });
-const get = (pk: string, signal?: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
-const put = (pk: string, fields: object, condition: object = {}, signal?: AbortSignal) => ({
-  action: 'PutItem',
-  input: { TableName: 'baton', ...stored(pk, fields), ...condition },
-  signal,
-});
-const onlyIf = (text: string, names: string[], values?: Record<string, unknown>) => ({
-  ConditionExpression: text,
-  ExpressionAttributeNames: Object.fromEntries(names.map((name) => [`#${name}`, name])),
-  ExpressionAttributeValues: values && toItem(values),
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-});
-const ifAbsent = onlyIf('attribute_not_exists(#pk)', ['pk']);
 const containing = (text: string): unknown => expect.stringContaining(text);
 
 describe('a claim', () => {

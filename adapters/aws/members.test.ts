@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { amber, birch, robin, v } from '../../test/support/core.ts';
+import { get, ifAbsent, onlyIf, put, stored } from '../../test/support/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../test/support/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../test/support/wire.ts';
-import { toItem } from './items.ts';
 import { MemberStore } from './members.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -11,24 +11,6 @@ const setUp = (...responses: FakeResponse[]) => {
   );
   return { sent, records: new MemberStore(table), signal: someSignal() };
 };
-const stored = (pk: string, fields: object) => ({ Item: toItem({ pk, ...fields }) });
-const get = (pk: string, signal?: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
-const put = (pk: string, fields: object, condition: object = {}, signal?: AbortSignal) => ({
-  action: 'PutItem',
-  input: { TableName: 'baton', ...stored(pk, fields), ...condition },
-  signal,
-});
-const onlyIf = (text: string, names: string[], values?: Record<string, unknown>) => ({
-  ConditionExpression: text,
-  ExpressionAttributeNames: Object.fromEntries(names.map((name) => [`#${name}`, name])),
-  ExpressionAttributeValues: values && toItem(values),
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-});
-const ifAbsent = onlyIf('attribute_not_exists(#pk)', ['pk']);
 const containing = (text: string): unknown => expect.stringContaining(text);
 
 const pk = `member#hub-1#${amber}`;

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { BatchId } from '../../core/safety/ids.ts';
 import { drainId, makeBatch } from '../../test/support/batch.ts';
+import { get, stored } from '../../test/support/dynamo-requests.ts';
 import { tableWith } from '../../test/support/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../test/support/wire.ts';
-import { toItem } from './items.ts';
 import { MoveBatches } from './move-batches.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -12,12 +12,6 @@ const setUp = (...responses: FakeResponse[]) => {
   );
   return { sent, records: new MoveBatches(table), signal: someSignal() };
 };
-const stored = (pk: string, fields: object) => ({ Item: toItem({ pk, ...fields }) });
-const get = (pk: string, signal?: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
 
 const makeBatches = (count: number) => {
   const batch = makeBatch();

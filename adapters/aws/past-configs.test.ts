@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import { makeConfig, robin, v, withOneNode } from '../../test/support/core.ts';
+import { get, onlyIf, put, stored } from '../../test/support/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../test/support/dynamo-wire.ts';
 import type { FakeResponse } from '../../test/support/wire.ts';
-import { toItem } from './items.ts';
 import { PastConfigs, isExported } from './past-configs.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -12,23 +12,6 @@ const setUp = (...responses: FakeResponse[]) => {
   );
   return { sent, records: new PastConfigs(table) };
 };
-const stored = (pk: string, fields: object) => ({ Item: toItem({ pk, ...fields }) });
-const get = (pk: string, signal?: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
-const put = (pk: string, fields: object, condition: object = {}, signal?: AbortSignal) => ({
-  action: 'PutItem',
-  input: { TableName: 'baton', ...stored(pk, fields), ...condition },
-  signal,
-});
-const onlyIf = (text: string, names: string[], values?: Record<string, unknown>) => ({
-  ConditionExpression: text,
-  ExpressionAttributeNames: Object.fromEntries(names.map((name) => [`#${name}`, name])),
-  ExpressionAttributeValues: values && toItem(values),
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-});
 
 describe('the previous configuration', () => {
   const pk = 'config#hub-1#before';

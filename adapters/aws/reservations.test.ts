@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, run, t, v } from '../../test/support/core.ts';
+import { get, stored } from '../../test/support/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../test/support/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
@@ -15,12 +16,6 @@ const setUp = (...responses: FakeResponse[]) => {
     signal: someSignal(),
   };
 };
-const stored = (pk: string, fields: object) => ({ Item: toItem({ pk, ...fields }) });
-const get = (pk: string, signal?: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
 const containing = (text: string): unknown => expect.stringContaining(text);
 
 const pk = `config##reservations#${amber}`;
