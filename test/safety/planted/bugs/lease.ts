@@ -147,7 +147,7 @@ export const leaseBugs: readonly Bug[] = [
       edit(
         'functions/failover/release-key.ts',
         'await requireSameTable(',
-        'void ((..._: unknown[]) => requireSameTable)(',
+        '((..._: unknown[]) => [])(',
       ),
     ],
     catchers: [test('functions/failover/table-identity.test.ts')],
