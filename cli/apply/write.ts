@@ -202,6 +202,8 @@ export const writeEnrolment = async (
       },
     );
   }
+  // Watch reads this list, and a lease may be written even if this command fails.
+  await context.records.writeFleet([config.id]);
   return enrolment(floor);
 };
 

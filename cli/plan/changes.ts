@@ -34,6 +34,8 @@ export interface Change {
   readonly fields: readonly (FieldChange & { readonly consequence: Consequence | null })[];
   /** A replacement key that `apply` has admitted with this change. */
   readonly staged?: Vault | undefined;
+  /** It is enrolled, but missing from the list that Watch reads. */
+  readonly isUnwatched?: boolean;
   /** The timing arithmetic, as text. */
   readonly timing: string;
 }
@@ -190,6 +192,12 @@ const requirePlacementSupport = async (
   );
 };
 
+/** An interrupted `apply` of an earlier release can leave an enrolled validator unlisted. */
+const markUnwatched = (change: Change, fleet: readonly ValidatorId[]): Change =>
+  change.kind === 'enrol' || fleet.includes(change.config.id)
+    ? change
+    : { ...change, kind: 'change', isUnwatched: true };
+
 /**
  * Reads and validates the whole file, and compares it with what is stored.
  * @throws BatonError ConfigInvalid, ChainUnknown, TimingUnsafe or HolderUnknown; LeaseUnreachable
@@ -228,7 +236,7 @@ export const diffText = async (
     fleet,
   );
   return {
-    changes: diffs.map(({ change }) => change),
+    changes: diffs.map(({ change }) => markUnwatched(change, fleet)),
     monitored,
     kept: fleet.filter((id) => !configs.some((config) => config.id === id)),
     id: hashJson({
@@ -256,8 +264,18 @@ const headings: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>
 };
 
 /** Lists every field that changes, with its consequence. */
-export const formatChange = ({ config, kind, fields, timing, staged }: Change): string[] => [
+export const formatChange = ({
+  config,
+  kind,
+  fields,
+  timing,
+  staged,
+  isUnwatched,
+}: Change): string[] => [
   headings[kind](config),
+  ...(isUnwatched
+    ? ['  ~ Baton does not watch it yet, because its enrolment was interrupted']
+    : []),
   ...(staged && kind === 'change' ? ['  ~ the sealed key is replaced'] : []),
   ...fields.flatMap((field) => [
     `  ${formatFieldChange(field)}`,

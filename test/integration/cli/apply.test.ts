@@ -1,6 +1,7 @@
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
+import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
@@ -42,6 +43,29 @@ describe('apply', () => {
       watermark: { height: 102 },
     });
     expect(await records().readFleet()).toEqual(['hub-1']);
+  });
+  test('lets Watch see a validator whose enrolment was not confirmed', async () => {
+    const write = vi
+      .spyOn(LeaseStore.prototype, 'write')
+      .mockImplementationOnce(async (request) => {
+        await leases().write(request);
+        return { outcome: 'unknown', cause: new Error('socket hang up') };
+      });
+    onTestFinished(() => write.mockRestore());
+    await seal(hubKey.file);
+    await applyAttested(writeValidators());
+    expectError({ code: 'LeaseUnreachable' });
+    expect(await lease()).toMatchObject({ phase: 'HELD' });
+    expect(await records().readFleet()).toEqual([hub]);
+  });
+  test('lists an enrolled validator that Watch does not see, and keeps its lease', async () => {
+    const path = await enrolled();
+    const before = await lease();
+    await records().dropFromFleet(hub);
+    await batonText('plan', path);
+    expect(text).toContain('Baton does not watch it');
+    expect(await baton('apply', path, '--yes')).toBe(0);
+    expect([await records().readFleet(), await lease()]).toEqual([[hub], before]);
   });
   test('records, for both, that a validator shares a machine with one that is not in the file', async () => {
     const other = validatorId.parse('hub-2');
