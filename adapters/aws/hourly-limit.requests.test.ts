@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
 import { robin, run } from '../../test/support/core.ts';
+import { get, ifAbsent, ifEqual, put, stored } from '../../test/support/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../test/support/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../test/support/wire.ts';
 import { Limits } from './hourly-limit.ts';
-import { toItem } from './items.ts';
 
 /** Allows two failovers per chain, and three in the fleet. */
 const limitsWith = (...responses: FakeResponse[]) => {
@@ -13,28 +13,6 @@ const limitsWith = (...responses: FakeResponse[]) => {
   );
   return { sent, limits: new Limits(table, 2, 3), signal: someSignal() };
 };
-const buildGet = (pk: string, signal: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
-const buildPut = (item: Record<string, unknown>, condition: object, signal?: AbortSignal) => ({
-  action: 'PutItem',
-  input: { TableName: 'baton', Item: toItem(item), ...condition },
-  signal,
-});
-const ifAbsent = {
-  ConditionExpression: 'attribute_not_exists(#pk)',
-  ExpressionAttributeNames: { '#pk': 'pk' },
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-};
-const ifEqual = (name: string, seen: unknown) => ({
-  ConditionExpression: `#${name} = :seen`,
-  ExpressionAttributeNames: { [`#${name}`]: name },
-  ExpressionAttributeValues: toItem({ ':seen': seen }),
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-});
-const stored = (pk: string, fields: object): FakeResponse => ({ Item: toItem({ pk, ...fields }) });
 
 const nowMs = epochMs(1_700_000_000_000);
 const pk = 'breaker#starts#hub';
@@ -58,7 +36,7 @@ describe('the limit', () => {
     const key = `breaker#starts#${scope}`;
     const { sent, limits, signal } = limitsWith(stored(key, buildCount(...names)));
     expect(await limits.isFull(scope, own, signal)).toBe(isFull);
-    expect(sent).toEqual([buildGet(key, signal)]);
+    expect(sent).toEqual([get(key, signal)]);
   });
   test("of the fleet is never below a chain's", async () => {
     const { table } = tableWith(stored(fleetKey, buildCount('one')));
@@ -70,7 +48,7 @@ describe('the limit', () => {
     const { sent, limits, signal } = limitsWith({}, stored(key, record));
     await limits.lift('hub', record);
     expect(await limits.readLifted('hub', signal)).toEqual(record);
-    expect(sent).toEqual([buildPut({ pk: key, ...record }, {}), buildGet(key, signal)]);
+    expect(sent).toEqual([put(key, record, {}), get(key, signal)]);
   });
 });
 
@@ -84,10 +62,10 @@ describe('a slot', () => {
       ['one', 'own'].map((name) => ({ ...buildStart(name), isNew: true })),
     );
     expect(sent).toEqual([
-      buildGet(pk, signal),
-      buildPut({ pk, ...buildCount('one') }, ifAbsent, signal),
-      buildGet(pk, signal),
-      buildPut({ pk, ...buildCount('one', 'own'), version: 2 }, ifEqual('version', 1), signal),
+      get(pk, signal),
+      put(pk, buildCount('one'), ifAbsent, signal),
+      get(pk, signal),
+      put(pk, { ...buildCount('one', 'own'), version: 2 }, ifEqual('version', 1), signal),
     ]);
   });
   test('is tried as often as the limit, and twenty-five times more', async () => {
@@ -118,8 +96,8 @@ describe('a slot', () => {
     expect(new Set(sent)).toEqual(
       new Set(
         items.flatMap((item) => [
-          buildGet(item.pk, signal),
-          buildPut(item, ifEqual('version', 1), signal),
+          get(item.pk, signal),
+          put(item.pk, item, ifEqual('version', 1), signal),
         ]),
       ),
     );
@@ -135,7 +113,7 @@ test('a failed notification is forgotten, and the count is kept', async () => {
   );
   await limits.unmarkNotified('hub', { notification, nowMs }, signal);
   expect(sent).toEqual([
-    buildGet(pk, signal),
-    buildPut({ pk, ...count, version: 2 }, ifEqual('version', 1), signal),
+    get(pk, signal),
+    put(pk, { ...count, version: 2 }, ifEqual('version', 1), signal),
   ]);
 });

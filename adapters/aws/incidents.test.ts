@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../core/failover/incident.ts';
 import { amber, birch, run, t, v } from '../../test/support/core.ts';
+import { get, ifAbsent, ifEqual, put, stored } from '../../test/support/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../test/support/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../test/support/wire.ts';
 import { Incidents } from './incidents.ts';
-import { toItem } from './items.ts';
 
 const incidentsWith = (...responses: FakeResponse[]) => {
   const { sent, table } = tableWith(
@@ -12,28 +12,6 @@ const incidentsWith = (...responses: FakeResponse[]) => {
   );
   return { sent, incidents: new Incidents(table), signal: someSignal() };
 };
-const buildGet = (pk: string, signal: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
-const buildPut = (item: Record<string, unknown>, condition: object, signal?: AbortSignal) => ({
-  action: 'PutItem',
-  input: { TableName: 'baton', Item: toItem(item), ...condition },
-  signal,
-});
-const ifAbsent = {
-  ConditionExpression: 'attribute_not_exists(#pk)',
-  ExpressionAttributeNames: { '#pk': 'pk' },
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-};
-const ifEqual = (name: string, seen: unknown) => ({
-  ConditionExpression: `#${name} = :seen`,
-  ExpressionAttributeNames: { [`#${name}`]: name },
-  ExpressionAttributeValues: toItem({ ':seen': seen }),
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-});
-const stored = (pk: string, fields: object): FakeResponse => ({ Item: toItem({ pk, ...fields }) });
 
 const id = 'a1'.repeat(16);
 const entry = { machine: amber, id, openedMs: 5 };
@@ -52,7 +30,7 @@ describe("a machine's incident", () => {
   test('is read consistently', async () => {
     const { sent, incidents, signal } = incidentsWith(stored(recordKey, record));
     expect(await incidents.read(amber, signal)).toEqual(record);
-    expect(sent).toEqual([buildGet(recordKey, signal)]);
+    expect(sent).toEqual([get(recordKey, signal)]);
   });
   test('is rejected if it names another machine', async () => {
     const read = incidentsWith(stored(recordKey, { ...record, machine: birch })).incidents.read(
@@ -67,7 +45,7 @@ describe("a machine's incident", () => {
   ])('at version %i must directly follow what is stored', async (version, condition) => {
     const { sent, incidents, signal } = incidentsWith({}, conditionFailed({ version: 9 }));
     expect(await incidents.write({ ...record, version }, signal)).toBe(true);
-    expect(sent).toEqual([buildPut({ pk: recordKey, ...record, version }, condition, signal)]);
+    expect(sent).toEqual([put(recordKey, { ...record, version }, condition, signal)]);
     expect(await incidents.write({ ...record, version })).toBe(false);
   });
 });
@@ -81,7 +59,7 @@ describe('the list of open incidents', () => {
   ])('%s', async (_, response, open) => {
     const { sent, incidents, signal } = incidentsWith(response);
     expect(await incidents.list(signal)).toEqual(open);
-    expect(sent).toEqual([buildGet(pk, signal)]);
+    expect(sent).toEqual([get(pk, signal)]);
   });
   test.each([
     ['created', {}, { version: 1, open: [entry] }, ifAbsent],
@@ -90,9 +68,9 @@ describe('the list of open incidents', () => {
     const { sent, incidents, signal } = incidentsWith(response, {}, {});
     expect(await incidents.open(record, signal)).toBe(true);
     expect(sent).toEqual([
-      buildGet(pk, signal),
-      buildPut({ pk, ...next }, condition, signal),
-      buildPut({ pk: recordKey, ...record }, ifAbsent, signal),
+      get(pk, signal),
+      put(pk, next, condition, signal),
+      put(recordKey, record, ifAbsent, signal),
     ]);
   });
   test('is left alone if another watcher opened the incident first', async () => {
@@ -101,10 +79,7 @@ describe('the list of open incidents', () => {
       conditionFailed({ pk: recordKey, ...record, writer: 'other' }),
     );
     expect(await incidents.open(record, signal)).toBe(false);
-    expect(sent).toEqual([
-      buildGet(pk, signal),
-      buildPut({ pk: recordKey, ...record }, ifAbsent, signal),
-    ]);
+    expect(sent).toEqual([get(pk, signal), put(recordKey, record, ifAbsent, signal)]);
   });
   test('is tried thirty times, after which no incident is opened', async () => {
     const races = Array.from({ length: 30 }, () => [listing(), conditionFailed({ version: 4 })]);
@@ -119,8 +94,8 @@ describe('the list of open incidents', () => {
     const { sent, incidents, signal } = incidentsWith(listing(entry, other), {});
     await incidents.unlist(id, signal);
     expect(sent).toEqual([
-      buildGet(pk, signal),
-      buildPut({ pk, version: 4, open: [other] }, ifEqual('version', 3), signal),
+      get(pk, signal),
+      put(pk, { version: 4, open: [other] }, ifEqual('version', 3), signal),
     ]);
   });
   test.each([
@@ -129,7 +104,7 @@ describe('the list of open incidents', () => {
   ])('is not written by unlisting if it %s', async (_, response) => {
     const { sent, incidents, signal } = incidentsWith(response);
     await incidents.unlist(id, signal);
-    expect(sent).toEqual([buildGet(pk, signal)]);
+    expect(sent).toEqual([get(pk, signal)]);
   });
 });
 
@@ -142,7 +117,7 @@ describe("the id of an incident's approval request", () => {
   ])('is %s', async (_, response, expected) => {
     const { sent, incidents, signal } = incidentsWith(response);
     expect(await incidents.readRequestId(id, signal)).toBe(expected);
-    expect(sent).toEqual([buildGet(pk, signal)]);
+    expect(sent).toEqual([get(pk, signal)]);
   });
   test.each([`x${request}`, `${request}x`, 'c', 'x'.repeat(32)])('may not be %s', async (open) => {
     await expect(
@@ -155,7 +130,7 @@ describe("the id of an incident's approval request", () => {
   ])('is set only if it is still %s', async (from, condition) => {
     const { sent, incidents, signal } = incidentsWith({}, conditionFailed({ pk, open: request }));
     expect(await incidents.setRequestId(id, { from, to: request }, signal)).toBe(true);
-    expect(sent).toEqual([buildPut({ pk, open: request }, condition, signal)]);
+    expect(sent).toEqual([put(pk, { open: request }, condition, signal)]);
     expect(await incidents.setRequestId(id, { from, to: 'd'.repeat(32) })).toBe(false);
   });
 });
@@ -166,5 +141,5 @@ test('only the first execution that ends for a reason reports it', async () => {
   const mark = (name: string) =>
     incidents.markReported(id, { reason: 'Denied', execution: run(name) }, signal);
   expect([await mark('one'), await mark('two')]).toEqual([true, false]);
-  expect(sent[0]).toEqual(buildPut(item, ifAbsent, signal));
+  expect(sent[0]).toEqual(put(item.pk, item, ifAbsent, signal));
 });

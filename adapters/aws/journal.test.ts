@@ -3,9 +3,9 @@ import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 import { amber, run, v } from '../../test/support/core.ts';
+import { get, ifAbsent, ifEqual, put, stored } from '../../test/support/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../test/support/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../test/support/wire.ts';
-import { toItem } from './items.ts';
 import { Journal } from './journal.ts';
 
 const journalWith = (...responses: FakeResponse[]) => {
@@ -14,28 +14,6 @@ const journalWith = (...responses: FakeResponse[]) => {
   );
   return { sent, journal: new Journal(table), signal: someSignal() };
 };
-const buildGet = (pk: string, signal: AbortSignal) => ({
-  action: 'GetItem',
-  input: { TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true },
-  signal,
-});
-const buildPut = (item: Record<string, unknown>, condition: object, signal?: AbortSignal) => ({
-  action: 'PutItem',
-  input: { TableName: 'baton', Item: toItem(item), ...condition },
-  signal,
-});
-const ifAbsent = {
-  ConditionExpression: 'attribute_not_exists(#pk)',
-  ExpressionAttributeNames: { '#pk': 'pk' },
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-};
-const ifEqual = (name: string, seen: unknown) => ({
-  ConditionExpression: `#${name} = :seen`,
-  ExpressionAttributeNames: { [`#${name}`]: name },
-  ExpressionAttributeValues: toItem({ ':seen': seen }),
-  ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-});
-const stored = (pk: string, fields: object): FakeResponse => ({ Item: toItem({ pk, ...fields }) });
 
 const report = { validator: v, node: amber, sequence: 7 };
 
@@ -49,7 +27,7 @@ describe("a validator's attempts", () => {
   ])('are %s', async (_, response, attempts) => {
     const { sent, journal, signal } = journalWith(response);
     expect(await journal.readAttempts(v, signal)).toEqual(attempts);
-    expect(sent).toEqual([buildGet(pk, signal)]);
+    expect(sent).toEqual([get(pk, signal)]);
   });
   test('are recorded newest first, on top of a concurrent write', async () => {
     const rival = { pk, version: 1, attempts: [older] };
@@ -61,10 +39,10 @@ describe("a validator's attempts", () => {
     );
     await journal.recordAttempt(v, newer, signal);
     expect(sent).toEqual([
-      buildGet(pk, signal),
-      buildPut({ pk, version: 1, attempts: [newer] }, ifAbsent, signal),
-      buildGet(pk, signal),
-      buildPut({ pk, version: 2, attempts: [newer, older] }, ifEqual('version', 1), signal),
+      get(pk, signal),
+      put(pk, { version: 1, attempts: [newer] }, ifAbsent, signal),
+      get(pk, signal),
+      put(pk, { version: 2, attempts: [newer, older] }, ifEqual('version', 1), signal),
     ]);
   });
 });
@@ -84,7 +62,7 @@ describe('an outage', () => {
     const { sent, journal, signal } = journalWith({}, stored(pk, outage));
     await journal.writeOutage(v, 'east', outage, signal);
     expect(await journal.readOutage(v, 'east', signal)).toEqual(outage);
-    expect(sent).toEqual([buildPut({ pk, ...outage }, {}, signal), buildGet(pk, signal)]);
+    expect(sent).toEqual([put(pk, outage, {}, signal), get(pk, signal)]);
   });
   test('counts as missing if it is malformed', async () => {
     expect(
@@ -105,7 +83,7 @@ describe('the wake-up signal', () => {
     const { sent, journal, signal } = journalWith({});
     const whole = { ...report, height: 100 };
     await journal.sendWakeUp(whole, signal);
-    expect(sent).toEqual([buildPut({ pk: 'bell', ...report }, {}, signal)]);
+    expect(sent).toEqual([put('bell', report, {}, signal)]);
   });
   test.each([
     ['missing', {}, undefined],
@@ -124,7 +102,7 @@ test("a holder's silence is kept per validator and vantage", async () => {
   const { sent, journal, signal } = journalWith({}, stored(pk, note));
   await journal.recordSilence(note, 'east', signal);
   expect(await journal.readSilence(v, 'east', signal)).toEqual(note);
-  expect(sent).toEqual([buildPut({ pk, ...note }, {}, signal), buildGet(pk, signal)]);
+  expect(sent).toEqual([put(pk, note, {}, signal), get(pk, signal)]);
 });
 
 describe("Survey's notes", () => {
@@ -148,14 +126,14 @@ describe("Survey's notes", () => {
   test('take one write per shard', async () => {
     const { sent, journal, signal } = journalWith({}, {});
     await journal.writeSurvey(notes, signal);
-    expect(new Set(sent)).toEqual(new Set(shards.map((shard) => buildPut(shard, {}, signal))));
+    expect(new Set(sent)).toEqual(new Set(shards.map((shard) => put(shard.pk, shard, {}, signal))));
   });
   test('take one read per shard', async () => {
     const { sent, journal, signal } = journalWith(
       ...shards.map((shard) => stored(shard.pk, shard)),
     );
     expect(await journal.readSurvey(validators, signal)).toEqual(notes);
-    expect(new Set(sent)).toEqual(new Set(shards.map(({ pk }) => buildGet(pk, signal))));
+    expect(new Set(sent)).toEqual(new Set(shards.map(({ pk }) => get(pk, signal))));
   });
   test.each([
     ['missing', {}],

@@ -48,7 +48,8 @@ describe('listing the validators', () => {
   });
 
   test('scans only item names, and continues past an empty page', async () => {
-    const [first, second] = [toItem({ pk: 'fleet' }), toItem({ pk: 'bell' })];
+    const first = toItem({ pk: 'fleet' });
+    const second = toItem({ pk: 'bell' });
     const { sent, records } = setUp(
       { ...page(v), LastEvaluatedKey: first },
       { ...page(), LastEvaluatedKey: second },

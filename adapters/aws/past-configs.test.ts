@@ -18,7 +18,8 @@ describe('the previous configuration', () => {
 
   test('is saved with the hash of its successor', async () => {
     const { sent, records } = setUp({});
-    const [config, next] = [makeConfig(), makeConfig(withOneNode)];
+    const config = makeConfig();
+    const next = makeConfig(withOneNode);
     await records.savePrevious(config, next);
     expect(sent).toEqual([put(pk, { config, next: hashJson(next) })]);
   });

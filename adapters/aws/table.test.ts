@@ -227,7 +227,8 @@ describe('an adoption', () => {
     adoption.parse({ table: 'id', validators: ['hub-1'], without: [], by, atMs });
   test('requires that there is none, or the one that was read', async () => {
     const { sent, check } = checkWith({});
-    const [first, second] = [buildAdoption('alex', 1), buildAdoption('sam', 2)];
+    const first = buildAdoption('alex', 1);
+    const second = buildAdoption('sam', 2);
     expect(await check.adopt(first, undefined)).toBe(true);
     expect(await check.adopt(second, first)).toBe(true);
     expect(getPuts(sent)).toMatchObject([

@@ -25,5 +25,7 @@ export const onlyIf = (text: string, names: string[], values?: Record<string, un
 
 export const ifAbsent = onlyIf('attribute_not_exists(#pk)', ['pk']);
 
-export const ifVersion = (seen: number) =>
-  onlyIf('#version = :seen', ['version'], { ':seen': seen });
+export const ifEqual = (name: string, seen: unknown) =>
+  onlyIf(`#${name} = :seen`, [name], { ':seen': seen });
+
+export const ifVersion = (seen: number) => ifEqual('version', seen);
