@@ -136,7 +136,7 @@ class Engine {
     if (tookMs > limitMs && verdict.kind !== 'hang') {
       ({ verdict, tookMs, cpuMs } = await this.#timed(input));
     }
-    const spent = tookMs > limitMs && (cpuMs > limitMs / 2 || tookMs > 10 * limitMs);
+    const spent = tookMs > limitMs && (cpuMs > limitMs || tookMs > 10 * limitMs);
     if (spent && verdict.kind !== 'hang') {
       return {
         kind: 'hang',

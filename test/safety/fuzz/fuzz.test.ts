@@ -1,5 +1,5 @@
 import './quiet.ts';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { BatonError } from '../../../core/errors.ts';
 import { fuzz, type FailureKind } from './engine.ts';
 import { Random } from './random.ts';
@@ -119,6 +119,21 @@ describe('the harness', () => {
     });
     expect(again).toMatchObject({ inputs: 1, failures: [{ kind, input: found?.input }] });
   });
+  test.each([
+    { cpuMs: 40, elapsedMs: 200, hangs: 0 },
+    { cpuMs: 60, elapsedMs: 200, hangs: 1 },
+    { cpuMs: 1, elapsedMs: 600, hangs: 1 },
+  ])(
+    'with a budget of 50 ms, $cpuMs ms of CPU in $elapsedMs ms count as $hangs hangs',
+    async ({ cpuMs, elapsedMs, hangs }) => {
+      onTestFinished(() => void vi.restoreAllMocks());
+      let nowMs = 0;
+      vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+      vi.spyOn(process, 'cpuUsage').mockReturnValue({ user: cpuMs * 1_000, system: 0 });
+      const slow = toTarget(() => (nowMs += elapsedMs));
+      expect((await fuzz(slow, { inputs: 1, seed: 1 })).failures).toHaveLength(hangs);
+    },
+  );
   test('finds an unhandled rejection', async () => {
     const report = await fuzz(
       toTarget((text) => {
