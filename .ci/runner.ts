@@ -29,6 +29,8 @@ export interface FinishedJob extends JobResult {
 }
 
 const maxLinesOnSuccess = 60;
+/** A CI service may keep only the end of a run's output. */
+const maxLinesInSummary = 10;
 
 const formatTime = (ms: number): string => {
   const seconds = Math.round(ms / 1_000);
@@ -88,9 +90,10 @@ export const summarize = (
   const row = (name: string, ms: number): string =>
     `${name.padEnd(14)} ${formatTime(ms).padStart(6)}`;
   const failed = jobs.filter((job) => job.failed > 0);
-  const failures = failed.flatMap(({ part, command, log, errors }) => [
+  const failures = failed.flatMap(({ part, command, log, errors, output }) => [
     `FAILED ${part}: ${command} (log: ${log})`,
     ...errors.map((error) => `  ${error}`),
+    ...(output.match(/.+/g) ?? []).slice(-maxLinesInSummary).map((line) => `  | ${line}`),
   ]);
   const table = [...Map.groupBy(jobs, ({ part }) => part)].map(([part, list]) => {
     const startMs = Math.min(...list.map((job) => job.startMs));

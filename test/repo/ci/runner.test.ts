@@ -53,6 +53,11 @@ test('a failing job fails the run, and all later jobs still run', async () => {
   expect(text).toMatch(/FAILED first: exit 7 \(log: .*first-1.log\)\n {2}exit code 7, expected 0/);
 });
 
+test("the summary repeats the end of a failed job's output", async () => {
+  const { text } = await run({ part: [{ command: 'seq 100; false' }, { command: 'seq 200' }] });
+  expect(text).toMatch(/expected 0\n {2}\| 91\n( {2}\| \d+\n){8} {2}\| 100\nnpm/);
+});
+
 const control = { exitCode: 1, output: /^Violated/m };
 
 test.each<[string, () => CiJob, string]>([

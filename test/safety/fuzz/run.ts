@@ -66,15 +66,17 @@ for (const [index, target] of chosen.entries()) {
   print(
     `${target.name.padEnd(20)} ${report.inputs} inputs: ${accepted} accepted, ${refused} refused, ${report.failures.length} failed, ${secondsSince(fromMs)} s`,
   );
+}
+for (const report of reports) {
   const firsts = new Map(
     report.failures.map((failure) => [failure.detail.slice(0, 30), failure] as const).reverse(),
   );
-  for (const { kind, input, detail, shown } of firsts.values()) {
+  for (const { kind, target, input, detail, shown } of firsts.values()) {
     print(
       [
         `  ${kind.toUpperCase()} ${detail.split('\n').slice(0, 6).join('\n').slice(0, 900)}`,
         `    input: ${shown}`,
-        `    npm run fuzz -- --target ${target.name} --seed ${seed} --only ${input}`,
+        `    npm run fuzz -- --target ${target} --seed ${seed} --only ${input}`,
       ].join('\n'),
     );
   }
