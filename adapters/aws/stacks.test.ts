@@ -184,7 +184,24 @@ describe('a failed operation', () => {
   test('names a resource that failed without a reason', async () => {
     const events = { StackEvents: [event('Table', 'UPDATE_FAILED')] };
     const { stacks } = stacksWith(created, {}, inStatus('UPDATE_ROLLBACK_COMPLETE'), events);
-    await expect(deploy(stacks)).rejects.toThrow('is UPDATE_ROLLBACK_COMPLETE; Table');
+    await expect(deploy(stacks)).rejects.toMatchObject(
+      setupFailed('stack prod is UPDATE_ROLLBACK_COMPLETE; Table: UPDATE_FAILED'),
+    );
+  });
+  test('ignores a failure of an earlier operation', async () => {
+    const StackEvents = [
+      event('prod', 'UPDATE_IN_PROGRESS', 'User Initiated'),
+      event('Table', 'UPDATE_FAILED', 'an old reason'),
+    ];
+    const rolledBack = inStatus('UPDATE_ROLLBACK_COMPLETE');
+    const { stacks } = stacksWith(created, {}, rolledBack, { StackEvents });
+    await expect(deploy(stacks)).rejects.toMatchObject(
+      setupFailed('stack prod is UPDATE_ROLLBACK_COMPLETE'),
+    );
+  });
+  test('says so if the stack was deleted in the meantime', async () => {
+    const { stacks } = stacksWith(missing, {}, missing, missing);
+    await expect(deploy(stacks)).rejects.toMatchObject(setupFailed('stack prod is deleted'));
   });
   test('reports only the status if the events cannot be read', async () => {
     const failures = captureFailures();

@@ -5,6 +5,7 @@ import {
   DescribeStackEventsCommand,
   DescribeStacksCommand,
   UpdateStackCommand,
+  type StackEvent,
   type UpdateStackInput,
 } from '@aws-sdk/client-cloudformation';
 import { type Clock, durationMs } from '../../core/safety/time.ts';
@@ -33,6 +34,17 @@ const isValidationError = (error: unknown, text: string): boolean =>
 
 const isSettled = (stack: DeployedStack | undefined): boolean =>
   !stack?.status.endsWith('_IN_PROGRESS');
+
+/** @param events Newest first. Each operation starts with one whose reason is "User Initiated". */
+const formatCause = (events: readonly StackEvent[]): string => {
+  for (const { LogicalResourceId, ResourceStatus, ResourceStatusReason: reason } of events) {
+    if (reason === 'User Initiated') break;
+    if (ResourceStatus?.endsWith('_FAILED') && !reason?.includes('cancelled')) {
+      return `; ${LogicalResourceId}: ${reason ?? ResourceStatus}`;
+    }
+  }
+  return '';
+};
 
 /**
  * The CloudFormation stacks of one site. Each method first waits for any operation that an
@@ -145,13 +157,9 @@ export class Stacks {
     const { StackEvents = [] } = await retry(this.#wait(firstReadMs), () =>
       this.#client.send(new DescribeStackEventsCommand({ StackName: name })),
     ).catch(logAndReturn("Reading the stack's events", { StackEvents: undefined }));
-    const cause = StackEvents.find(
-      ({ ResourceStatus, ResourceStatusReason }) =>
-        ResourceStatus?.endsWith('_FAILED') && !ResourceStatusReason?.includes('cancelled'),
-    );
     throw await this.#stackError(
       name,
-      `stack ${name} is ${status}${cause ? `; ${cause.LogicalResourceId}: ${cause.ResourceStatusReason}` : ''}`,
+      `stack ${name} is ${status ?? 'deleted'}${formatCause(StackEvents)}`,
     );
   }
 }
