@@ -188,16 +188,43 @@ describe('a failed operation', () => {
       setupFailed('stack prod is UPDATE_ROLLBACK_COMPLETE; Table: UPDATE_FAILED'),
     );
   });
-  test('ignores a failure of an earlier operation', async () => {
-    const StackEvents = [
-      event('prod', 'UPDATE_IN_PROGRESS', 'User Initiated'),
-      event('Table', 'UPDATE_FAILED', 'an old reason'),
+  test.each(['CREATE', 'UPDATE', 'DELETE'])(
+    'ignores a failure before the last %s',
+    async (operation) => {
+      const StackEvents = [
+        event('prod', `${operation}_IN_PROGRESS`),
+        event('Table', 'UPDATE_FAILED', 'an old reason'),
+      ];
+      const { stacks } = stacksWith(created, {}, inStatus(`${operation}_FAILED`), { StackEvents });
+      await expect(deploy(stacks)).rejects.toMatchObject(
+        setupFailed(`stack prod is ${operation}_FAILED`),
+      );
+    },
+  );
+  test('names the first failure, on a later page than those of the rollback', async () => {
+    const rollback = [
+      event('Role', 'DELETE_FAILED', 'in use'),
+      event('Role', 'DELETE_IN_PROGRESS'),
     ];
-    const rolledBack = inStatus('UPDATE_ROLLBACK_COMPLETE');
-    const { stacks } = stacksWith(created, {}, rolledBack, { StackEvents });
+    const creation = [
+      event('Table', 'CREATE_FAILED', 'baton already exists'),
+      event('Topic', 'CREATE_FAILED', 'Resource creation cancelled'),
+      event('Hook'),
+    ];
+    const pages = [{ StackEvents: rollback, NextToken: 'next' }, { StackEvents: creation }];
+    const { sent, stacks } = stacksWith(missing, {}, inStatus('ROLLBACK_FAILED'), ...pages);
     await expect(deploy(stacks)).rejects.toMatchObject(
-      setupFailed('stack prod is UPDATE_ROLLBACK_COMPLETE'),
+      setupFailed('stack prod is ROLLBACK_FAILED; Table: baton already exists'),
     );
+    expect(sent.at(-1)).toEqual(request('DescribeStackEvents', { NextToken: 'next' }));
+  });
+  test('reads at most 15 pages of events', async () => {
+    const pages = repeat(20, { NextToken: 'next' });
+    const { sent, stacks } = stacksWith(missing, {}, inStatus('ROLLBACK_FAILED'), ...pages);
+    await expect(deploy(stacks)).rejects.toMatchObject(
+      setupFailed('stack prod is ROLLBACK_FAILED'),
+    );
+    expect(sent.slice(3)).toHaveLength(15);
   });
   test('says so if the stack was deleted in the meantime', async () => {
     const { stacks } = stacksWith(missing, {}, missing, missing);
@@ -209,6 +236,8 @@ describe('a failed operation', () => {
     await expect(stacks.delete('prod')).rejects.toMatchObject(
       setupFailed('stack prod is DELETE_FAILED'),
     );
-    expect(failures).toEqual([{ action: "Reading the stack's events", error: 'AccessDenied' }]);
+    expect(failures).toEqual([
+      { action: 'Reading the events of stack prod', error: 'AccessDenied' },
+    ]);
   });
 });

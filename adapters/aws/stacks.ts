@@ -2,16 +2,14 @@ import {
   type CloudFormationClient,
   CreateStackCommand,
   DeleteStackCommand,
-  DescribeStackEventsCommand,
   DescribeStacksCommand,
   UpdateStackCommand,
-  type StackEvent,
   type UpdateStackInput,
 } from '@aws-sdk/client-cloudformation';
 import { type Clock, durationMs } from '../../core/safety/time.ts';
 import { BatonError } from '../../core/errors.ts';
-import { logAndReturn } from '../os/failure-log.ts';
 import { poll, retry, type Wait } from './poll.ts';
+import { findFailureCause } from './stack-events.ts';
 
 type Values = Readonly<Record<string, string | undefined>>;
 
@@ -34,17 +32,6 @@ const isValidationError = (error: unknown, text: string): boolean =>
 
 const isSettled = (stack: DeployedStack | undefined): boolean =>
   !stack?.status.endsWith('_IN_PROGRESS');
-
-/** @param events Newest first. Each operation starts with one whose reason is "User Initiated". */
-const formatCause = (events: readonly StackEvent[]): string => {
-  for (const { LogicalResourceId, ResourceStatus, ResourceStatusReason: reason } of events) {
-    if (reason === 'User Initiated') break;
-    if (ResourceStatus?.endsWith('_FAILED') && !reason?.includes('cancelled')) {
-      return `; ${LogicalResourceId}: ${reason ?? ResourceStatus}`;
-    }
-  }
-  return '';
-};
 
 /**
  * The CloudFormation stacks of one site. Each method first waits for any operation that an
@@ -154,12 +141,9 @@ export class Stacks {
   async #require(name: string, expectedStatus: string | undefined): Promise<void> {
     const status = (await this.#awaitSettled(name))?.status;
     if (status === expectedStatus) return;
-    const { StackEvents = [] } = await retry(this.#wait(firstReadMs), () =>
-      this.#client.send(new DescribeStackEventsCommand({ StackName: name })),
-    ).catch(logAndReturn("Reading the stack's events", { StackEvents: undefined }));
-    throw await this.#stackError(
-      name,
-      `stack ${name} is ${status ?? 'deleted'}${formatCause(StackEvents)}`,
-    );
+    const source = { client: this.#client, wait: this.#wait(firstReadMs) };
+    const cause = await findFailureCause(source, name);
+    const headline = `stack ${name} is ${status ?? 'deleted'}`;
+    throw await this.#stackError(name, cause ? `${headline}; ${cause.details}` : headline);
   }
 }

@@ -178,3 +178,11 @@ test('names the first failure of the last update, and none of an earlier one', a
   expect(text).toContain('WatchFunction: MemorySize is too high.');
   expect(exitCode).toBe(0);
 });
+
+test('names the status of a resource that failed without a reason', async () => {
+  const { text } = await run({
+    stack: { ...healthy.stack, StackStatus: 'UPDATE_ROLLBACK_COMPLETE' },
+    events: [{ LogicalResourceId: 'Topic', ResourceStatus: 'UPDATE_FAILED' }],
+  });
+  expect(text).toContain('Topic: UPDATE_FAILED');
+});
