@@ -3,6 +3,7 @@ import {
   CST,
   isAlias,
   isCollection,
+  isMap,
   isNode,
   isPair,
   isScalar,
@@ -11,6 +12,7 @@ import {
   visit,
   type Document,
   type YAMLError,
+  type YAMLMap,
 } from 'yaml';
 import { maxValidatorsPerFile } from '../../core/config/config.ts';
 import { maxNesting } from '../../core/config/field-error.ts';
@@ -18,11 +20,8 @@ import { tooManyValidators } from '../../core/config/validators-file.ts';
 
 /** Turns untrusted text into a YAML document, within limits. No message quotes a value. */
 
-/**
- * The limit on key comparisons in the whole file. Each key of a map is compared with those before
- * it.
- */
-const maxCompared = 1_000_000;
+/** Far more than any section has. */
+const maxKeysPerMap = 1_500;
 /** The limit on values in the file, with every alias expanded. */
 const maxValues = 1_000_000;
 
@@ -47,7 +46,6 @@ const checkLayout =
 /** The library's messages assume that the reader knows YAML's grammar, and some quote the text. */
 const syntaxProblems: Partial<Record<YAMLError['code'], readonly [string, string]>> = {
   TAB_AS_INDENT: ['the line is indented with a tab', 'Indent with spaces.'],
-  DUPLICATE_KEY: ['this field appears twice in its section', 'Remove one of them.'],
   BAD_DQ_ESCAPE: [
     'this backslash does not start a valid escape',
     'Write it twice, or use single quotes.',
@@ -139,10 +137,25 @@ const countValues = (node: unknown, anchors: Map<string, number>): number => {
 
 const getOffset = (node: unknown): number => (isNode(node) ? (node.range?.[0] ?? 0) : 0);
 
+/** Replaces the library's check for duplicates, which compares each key with every other. */
+const checkKeys = (map: YAMLMap): void => {
+  const seen = new Set<unknown>();
+  for (const key of map.items.map((pair) => pair.key).filter(isScalar)) {
+    if (seen.has(key.value)) {
+      const message = 'this field appears twice in its section';
+      throw new YamlProblem(getOffset(key), message, 'Remove one of them.');
+    }
+    if (seen.add(key.value).size > maxKeysPerMap) {
+      throw new YamlProblem(getOffset(key), 'a map has too many keys', wrongFile, false);
+    }
+  }
+};
+
 /** Refuses what `toJS` would fail on without a position, and keeps text that looks like a number. */
 const checkNodes = (document: Document): void => {
   const anchors = new Set<string>();
   visit(document, (_, node, path) => {
+    if (isMap(node)) checkKeys(node);
     if (isAlias(node) && !anchors.has(node.source)) {
       const fix = 'Define it above with &NAME, or put the value in quotes.';
       throw new YamlProblem(getOffset(node), 'this alias has no anchor', fix);
@@ -162,23 +175,14 @@ const checkNodes = (document: Document): void => {
 };
 
 /**
- * Without its limits, a few hundred characters of nested keys or a very large map would take the
- * library minutes.
+ * Without its limits, a few hundred characters of nested keys would take the library minutes.
  * @throws YamlProblem.
  */
 export const composeDocument = (text: string): Document => {
-  let compared = 0;
-  const uniqueKeys = (earlier: unknown, key: unknown): boolean =>
-    (compared += 1) > maxCompared ||
-    earlier === key ||
-    (isScalar(earlier) && isScalar(key) && earlier.value === key.value);
-  const composer = new Composer({ uniqueKeys, merge: true });
+  const composer = new Composer({ uniqueKeys: false, merge: true });
   const [document, second] = composer.compose(readTokens(text), true, text.length);
   if (!document) throw new YamlProblem(0, 'it has no document', wrongFile);
   const [error] = document.errors;
-  if (error?.code === 'DUPLICATE_KEY' && compared > maxCompared) {
-    throw new YamlProblem(error.pos[0], 'a map has too many keys', wrongFile, false);
-  }
   if (error) throw explainError(error);
   if (second) {
     const fix = 'Remove the line "---", and list all validators in one document.';

@@ -14,9 +14,17 @@ describe('the text of validators.yaml', () => {
     );
     expect(() => parseYaml('? [a]\n: b', 'f')).toThrow(refused('a key is not plain text'));
   });
-  test('a map with very many keys is refused, because each is compared with all before it', () => {
+  test('a map with very many keys is refused', () => {
     const keys = Array.from({ length: 4_000 }, (_, index) => `k${index}: 1`).join('\n');
     expect(() => parseYaml(keys, 'f')).toThrow(refused('a map has too many keys'));
+  });
+  test('the limit on keys applies to each map, not to the file', () => {
+    const map = Object.fromEntries(Array.from({ length: 1_000 }, (_, index) => [`k${index}`, 1]));
+    expect(parseYaml(JSON.stringify([map, map, map]), 'f')).toEqual([map, map, map]);
+  });
+  test('a map may merge twice and override a merged key', () => {
+    const text = 'a: &a {x: 1}\nb: &b {y: 2}\nc: {<<: *a, <<: *b, x: 3}';
+    expect(parseYaml(text, 'f')).toMatchObject({ c: { x: 3, y: 2 } });
   });
   test('a duplicate key and a second document are refused', () => {
     expect(() => parseYaml('a: 1\na: 2', 'f')).toThrow(refused('appears twice'));

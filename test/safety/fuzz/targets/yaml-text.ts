@@ -84,9 +84,8 @@ const styles = [
 export const yamlText = target<Input>({
   name: 'validators-yaml',
   about: 'cli/shared/yaml.ts parseYaml (the YAML library and its limits), then parseValidatorsFile',
-  // The library reads about a megabyte in a second. It also compares each key of a map with every
-  // other, which takes 150 ms for 1,000 keys on a slow core.
-  budgetMs: ({ text }) => Math.max(1_000, text.length / 200),
+  // The library reads about a megabyte in a second.
+  budgetMs: ({ text }) => Math.max(250, text.length / 200),
   make: (random, valid) => {
     if (!valid && random.once(400)) {
       return {
