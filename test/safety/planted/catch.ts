@@ -106,13 +106,18 @@ const parseTestReport = (json: string): CatcherResult => {
     : inconclusive('no test ran');
 };
 
-const runTestFile = async (copy: string, file: string): Promise<CatcherResult> => {
+const runTestFile = async (
+  copy: string,
+  file: string,
+  ...flags: string[]
+): Promise<CatcherResult> => {
   const report = join(copy, '.planted-report.json');
   rmSync(report, { force: true });
   const { output } = await runNode(copy, [
     'node_modules/vitest/vitest.mjs',
     'run',
     file,
+    ...flags,
     '--reporter=json',
     `--outputFile=${report}`,
   ]);
@@ -127,7 +132,10 @@ export const runCatcher = async (catcher: Catcher, copy: string): Promise<Catche
       );
     case 'sim':
       return parseSimulatorOutput(await runNode(copy, ['test/safety/sim/run.ts', ...catcher.args]));
-    case 'test':
-      return runTestFile(copy, catcher.file);
+    case 'test': {
+      // One failed assertion is enough. After any other failure, a later test may still have one.
+      const result = await runTestFile(copy, catcher.file, '--bail=1');
+      return result.outcome === 'inconclusive' ? runTestFile(copy, catcher.file) : result;
+    }
   }
 };
