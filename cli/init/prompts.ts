@@ -47,8 +47,14 @@ export interface Entry extends Choices {
 }
 
 const minVantages = 2;
-/** Solana's guard waits for quiet slots before it reports a stop. */
-const chainTiming: Readonly<Record<string, Choices['timing']>> = { solana: { stopMs: 5_000 } };
+
+const proposeTiming = (chain: ChainConfig): Choices['timing'] => {
+  // Solana's guard waits for quiet slots before it reports a stop.
+  if (chain.kind === 'solana') return { stopMs: 5_000 };
+  // Prysm encrypts its wallet again before it confirms that a key is deleted.
+  if (chain.kind === 'ethereum' && chain['mode'] === 'keymanager') return { stopMs: 7_000 };
+  return undefined;
+};
 
 /** An endpoint that does not respond may be one that only the stack can reach. */
 const checkVantage = async (
@@ -102,7 +108,7 @@ const promptVantages = async (
 
 const proposeChoices = (entry: Entry, approver: string | undefined): Choices => {
   const { verdict } = entry.policy ?? {};
-  const timing = { ...chainTiming[entry.chain.kind], ...entry.timing };
+  const timing = { ...proposeTiming(entry.chain), ...entry.timing };
   return {
     policy: {
       mode: 'approve',

@@ -189,7 +189,7 @@ describe('offline', () => {
   });
 
   const ethereum = { ...offline, Network: 'hoodi', 'BLS public keys': blsKey };
-  test('mode keymanager asks for the client’s API, and sets the fee recipient', async () => {
+  test('mode keymanager asks for the client’s API, and sets the fee recipient and the stop time', async () => {
     const { printed } = await run({
       ...ethereum,
       'Mode, signer': 'keymanager',
@@ -199,6 +199,7 @@ describe('offline', () => {
     });
     expect(printed).toContain('keymanager: Baton imports the keys');
     expect(readGuard('amber')).toMatchObject({
+      timing: { stopMs: 7_000 },
       chain: {
         keymanager: {
           tokenFile: null,
