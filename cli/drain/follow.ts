@@ -3,9 +3,19 @@ import { isRefusal } from '../../adapters/aws/poll.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { getDecisionCommands } from '../../core/approvals/decision.ts';
-import { getDrainProgress, type DrainProgress } from '../../core/drain/progress.ts';
+import {
+  getDrainProgress,
+  type DrainFacts,
+  type DrainProgress,
+} from '../../core/drain/progress.ts';
 import { findDrain, type DrainRecord } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
+import { getMoveExecution } from '../../core/failover/batch.ts';
+import {
+  listUnrecordedEnds,
+  toExecutionStatus,
+  type ExecutionStatuses,
+} from '../../core/reconcile/executions.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -29,13 +39,34 @@ const pollMs = durationMs(1_000);
 const readMs = durationMs(60_000);
 /** Longer than a list may run. */
 const maxPolls = 108_000;
-/** How often to look for what rarely happens: a stopped Watch, or a move's own request. */
+/** How often to look for what is rare: a stopped Watch or execution, or a move's own request. */
 const pollsPerSlowCheck = 10;
 const reportAfterFailures = 5;
 const concurrency = 20;
 
-/** @throws BatonError MoveUnknown, LeaseUnreachable or LeaseInvalid. */
-export const readListState = async (context: Context, id: BatchId): Promise<ListState> => {
+const addUnrecordedEnds = (facts: DrainFacts, statuses: ExecutionStatuses): DrainFacts => {
+  const moves = new Map(facts.moves);
+  for (const move of facts.batch.moves) {
+    const execution = getMoveExecution(facts.batch, move);
+    const status = statuses.get(execution);
+    const known = moves.get(move.validator);
+    if (!status || !known?.lease) continue;
+    const journal = { lease: known.lease, attempts: known.attempt ? [known.attempt] : [] };
+    const [attempt] = listUnrecordedEnds(journal, new Map([[execution, status]]));
+    if (attempt) moves.set(move.validator, { ...known, attempt });
+  }
+  return { ...facts, moves };
+};
+
+/**
+ * @param statuses are older than this read, so the leases show all that an ended execution did.
+ * @throws BatonError MoveUnknown, LeaseUnreachable or LeaseInvalid.
+ */
+export const readListState = async (
+  context: Context,
+  id: BatchId,
+  statuses: ExecutionStatuses = new Map(),
+): Promise<ListState> => {
   const signal = context.clock.timeout(readMs);
   setMaxListeners(0, signal);
   const record = await context.records.drains.read(signal);
@@ -46,7 +77,25 @@ export const readListState = async (context: Context, id: BatchId): Promise<List
     });
   }
   const facts = await readDrainFacts(context, { record, drain }, signal);
-  return { record, progress: getDrainProgress(facts) };
+  return { record, progress: getDrainProgress(addUnrecordedEnds(facts, statuses)) };
+};
+
+/**
+ * An execution that is aborted or cannot reach the table records no end. Watch records it instead,
+ * but only while the list runs.
+ */
+const readRemainingExecutions = async (
+  { workflow, clock }: Context,
+  { drain, moves }: DrainProgress,
+): Promise<ExecutionStatuses> => {
+  const moving = drain.end ? moves.filter(({ state }) => state === 'moving') : [];
+  const entries = await mapConcurrently(moving, concurrency, async ({ execution }) => {
+    const found = await workflow
+      .find(execution, clock.timeout(readMs))
+      .catch(logAndReturn(`Reading the execution ${execution}`, undefined));
+    return found ? [[execution, toExecutionStatus(found, clock.epochMs())] as const] : [];
+  });
+  return new Map(entries.flat());
 };
 
 /** After a failure, the other moves of its wave still finish. */
@@ -136,10 +185,11 @@ export const followList = async (
   };
   const follower = { context, getName, signal, printOnce };
   let state: ListState | undefined;
+  let statuses: ExecutionStatuses = new Map();
   let failures: BatonError[] = [];
   for (let poll = 1; ; poll += 1) {
     try {
-      state = await readListState(context, id);
+      state = await readListState(context, id, statuses);
       failures = [];
       const { progress } = state;
       reportMoves(follower, progress);
@@ -147,7 +197,10 @@ export const followList = async (
       if (progress.approval && !progress.drain.end) {
         await reportQuestion(follower, progress.approval, { isForList: true });
       }
-      if (poll % pollsPerSlowCheck === 0) await runSlowChecks(follower, progress);
+      if (poll % pollsPerSlowCheck === 0) {
+        await runSlowChecks(follower, progress);
+        statuses = new Map([...statuses, ...(await readRemainingExecutions(context, progress))]);
+      }
     } catch (error) {
       if (!(error instanceof BatonError) || error.code !== 'LeaseUnreachable') throw error;
       if (isRefusal(error)) throw error;

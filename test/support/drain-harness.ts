@@ -8,6 +8,7 @@ import {
   type Drain,
   type DrainEnd,
 } from '../../core/drain/record.ts';
+import type { Attempt } from '../../core/failover/attempts.ts';
 import { getMoveExecution, type Batch, type BatchMove } from '../../core/failover/batch.ts';
 import { validatorId, type NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -86,15 +87,29 @@ export const settleMoves = async (count?: number): Promise<void> => {
   }
 };
 
-export const failMove = async (index: number, what: string, next: string): Promise<void> => {
+/** Writes a move's journal entry, and returns the name of its execution. */
+export const recordMove = async (index: number, end?: Attempt['end']): Promise<string> => {
   const { batch } = await readLatestList();
   const move = batch.moves[index] as BatchMove;
+  const execution = getMoveExecution(batch, move);
   await records().journal.recordAttempt(move.validator, {
-    execution: getMoveExecution(batch, move),
+    execution,
     startedMs: nowMs,
     askedBy: batch.requester,
     reason: batch.reason,
-    end: { name: 'Refused', atMs: nowMs, what, next, answeredBy: [], downMs: null },
+    ...(end && { end }),
+  });
+  return execution;
+};
+
+export const failMove = async (index: number, what: string, next: string): Promise<void> => {
+  await recordMove(index, {
+    name: 'Refused',
+    atMs: nowMs,
+    what,
+    next,
+    answeredBy: [],
+    downMs: null,
   });
 };
 

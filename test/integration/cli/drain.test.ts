@@ -13,6 +13,7 @@ import {
   batonTable,
   batonText,
   createTestContext,
+  executions,
   expectError,
   hub,
   interruptNow,
@@ -33,6 +34,7 @@ import {
   putLease,
   putValidator,
   readLatestList,
+  recordMove,
   requestApproval,
   settleMoves,
   startAllWaves,
@@ -218,6 +220,26 @@ describe('following', () => {
     expect(await batonText('drain', 'amber', '--yes')).toBe(6);
     expect(text).toContain('hub-3 signs on birch.');
   });
+
+  test.each([
+    ['stopped', 'FAILED', 'hub-3 did not move to birch: It ended as TakeTermFailed'],
+    ['cancelled', 'ABORTED', 'hub-3 did not move to birch: It ended as Aborted'],
+    ['stopped', 'RUNNING', 'hub-3 signs on birch.'],
+  ] as const)(
+    'a %s drain reports a move that is %s and recorded no end',
+    async (state, status, line) => {
+      const endEarly = async (): Promise<void> => {
+        await startAllWaves();
+        await settleMoves(2);
+        const found = { status, error: 'TakeTermFailed' };
+        executions.set(await recordMove(2), { found, events: [] });
+        await endList(state);
+      };
+      onEachPoll(endEarly, ...Array.from({ length: 15 }, () => () => undefined), settleMoves);
+      expect(await batonText('drain', 'amber', '--yes')).toBe(6);
+      expect(text).toContain(line);
+    },
+  );
 
   test('Ctrl-C stops nothing, and the same command attaches without a question', async () => {
     onEachPoll(interruptNow);
