@@ -18,6 +18,9 @@ const long = [
   'test/integration/cli/recover*.slow.test.ts',
 ];
 
+/** Its 24 guards and their functions need two cores to themselves. */
+const fleet = ['test/integration/drill/drain.slow.test.ts'];
+
 const quiet = { setupFiles: ['test/support/quiet-log.ts'], testTimeout: 120_000 };
 // Sharing the loaded modules between files halves the time, so no test may leave state in a module.
 const shared = { ...quiet, isolate: false };
@@ -59,7 +62,8 @@ export default defineConfig({
           ...slow,
         },
       },
-      { test: { name: 'long', include: long, ...slow } },
+      { test: { name: 'long', include: long, exclude: fleet, ...slow } },
+      { test: { name: 'fleet', include: fleet, sequence: { groupOrder: 1 }, ...slow } },
       {
         test: {
           name: 'browser',

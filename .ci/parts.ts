@@ -160,6 +160,12 @@ export const fullParts: readonly CiPart[] = [
     jobs: [{ ...alone('vitest run --project long'), vitest: true }],
   },
   {
+    name: 'fleet',
+    description: "drains and returns of the tutorial's 12 validators on the local cloud",
+    needs: [],
+    jobs: [{ ...alone('vitest run --project fleet'), vitest: true }],
+  },
+  {
     name: 'machines',
     description: '90 more seeds of drains, lost machines and capacities',
     needs: [],

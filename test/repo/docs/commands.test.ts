@@ -82,7 +82,7 @@ describe('scripts that the documents name', () => {
     lock: 'infra/build/lock.test.ts',
     schema: 'test/repo/docs/schema.test.ts',
     cost: 'test/repo/docs/cost.test.ts',
-    // CI runs this script's two projects as separate parts.
+    // CI runs this script's projects as separate parts.
     'test:slow': 'test/repo/ci/parts.test.ts',
     baton: 'test/repo/docs/run.slow.test.ts',
     'bench:chain': 'test/repo/bench/chain.test.ts',
