@@ -10,12 +10,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createServer } from 'node:net';
-import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
+import { lowerPriority } from '../priority.ts';
 
 /**
  * A fake systemd for one sandbox node: units with restart, BindsTo, mask, and kill by process
@@ -118,17 +118,6 @@ const onExit = async (unit: Unit, code: number | null): Promise<void> => {
   if (!unit.wanted || unit.child !== null) return;
   unit.restarts += 1;
   if (!launch(unit)) setState(unit, finalState);
-};
-
-const lowerPriority = (pid: number, nice: number): void => {
-  try {
-    setPriority(pid, nice);
-    // Linux may share the CPU by session first, and each unit has its own.
-    const session = `/proc/${pid}/autogroup`;
-    if (existsSync(session)) writeFileSync(session, String(nice));
-  } catch {
-    // The unit has exited, or the kernel limits such changes. It then keeps its priority.
-  }
 };
 
 const launch = (unit: Unit): boolean => {
