@@ -104,6 +104,8 @@ export interface CloudOptions {
   /** Authorizes every call before it is served. */
   readonly onCall?: OnCall;
   readonly pace?: CloudPace;
+  /** Lowers the CPU priority of the functions' processes. */
+  readonly nice?: number | undefined;
   /** Receives every message on the topic. */
   readonly onPublish?: (message: Published) => void;
   /** Slack's URL, and the content of its parameter. */
@@ -333,6 +335,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
         name,
         file: bundles.find((bundle) => bundle.name === name)?.file ?? '',
         exported,
+        nice: options.nice,
         env: {
           ...variables,
           ...endpoints,

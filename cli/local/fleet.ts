@@ -81,9 +81,10 @@ const largeFleetTiming = {
   stopMs: 5_000,
   leaseMs: 30_000,
   fencePollMs: 1_000,
-  softFenceMs: 10_000,
-  powerOffAfterMs: 20_000,
-  fenceDeadlineMs: 60_000,
+  // All guards of a wave stop at once. On two slow cores, shorter waits end in a power cut.
+  softFenceMs: 25_000,
+  powerOffAfterMs: 45_000,
+  fenceDeadlineMs: 120_000,
 };
 /** Every guard and function waits for this process's table, so it must win the CPU over them. */
 const largeFleetNice = 8;
@@ -168,6 +169,8 @@ export const startFleet = async (
   options: FleetOptions,
 ): Promise<RunningFleet> => {
   const { dir, clock, progress, addCleanup } = options;
+  const isSmall = fleet.flatMap(({ nodes }) => nodes).length <= maxSmallFleetNodes;
+  const nice = isSmall ? undefined : largeFleetNice;
   const slack = await startDrillSlack(clock);
   addCleanup(() => slack.server.close());
   const sandboxes = new Map<string, NodeSandbox>();
@@ -175,6 +178,7 @@ export const startFleet = async (
     dir,
     clock,
     machines: sandboxes,
+    nice,
     artifacts: await buildArtifacts({ slack: true }),
     slack: { url: slack.server.url, parameter: slack.parameter },
     onPublish: ({ subject, message }) => progress(`\n${subject}\n${message}`),
@@ -217,7 +221,6 @@ export const startFleet = async (
   }
 
   progress('Enrolling the fleet.');
-  const isSmall = fleet.flatMap(({ nodes }) => nodes).length <= maxSmallFleetNodes;
   const timing = options.timing ?? (isSmall ? smallFleetTiming : largeFleetTiming);
   const custodian = cloudContext(cloud, operatorArns.custodian, createSilentOutput(progress));
   await enrolAll(custodian, validators, { dir, timing });
@@ -232,7 +235,7 @@ export const startFleet = async (
           guarded: true,
           deployment: cloud.deployment,
           main,
-          nice: isSmall ? undefined : largeFleetNice,
+          nice,
           guard: { timing, custody: spec.custody },
         });
         [...machines.values()].find(({ id }) => id === node.id)?.add({ node, chain, units });

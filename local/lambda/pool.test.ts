@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
@@ -7,7 +8,7 @@ import { tempDirForFile } from '../../test/support/temp-dir.ts';
 import { closeServer, listen } from '../loopback.ts';
 import { LambdaPool } from './pool.ts';
 
-/** Where a locally run function's calls to Slack go. */
+/** Where a locally run function's calls to Slack go, and its CPU priority. */
 
 const root = join(import.meta.dirname, '..', '..');
 const requests: string[] = [];
@@ -20,7 +21,9 @@ const file = join(dir, 'asks.mjs');
 // The handler fetches the URL that it is given, and returns the response.
 writeFileSync(
   file,
-  `export const handler = async ({ url }) => {
+  `import { getPriority } from 'node:os';
+  export const priority = async () => getPriority();
+  export const handler = async ({ url }) => {
     const init = { method: 'POST', headers: { authorization: 'Bearer x' }, redirect: 'error' };
     return fetch(url, init).then((response) => response.text(), (error) => 'failed: ' + error.message);
   };`,
@@ -40,13 +43,23 @@ beforeAll(async () => {
   pool = new LambdaPool({
     clock: systemClock,
     logFile: join(dir, 'log'),
-    functions: [spec('with', { LOCAL_SLACK_URL: url }), spec('without', {})],
+    functions: [
+      spec('with', { LOCAL_SLACK_URL: url }),
+      spec('without', {}),
+      { ...spec('normal', {}), exported: 'priority' },
+      { ...spec('nice', {}), exported: 'priority', nice: 19 },
+    ],
   });
   await pool.start();
 });
 afterAll(async () => {
   await pool.close();
   await closeServer(server);
+});
+
+test('lowers the priority of only those functions that ask for it', async () => {
+  expect(await pool.invoke('nice', {})).toEqual({ ok: true, payload: 19 });
+  expect(await pool.invoke('normal', {})).toEqual({ ok: true, payload: getPriority() });
 });
 
 test.each([

@@ -8,6 +8,7 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { closeServer } from '../loopback.ts';
+import { lowerPriority } from '../priority.ts';
 
 /**
  * A local Lambda: each function's real bundle runs in its own processes, driven through the Runtime
@@ -25,6 +26,7 @@ export interface FunctionSpec {
   readonly exported: string;
   readonly env: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
+  readonly nice?: number | undefined;
 }
 
 export interface PoolListener {
@@ -139,6 +141,7 @@ export class LambdaPool {
       // Linux shares the CPU by session, so cold starts in this one would starve the table.
       detached: true,
     });
+    if (child.pid !== undefined && spec.nice !== undefined) lowerPriority(child.pid, spec.nice);
     const sandbox: Sandbox = { id, spec, child, isStarting: true, waiting: null, job: null };
     this.#sandboxes.add(sandbox);
     child.stdin.on('error', () => undefined);
