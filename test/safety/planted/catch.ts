@@ -87,9 +87,9 @@ const vitestReport = z.object({
   ),
 });
 
-/** A failed expectation, a failed property, or a promise that should have been rejected. */
+/** A failed expectation, a failed property, or a promise that was not rejected as expected. */
 const assertionFailure =
-  /^(AssertionError: |Error: Property failed after |Error: promise resolved ".*" instead of rejecting)/;
+  /^(AssertionError: |Error: Property failed after |Error: promise resolved ".*" instead of rejecting|Error: expected .* to throw )/;
 
 const parseTestReport = (json: string): CatcherResult => {
   const suites = vitestReport.parse(JSON.parse(json)).testResults;

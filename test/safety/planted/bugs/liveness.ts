@@ -35,7 +35,7 @@ export const livenessBugs: readonly Bug[] = [
     edits: [
       edit('core/reconcile/decide.ts', "lease?.phase === 'RELEASED' ? null :", 'false ? null :'),
     ],
-    catchers: [replay('switchover', 'task Settle#1=throttled', 'enter Settle#1=stop')],
+    catchers: [replay('switchover', 'task Settle#all=throttled', 'enter Settle#1=stop')],
   },
   {
     name: 'rejoin-is-tried-once',
