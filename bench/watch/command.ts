@@ -55,6 +55,8 @@ const startNetwork = async ({ blockMs, perChain }: CommandCase): Promise<Network
   const startedMs = clock.monotonicMs();
   for (const [index, length] of blockMs.entries()) {
     const chain = createCosmosChain({ chainId: `chain-${index}`, blockMs: length });
+    // The first commit computes the chain's history. Ten of those would make the probes time out.
+    chain.respond({ path: '/commit' }, 0);
     const endpoints = [];
     for (const [position, name] of vantages.entries()) {
       const server = createServer(({ url: path = '/' }, response) => {
