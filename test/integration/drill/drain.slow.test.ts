@@ -155,13 +155,22 @@ describe('a machine with 12 validators', { timeout: 600_000 }, () => {
         await terminal.start(`approve ${validator} --plan ${waiting.plan} --profile alex`).ended;
       }
       expect(hasEnded).toBe(true);
-      expect(Object.keys(await countHolders()).toSorted()).toEqual(['amber', 'cedar']);
+      const { amber = 0, cedar = 0 } = await countHolders();
+      expect(amber + cedar).toBe(12);
     }, patience);
 
     const { code, stdout } = await draining.ended;
     expect(code).toBe(exitCodes.notReached);
     expect(stdout).toContain('amber is NOT safe to reboot');
     await expectAllToSign();
+
+    // The first failure also refuses the moves to cedar that have not taken their term yet.
+    if ((await countHolders())['cedar'] !== 6) {
+      const rest = terminal.start(`${drainAmber} --to cedar`);
+      await terminal.run(`${await readApproval(rest)} --profile alex`);
+      await rest.ended;
+    }
+    expect(await countHolders()).toEqual({ amber: 6, cedar: 6 });
   });
 
   test('takes the validators of a lost machine after one page and one approval', async () => {
