@@ -23,7 +23,11 @@ const fleet = ['test/integration/drill/drain.slow.test.ts'];
 
 const quiet = { setupFiles: ['test/support/quiet-log.ts'], testTimeout: 120_000 };
 // Sharing the loaded modules between files halves the time, so no test may leave state in a module.
-const shared = { ...quiet, isolate: false };
+const shared = {
+  ...quiet,
+  isolate: false,
+  setupFiles: [...quiet.setupFiles, 'test/support/stack-traces.ts'],
+};
 const slow = { ...quiet, testTimeout: 300_000, hookTimeout: 300_000 };
 
 // CONTRIBUTING.md says which npm script runs which tests, and when to use it.
