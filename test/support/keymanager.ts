@@ -386,14 +386,17 @@ export class TestClient {
   /** True if the messages conflict with each other or with the key's history. */
   #conflicts(key: string, { blocks, votes }: Messages): boolean {
     const known = this.#messages.get(key) ?? noMessages;
-    const slots = [...known.blocks.map(({ slot }) => slot), ...blocks.map(({ slot }) => slot)];
-    const isTwice = blocks.some(({ slot }) => slots.filter((item) => item === slot).length > 1);
-    return (
-      isTwice ||
-      votes.some((vote) =>
-        [...known.votes, ...votes].some((item) => item !== vote && isSlashable(item, vote)),
-      )
-    );
+    const slots = new Set(known.blocks.map(({ slot }) => slot));
+    for (const { slot } of blocks) {
+      if (slots.has(slot)) return true;
+      slots.add(slot);
+    }
+    const earlier = [...known.votes];
+    for (const vote of votes) {
+      if (earlier.some((other) => isSlashable(other, vote))) return true;
+      earlier.push(vote);
+    }
+    return false;
   }
 
   #give({ pubkeys }: Body): unknown {
