@@ -27,8 +27,12 @@ import type { WatcherResult } from './watcher.ts';
 
 const root = join(import.meta.dirname, '..', '..');
 const bundle = join(root, '.cache', 'bench', 'watcher.mjs');
-/** The heap that Lambda gives Node with 256 MB of memory. */
-const heapMb = 200;
+/**
+ * Lambda's start script for Node 18 gives a tenth of 256 MB to two semi-spaces, and the rest to the
+ * old space. Without both limits, Node sizes its heap by the memory of this machine.
+ */
+const semiSpaceMb = 12;
+const heapMb = 231;
 
 export interface Size {
   readonly validators: number;
@@ -55,6 +59,8 @@ export const bundleWatcher = async (): Promise<void> => {
     target: 'node24',
     format: 'esm',
     minify: true,
+    sourcemap: true,
+    sourcesContent: false,
     banner,
   });
 };
@@ -105,7 +111,11 @@ const watchWith = async (
   };
   const child = fork(bundle, {
     env,
-    execArgv: [`--max-old-space-size=${heapMb}`],
+    execArgv: [
+      `--max-semi-space-size=${semiSpaceMb}`,
+      `--max-old-space-size=${heapMb}`,
+      '--enable-source-maps',
+    ],
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   });
   pin(child, 0);
