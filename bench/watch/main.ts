@@ -60,7 +60,6 @@ export const bundleWatcher = async (): Promise<void> => {
     format: 'esm',
     minify: true,
     sourcemap: true,
-    sourcesContent: false,
     banner,
   });
 };
