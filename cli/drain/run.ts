@@ -131,8 +131,12 @@ const describeFailure = (
   const isStopped = progress.state === 'stopped' || progress.state === 'cancelled';
   const counts = countMoves(progress);
   const { left, others } = splitObstacles(obstacles);
-  const failed = moves.find(({ state }) => state === 'failed');
-  const remedy = isStopped ? (failed?.next ?? drain.end?.next) : undefined;
+  const failed = moves.filter(({ state }) => state === 'failed');
+  // Other moves of the wave can fail after the one that stopped the list.
+  const cause =
+    failed.find(({ validator }) => drain.end?.message.includes(`The move of ${validator} `)) ??
+    failed[0];
+  const remedy = isStopped ? (cause?.next ?? drain.end?.next) : undefined;
   // When Watch stops a list, its message begins with the count.
   const omitsCount = counts.total === 0 || progress.state === 'stopped';
   const verdict =

@@ -209,6 +209,18 @@ describe('following', () => {
     `);
   });
 
+  test('if several moves fail, the next command is for the one that stopped the drain', async () => {
+    onEachPoll(async () => {
+      await startAllWaves();
+      await settleMoves(1);
+      await failMove(2, 'birch is not ready.', 'baton doctor hub-3');
+      await endList('stopped', 'The move of hub-3 did not succeed: birch is not ready.');
+      await failMove(1, 'The drain has stopped.', 'baton status hub-2');
+    });
+    expect(await batonText('drain', 'amber', '--yes')).toBe(6);
+    expect(text).toContain('did not succeed: birch is not ready.\n    next: baton doctor hub-3\n');
+  });
+
   test('after a failure it waits for the other moves of the wave', async () => {
     const failSecond = async (): Promise<void> => {
       await startAllWaves();
