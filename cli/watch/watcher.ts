@@ -5,6 +5,7 @@ import { emptyHealthRecord, type HealthRecord } from '../../core/health/record.t
 import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { ValidatorHealth } from '../../core/view/health-alerts.ts';
 import { HealthMonitor, type HealthMonitorDeps } from '../../functions/watch/health-monitor.ts';
+import { createTurnScheduler } from './turns.ts';
 import type { WatchView } from './view.ts';
 
 export interface WatcherDeps {
@@ -43,6 +44,7 @@ export class Watcher {
       chains,
       notify,
       load: async (id) => records.get(id),
+      schedule: createTurnScheduler(clock),
     });
   }
 

@@ -22,6 +22,12 @@ import type { VerdictState } from '../../core/watch/verdict.ts';
 import { emptyProbeHistory, probeAndEvaluate, type ProbeHistory } from './probe-history.ts';
 import { getMainDuty, readHealth } from './read-health.ts';
 
+/** Calls `update`, which never rejects, once for each validator. Resolves when all have ended. */
+export type RoundScheduler = (
+  due: readonly MonitoredConfig[],
+  update: (config: MonitoredConfig) => Promise<void>,
+) => Promise<void>;
+
 export interface HealthMonitorDeps {
   readonly clock: Clock;
   readonly chains: Chains;
@@ -33,6 +39,8 @@ export interface HealthMonitorDeps {
   readonly isInactive?: (validator: ValidatorId) => boolean;
   /** The record that the previous watcher saved, if any. After an error, the next round tries again. */
   readonly load: (validator: ValidatorId, signal: AbortSignal) => Promise<HealthRecord | undefined>;
+  /** Without it, all validators of a round start at once. */
+  readonly schedule?: RoundScheduler;
 }
 
 interface Entry {
@@ -82,7 +90,9 @@ export class HealthMonitor {
   ): Promise<void> {
     const ids = new Set(fleet.map(({ id }) => id));
     for (const id of this.#entries.keys()) if (!ids.has(id)) this.#entries.delete(id);
-    await Promise.all(fleet.filter(isDue).map((config) => this.#update(config, round, signal)));
+    const due = fleet.filter(isDue);
+    const update = (config: MonitoredConfig): Promise<void> => this.#update(config, round, signal);
+    await (this.#deps.schedule?.(due, update) ?? Promise.all(due.map(update)));
   }
 
   /** Counts the duties that the failover's own probes saw, for a validator with nodes. */
