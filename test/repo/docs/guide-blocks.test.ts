@@ -1,0 +1,28 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { root } from '../../../adapters/os/installation.ts';
+import { Guide } from '../../support/guide.ts';
+
+/**
+ * Only `.ci/run --full` runs the guides against real clients. This check finds at once an edit
+ * that hides a file or a step which those tests name in a string literal.
+ */
+describe.each(['cosmos', 'ethereum'])('the %s guide', (chain) => {
+  const guide = Guide.read(`docs/guides/${chain}.md`);
+  const source = readFileSync(join(root, `test/system/rig/${chain}-guide.rig.test.ts`), 'utf8');
+  const findNames = (call: RegExp): string[] =>
+    [...source.matchAll(call)].map(({ groups }) => groups?.['name'] ?? '');
+
+  test('shows the files that its rig test reads', () => {
+    const names = findNames(/guide\.file\((['"])(?<name>.+?)\1/g);
+    expect(names).toContain('validators.yaml');
+    for (const name of names) expect(guide.file(name)).not.toBe('');
+  });
+
+  test('has commands under the headings that its rig test follows', () => {
+    const headings = findNames(/(?:guide\.steps|getStep)\((['"])(?<name>.+?)\1/g);
+    expect(headings).not.toEqual([]);
+    for (const heading of headings) expect(guide.steps(heading)).not.toEqual([]);
+  });
+});
