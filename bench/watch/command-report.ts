@@ -67,7 +67,7 @@ export const formatCommandSection = (rows: readonly CommandRow[], caption: strin
     '## baton watch',
     'The built command runs at a terminal, keeps its state file, and is scraped every 15 s. Each simulated Cosmos SDK chain has 180 validators and two vantages on loopback, without TLS.',
     '*First table* is the time from the start of the process to the first verdict on the screen. The other figures cover the minute after a warm-up, and five minutes for the last row; peak memory covers the whole run.',
-    'Requests are counted at the busier vantage, and include duty health. Reading every commit takes at least 1.',
+    'Requests are counted at the busier vantage, and include duty health. Reading every commit takes at least 1. The rows with one chain leave out the refresh of its parameters, about 7 requests every ten minutes.',
     '',
     formatCommandTable(rows),
     '',

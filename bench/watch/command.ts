@@ -40,6 +40,9 @@ const scrapeMs = 15_000;
 const warmUpMs = durationMs(10_000);
 /** Linux reports CPU time in these units on every architecture. */
 const ticksPerSecond = 100;
+/** The watch reads a chain's parameters again at each multiple of this; see chain-facts.ts. */
+const refreshPeriodMs = 600_000;
+const maxStartMs = 10_000;
 
 interface Network {
   readonly validators: readonly object[];
@@ -93,7 +96,16 @@ const findFreeAddress = async (): Promise<string> => {
   return new URL(url).host;
 };
 
+/** One minute that includes the refresh would count its requests at ten times their rate. */
+const waitPastRefresh = async (seconds: number): Promise<void> => {
+  const untilRefreshMs = refreshPeriodMs - (clock.epochMs() % refreshPeriodMs);
+  if (untilRefreshMs < maxStartMs + warmUpMs + seconds * 1_000)
+    await clock.sleep(durationMs(untilRefreshMs));
+};
+
 export const measureCommand = async (options: CommandCase): Promise<CommandRow> => {
+  // The cases with one chain compare their requests with each other.
+  if (options.blockMs.length === 1) await waitPastRefresh(options.seconds);
   const { validators, servers, requests } = await startNetwork(options);
   const cwd = mkdtempSync(join(tmpdir(), 'baton-bench-'));
   writeFileSync(
