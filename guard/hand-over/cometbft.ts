@@ -15,7 +15,7 @@ import { fromSignState, signStateFormats } from '../../chains/cometbft/sign-stat
 import { StateFile } from '../../chains/watermark-file.ts';
 import { covers, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { isWithin } from '../machine-facts.ts';
-import { readOwned, writeOwned, writePrivate } from './files.ts';
+import { readOwned, writeOwned, writePrivate } from '../../adapters/os/owned-files.ts';
 import { refuse, writeDropIn, type NodeMachine } from './machine.ts';
 import { getKeptFolder, readRecord } from './record.ts';
 

@@ -17,7 +17,8 @@ import {
 } from '../../core/safety/watermark.ts';
 import { readHighestTerm } from '../term-file.ts';
 import * as cometbft from './cometbft.ts';
-import { readOwned, restoreKeyFile } from './files.ts';
+import { readOwned } from '../../adapters/os/owned-files.ts';
+import { restoreKeyFile } from './files.ts';
 import {
   getGuardUnit,
   refuse,

@@ -10,7 +10,8 @@ import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty } from '../../core/safety/watermark.ts';
 import * as cometbft from './cometbft.ts';
-import { asFolderOwner, keepFiles, readOwned } from './files.ts';
+import { asFolderOwner, readOwned } from '../../adapters/os/owned-files.ts';
+import { keepFiles } from './files.ts';
 import { findLoadedKeys } from './key-search.ts';
 import {
   getGuardUnit,

@@ -1,0 +1,79 @@
+import {
+  closeSync,
+  constants,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname } from 'node:path';
+import { durableDisk, syncFolder } from './durable.ts';
+
+/** Root's changes to files in the folders of the validator's user. */
+
+export interface Ownership {
+  readonly uid: number;
+  readonly gid: number;
+  readonly mode: number;
+}
+
+/** Acts as the owner of the file's folder, so that a link there cannot redirect root. */
+export const asFolderOwner = <T>(file: string, action: () => T): T => {
+  const { uid } = statSync(dirname(file));
+  if (process.geteuid?.() !== 0 || uid === 0) return action();
+  process.seteuid?.(uid);
+  try {
+    return action();
+  } finally {
+    process.seteuid?.(0);
+  }
+};
+
+export const readOwned = (file: string): Ownership & { readonly bytes: Buffer } => {
+  const flags = constants.O_RDONLY | constants.O_NONBLOCK;
+  const fd = asFolderOwner(file, () => openSync(file, flags));
+  try {
+    const facts = fstatSync(fd);
+    if (!facts.isFile()) throw new Error(`${file} is not a regular file`);
+    return { bytes: readFileSync(fd), uid: facts.uid, gid: facts.gid, mode: facts.mode & 0o777 };
+  } finally {
+    closeSync(fd);
+  }
+};
+
+/** Replaces the file atomically and durably. */
+export const writeOwned = (file: string, content: Buffer | string, owner: Ownership): void => {
+  const temporary = `${file}.baton-new`;
+  const fd = asFolderOwner(file, () => {
+    rmSync(temporary, { force: true });
+    return openSync(temporary, 'wx', 0o600);
+  });
+  try {
+    writeFileSync(fd, content);
+    fchownSync(fd, owner.uid, owner.gid);
+    fchmodSync(fd, owner.mode);
+    fsyncSync(fd);
+  } finally {
+    closeSync(fd);
+  }
+  asFolderOwner(file, () => renameSync(temporary, file));
+  syncFolder(dirname(file), durableDisk);
+};
+
+export const removeOwned = (file: string): void => {
+  asFolderOwner(file, () => rmSync(file, { force: true }));
+  syncFolder(dirname(file), durableDisk);
+};
+
+/** Writes a file that only root can read, and reads it back. */
+export const writePrivate = (file: string, bytes: Buffer): void => {
+  const { uid, gid } = statSync(dirname(file));
+  writeOwned(file, bytes, { uid, gid, mode: 0o600 });
+  if (!readFileSync(file).equals(bytes)) throw new Error(`${file} was not written correctly`);
+};
