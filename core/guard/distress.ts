@@ -11,8 +11,12 @@ export type DistressCode =
   | 'RecordLost'
   /** A full disk or an outage of AWS keeps the guard from opening its gate. */
   | 'OpenInterrupted'
-  /** The validator can sign without its guard, which therefore only reports. */
+  /** The validator can sign without its guard. */
   | 'OwnKey'
+  /** The guard only reports, because it cannot tell whether the validator has its own key. */
+  | 'KeyUnknown'
+  /** The guard only reports: the validator has no key of its own, but is not bound to it yet. */
+  | 'NotHandedOver'
   /** The guard could not check its node. */
   | 'HealthUnknown'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */

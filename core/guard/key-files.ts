@@ -5,14 +5,22 @@ const path = z.string().overwrite(toOneLine).max(1_000);
 
 export const maxKeyFiles = 20;
 
+/** Whether the node's client can sign without its guard. */
+const keyInventory = z.discriminatedUnion('state', [
+  z.object({ state: z.enum(['own', 'none']) }),
+  z.object({ state: z.literal('unknown'), cause: path, fix: path }),
+]);
+
 /** What a node found when it searched its disk for the validator's key. Never the key itself. */
 export const keyFiles = z.object({
   /**
-   * - `pending`: the validator on this node still has its own key.
+   * - `pending`: the validator on this node has its own key, or is not bound to its guard.
    * - `reversible`: the hand-over kept the key, so `--hand-back` can make this node sign again.
    * - `none`: the node signs only through its guard.
    */
   handOver: z.enum(['pending', 'reversible', 'none']),
+  /** Guards before 0.4.0 report none. */
+  inventory: keyInventory.optional(),
   /** The validator's unit, for the commands that the operator must type. */
   unit: path,
   files: z

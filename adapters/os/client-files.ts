@@ -1,0 +1,53 @@
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+} from 'node:fs';
+import { decodeText } from './text-file.ts';
+
+/** Reads a client's files. A missing file is a result, and one that cannot be read is an error. */
+
+const maxFileBytes = 16 * 1024 * 1024;
+
+/** Returns null if the action's path does not exist. */
+export const unlessMissing = <T>(action: () => T): T | null => {
+  try {
+    return action();
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return null;
+    throw error;
+  }
+};
+
+/** Opens without blocking, because the client's user may put a pipe in the file's place. */
+export const readClientFile = (file: string): string | null => {
+  const fd = unlessMissing(() => openSync(file, constants.O_RDONLY | constants.O_NONBLOCK));
+  if (fd === null) return null;
+  try {
+    const facts = fstatSync(fd);
+    if (!facts.isFile()) throw new Error(`${file} is not a regular file`);
+    if (facts.size > maxFileBytes) throw new Error(`${file} is larger than 16 MiB`);
+    const bytes = readFileSync(fd);
+    const text = decodeText(bytes);
+    bytes.fill(0);
+    return text;
+  } finally {
+    closeSync(fd);
+  }
+};
+
+export const listClientFolder = (folder: string): string[] =>
+  unlessMissing(() => readdirSync(folder).sort()) ?? [];
+
+/** The same for every path that leads to a file, through links or mounts. Null if it is missing. */
+export const identifyFile = (path: string): string | null => {
+  const facts = unlessMissing(() => statSync(path, { bigint: true }));
+  return facts && `${facts.dev}:${facts.ino}`;
+};
+
+export const isSameFile = (first: string, second: string): boolean =>
+  (identifyFile(first) ?? first) === (identifyFile(second) ?? second);

@@ -1,0 +1,56 @@
+/** How a unit starts its client, as far as that tells where the client's keys are. */
+
+/** Why Baton cannot go on, and what the operator does about it. */
+export interface Obstacle {
+  /** A clause without a final period, which names the file and the value. */
+  readonly cause: string;
+  /** One or more sentences. */
+  readonly fix: string;
+}
+
+/** One program that the unit starts, directly, from a script or in a container. */
+export interface Invocation {
+  /**
+   * The program and its arguments, without wrappers such as `env` or `sh -c`, and with variables
+   * expanded. An argument whose value cannot be determined still contains a `$`.
+   */
+  readonly args: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  /** The home folder as the program sees it; null if it is unknown. */
+  readonly userHome: string | null;
+  /** The container's image; null for a program that runs on the host. */
+  readonly image: string | null;
+  /**
+   * Where one of the program's paths, absolute or relative, is on this machine. Null if it contains
+   * a `$`, or is on no volume of the container.
+   */
+  readonly locate: (path: string) => string | null;
+  /**
+   * The command with which root runs other arguments (the program first) as this program's user,
+   * with its environment and its view of the files. It works while the unit is stopped.
+   */
+  readonly toCommand: (args: readonly string[]) => string[];
+}
+
+export interface ClientLaunch {
+  /** What the next start will run. A script or a Compose project may run several programs. */
+  readonly next: readonly Invocation[];
+  /** What runs now, which differs from `next` once the operator has edited the unit. */
+  readonly running: readonly Invocation[];
+  /** What could not be read or understood, and may therefore be missing from `next`. */
+  readonly gaps: readonly Obstacle[];
+  /** The unit file, its drop-ins, environment files, scripts and Compose files. */
+  readonly files: readonly string[];
+}
+
+/** Every value of `--flag VALUE` and `--flag=VALUE`, in order. Empty for a flag without a value. */
+export const listFlagValues = (
+  { args }: Pick<Invocation, 'args'>,
+  flags: readonly string[],
+): string[] =>
+  args.flatMap((arg, index) => {
+    const next = args[index + 1] ?? '';
+    if (flags.includes(arg)) return [next.startsWith('-') ? '' : next];
+    const flag = flags.find((name) => arg.startsWith(`${name}=`));
+    return flag === undefined ? [] : [arg.slice(flag.length + 1)];
+  });

@@ -1,0 +1,49 @@
+import type { DriverConfig } from './driver.ts';
+import type { ClientLaunch, Obstacle } from './launch.ts';
+
+/** A chain's part of the key inventory: where its client keeps keys. It changes nothing. */
+
+export interface LayoutContext {
+  readonly config: DriverConfig;
+  readonly launch: ClientLaunch;
+  /** The client's home or data folder on this machine, if the operator named it with `--home`. */
+  readonly home: string | undefined;
+  /** Ends requests to the client. */
+  readonly signal: AbortSignal;
+}
+
+/** `possible`: a key file whose public keys cannot be read. */
+export type KeyMatch = 'key' | 'possible' | 'other';
+
+/** All paths are this machine's, as the settings spell them. They need not exist. */
+export interface ClientLayout {
+  /** The files and folders whose keys the client signs with after its next start. */
+  readonly nextPlaces: readonly string[];
+  /** The same for the client that runs now. */
+  readonly runningPlaces: readonly string[];
+  /**
+   * The client's usual places that these settings leave unused, such as a wallet beside a remote
+   * signer. A key there is not the node's own, but the hand-over moves it too.
+   */
+  readonly unusedPlaces: readonly string[];
+  /** Places among the above whose keys the guard has put there. */
+  readonly guardPlaces?: readonly string[];
+  /** Other proof that the client can sign without its guard, as a clause. */
+  readonly ownSigner?: string | undefined;
+  /** Set if the places may be incomplete. The fix names what to pass or change. */
+  readonly unknown: Obstacle | null;
+  /** What must change before the hand-over, including a layout that it does not support. */
+  readonly obstacles: readonly Obstacle[];
+  /** The client's own configuration files, which the way back restores. */
+  readonly settingsFiles: readonly string[];
+  /** Whether a file holds a key of this validator. It is also used to search for copies. */
+  recognize(file: { readonly path: string; readonly text: string }): KeyMatch | Promise<KeyMatch>;
+  /**
+   * The files and folders that must move with a key file, such as its password, or a folder that
+   * the client rejects when it is empty. Never a sign state, a token or anything of another key.
+   */
+  listAccessories?(keyFile: string): readonly string[];
+}
+
+/** @throws if a file cannot be read, which makes the inventory unknown. */
+export type InspectLayout = (context: LayoutContext) => Promise<ClientLayout>;
