@@ -1,0 +1,17 @@
+import { runCommand } from '../../adapters/os/commands.ts';
+
+const timeoutMs = 5_000;
+
+export interface User {
+  readonly name: string;
+  readonly uid: number;
+  readonly home: string;
+}
+
+/** @param nameOrUid empty for root, as in a unit without `User=`. */
+export const findUser = async (nameOrUid: string): Promise<User | null> => {
+  const argv = ['getent', 'passwd', nameOrUid === '' ? 'root' : nameOrUid];
+  const { exitCode, stdout } = await runCommand(argv, { timeoutMs });
+  const [name = '', , uid, , , home] = stdout.split(':');
+  return exitCode === 0 && home !== undefined ? { name, uid: Number(uid), home } : null;
+};
