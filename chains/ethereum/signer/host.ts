@@ -7,6 +7,7 @@ import { Horizon } from '../../horizon.ts';
 import { createEndpoint, type Endpoint } from '../../round-cache.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
 import { beacon } from '../beacon.ts';
+import { readCarriedWatermark } from '../carried-state.ts';
 import type { EthereumNode } from '../config.ts';
 import { checkBeaconHealth } from '../health.ts';
 import { toEthereumWatermark, type EthereumWatermark } from '../watermark.ts';
@@ -79,6 +80,7 @@ export class SignerHost {
       capellaForkVersion: () => this.#capellaVersion,
       slotsPerEpoch: chain.slotsPerEpoch,
       store: this.store,
+      readCarried: () => readCarriedWatermark(stateDir),
       watermarkFile: {
         load: () => getWatermark(state.load()),
         loadPossiblyStale: () => getWatermark(state.loadPossiblyStale()),

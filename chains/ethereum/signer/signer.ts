@@ -57,6 +57,8 @@ export interface SignerOptions {
   readonly capellaForkVersion?: () => string | undefined;
   readonly slotsPerEpoch: number;
   readonly store: HistoryStore;
+  /** What the client signed before its hand-over. It raises every starting watermark. */
+  readonly readCarried?: () => EthereumWatermark | null;
   /**
    * The single watermark over all keys, which the fence document reads. It is raised to cover each
    * message before that is signed.
@@ -107,11 +109,12 @@ export class EthereumSigner {
   }
 
   /**
-   * Raises the state on disk to at least `floor`.
+   * Raises the state on disk to at least the starting watermark.
    * @throws if the disk cannot be read or written.
    */
-  raise(floor: EthereumWatermark): void {
-    const { watermarkFile } = this.#options;
+  raise(startingWatermark: EthereumWatermark): void {
+    const { watermarkFile, readCarried } = this.#options;
+    const floor = joinWatermarks(readCarried?.() ?? null, startingWatermark);
     const previous = watermarkFile.loadPossiblyStale();
     // A key without a history may have signed anything up to the watermark over all keys.
     const unknown = joinWatermarks(previous, floor);
