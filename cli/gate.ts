@@ -8,6 +8,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { formatDuty } from '../core/safety/watermark.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { checkExistingKeys, requireSilentKeys } from './shared/admission/admit.ts';
+import { requireNoKeyOnNodes } from './shared/admission/handed-over.ts';
 import { explainsSignatures } from './shared/admission/own-signer.ts';
 import { requireAdoptedTable } from './shared/adopted-table.ts';
 import { closeLanes, readArbiter, type CombinedArbiter } from './shared/arbiter-lanes.ts';
@@ -134,6 +135,7 @@ const prepareMemberKey = async (
   node: ValidatorConfig['nodes'][number],
 ): Promise<Pick<Member, 'sealed' | 'kmsKey'>> => {
   const { id, kmsKey } = config;
+  await requireNoKeyOnNodes(context, config, { holder: node.id });
   const maySignHere = await explainsSignatures(context, config);
   const admission = await checkExistingKeys(context, { config, purpose: 'use', maySignHere });
   await requireSilentKeys(context, [admission]);

@@ -11,6 +11,7 @@ import {
   withClaims,
   type Admission,
 } from './shared/admission/admit.ts';
+import { requireNoKeyOnNodes } from './shared/admission/handed-over.ts';
 import { raiseStartingWatermark } from './shared/admission/watermark.ts';
 import { isSigningHere } from './shared/admission/own-signer.ts';
 import { type Context, parseValidator, requireYes } from './shared/context.ts';
@@ -52,6 +53,7 @@ const restoreRetired = async (
       fix: `baton status ${id}`,
     });
   };
+  if (lease) await requireNoKeyOnNodes(context, config, lease);
   // Without a lease nothing is revived: a retired arbiter is closed permanently.
   const admission =
     lease &&

@@ -1,10 +1,10 @@
 import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
 import type { HybridActivation, FoundMachine } from '../../adapters/aws/machine-setup.ts';
-import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { withRetries } from '../../adapters/aws/poll.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
+import { awaitsHandOver, describeKeyState, getKeyState } from '../../core/guard/own-key.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isEnded } from '../../core/safety/lease.ts';
 import { type Context, requireYes } from '../shared/context.ts';
@@ -132,8 +132,8 @@ const installGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promis
     installed.release === ejected.release &&
     installed.config === sha256Hex(config) &&
     installed.guard === 'active';
-  const hasOwnKey = reportsDistress(await admin.records.readReport(id, node.id), 'OwnKey');
-  if (isCurrent && !(stop && hasOwnKey)) return;
+  const isPending = awaitsHandOver(await admin.records.readReport(id, node.id));
+  if (isCurrent && !(stop && isPending)) return;
   if (!stop && lease?.holder === node.id && installed.guard === 'active') {
     throw new BatonError(
       'StillInUse',
@@ -210,13 +210,19 @@ export const setUpNodes = async (
 const describeOwnKey = async (admin: Admin, entry: NewNode): Promise<string[]> => {
   const { config, node, guard } = entry;
   const report = await withRetries(admin, () => admin.records.readReport(config.id, node.id));
-  if (!reportsDistress(report, 'OwnKey')) return [];
+  const state = getKeyState(report);
+  if (state === 'none') return [];
   const label = entryLabel(entry);
-  if (config.holder === node.name) {
+  if (state === 'unknown') {
+    const files = await withRetries(admin, () => admin.records.readKeyFiles(config.id, node.id));
+    const { message, fix } = describeKeyState(config.id, { node, report, files });
+    return [`${label}: ${guard.unit} was left alone, because ${message}.`, `    ${fix}`];
+  }
+  if (config.holder === node.name && state === 'own') {
     return [`${label}: ${guard.unit} keeps signing with its own key until the hand-over.`];
   }
   return [
-    `${label}: ${guard.unit} was running, so it was left alone. If it is a standby, run on that machine:`,
+    `${label}: ${guard.unit} was left alone. If it is a standby, run on that machine:`,
     `    ${formatInstallerCommand({ validator: config.id, unit: guard.unit }, '--hand-over')}`,
   ];
 };

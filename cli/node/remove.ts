@@ -1,14 +1,15 @@
 import { registry } from '../../chains/registry.ts';
 import { hashJson } from '../../core/canonical.ts';
-import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
+import { getKeyState } from '../../core/guard/own-key.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { listPrepared } from '../../functions/queries/monitored.ts';
 import { readNodesConfig } from '../../functions/queries/validator.ts';
+import { requireRemovable } from '../shared/admission/handed-over.ts';
 import { type Context, requireYes } from '../shared/context.ts';
 import { endLease } from '../shared/end-lease.ts';
 import { type Admin, type AdminOptions, connectAdmin, requireInstalls } from './admin.ts';
@@ -111,7 +112,9 @@ const uninstall = async (admin: Admin, entry: NodeEntry): Promise<string> => {
   if (unit === 'active') {
     const { config, node } = entry;
     const report = await admin.records.readReport(config.id, node.id);
-    return node.name === config.holder || reportsDistress(report, 'OwnKey')
+    const state = getKeyState(report);
+    if (state === 'unknown') return 'Its validator keeps running, and may have its own key.';
+    return node.name === config.holder || state === 'own'
       ? 'Its validator keeps running with its own key.'
       : 'Its node runs as it did before, without the key.';
   }
@@ -233,7 +236,16 @@ export const removeNodes = async (
   connect: typeof connectAdmin = connectAdmin,
 ): Promise<CommandResult<'node'>> => {
   const entries = await chooseNodes(names, options);
-  for (const entry of entries) await requireStandby(context, entry);
+  for (const entry of entries) {
+    await requireStandby(context, entry);
+    const stored = await context.records.readConfig(entry.config.id);
+    const nodes = stored?.config.nodes.filter(({ id }) => id === entry.node.id) ?? [];
+    await requireRemovable(
+      context,
+      { id: entry.config.id, nodes },
+      { isGone: options.gone === true },
+    );
+  }
   const { keyless, removals, emptied } = await planUnenrolled(context, entries);
   const admin = await connect(context, options);
   requireInstalls(admin);

@@ -5,7 +5,7 @@ import type { Lease } from '../safety/lease.ts';
 import { isAlreadyApproved } from '../safety/resumption.ts';
 import { computeNextTerm } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
-import { chooseCandidate, checkLowering } from './candidate.ts';
+import { chooseCandidate, checkLowering, findOwnKeyRefusal } from './candidate.ts';
 import { needsOwnFence } from './holder-term.ts';
 import { isUnproven, planRestart, planResumption, type Restart } from './interrupted.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
@@ -193,7 +193,8 @@ export const assessRequest = (input: AssessInput): Assessment => {
   ];
   const refusal = findFirstRefusal(results);
   if (refusal) {
-    const restart = refusal === findFirstRefusal(chosen) ? planRestart(input, lease) : undefined;
+    const mayRestart = refusal === findFirstRefusal(chosen) && !findOwnKeyRefusal(input, lease);
+    const restart = mayRestart ? planRestart(input, lease) : undefined;
     const gates = toPreconditions(results);
     return { decision: 'refused', ...refusal, ...(restart && { restart }), gates };
   }

@@ -146,27 +146,16 @@ describe('a guard with another outage policy', () => {
   });
 });
 
-test('a holder with its own key must be handed over first', () => {
-  expect(choose(report(amber, { distress: 'OwnKey: it has one.' }))).toEqual({
-    candidate: null,
-    results: [
-      {
-        precondition: {
-          gate: 'candidate',
-          node: null,
-          seen: 'the holder has its own key',
-          required: 'a hand-over',
-          verdict: 'closed',
-        },
-        refusal: {
-          code: 'NoCandidate',
-          sentence:
-            'The validator on amber still has its own key, so after a move two nodes would sign.',
-          next: 'On amber: install.sh --hand-over (docs/guides/hand-over.md)',
-        },
-      },
-    ],
-  });
+test.each([
+  ['OwnKey', amber, 'NoCandidate'],
+  ['KeyUnknown', amber, 'NoCandidate'],
+  ['NotHandedOver', amber, 'NoCandidate'],
+  ['OwnKey', birch, 'NoCandidate'],
+  ['KeyUnknown', birch, cedar],
+  ['NotHandedOver', birch, cedar],
+])('with %s on %s the choice is %s', (code, node, expected) => {
+  const { candidate, results } = choose(report(node, { distress: `${code}: see the node.` }));
+  expect(candidate ?? results.at(-1)?.refusal?.code).toBe(expected);
 });
 
 test('a refusal advises on the first machine that is unavailable', () => {

@@ -1,8 +1,7 @@
-import { reportsDistress } from '../compat/legacy-text.ts';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
+import { findReleaseObstacle } from '../guard/own-key.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import type { NodeReport } from '../safety/report.ts';
 import { isAlreadyApproved, isMidMove } from '../safety/resumption.ts';
 import { formatDuty } from '../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
@@ -41,17 +40,18 @@ const noCandidate = (name: string, seen: string, required: string, refusal: Refu
 
 /** ReleaseKey would refuse too, but only after a fence has stopped the one signer. */
 export const findOwnKeyRefusal = (
-  config: ValidatorConfig,
+  { config, reports }: Pick<AssessInput, 'config' | 'reports'>,
   lease: Lease,
-  report: NodeReport | undefined,
 ): Refusal | null => {
-  if (!reportsDistress(report, 'OwnKey')) return null;
-  const holder = nodeName(config, lease.holder);
-  return refuse(
-    'NoCandidate',
-    `The validator on ${holder} still has its own key, so after a move two nodes would sign.`,
-    `On ${holder}: install.sh --hand-over (docs/guides/hand-over.md)`,
+  const obstacle = findReleaseObstacle({ config, lease, reports: Object.values(reports) });
+  return (
+    obstacle && refuse('NoCandidate', `No key is released: ${obstacle.message}.`, obstacle.fix)
   );
+};
+
+const checkOwnKeys = (input: AssessInput, lease: Lease): Choice | null => {
+  const refusal = findOwnKeyRefusal(input, lease);
+  return refusal && noCandidate('candidate', 'a node has its own key', 'a hand-over', refusal);
 };
 
 /**
@@ -104,8 +104,8 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
   const { config, request } = input;
   const { to, onward } = request;
   const statusCommand = `baton status ${config.id}`;
-  const ownKey = findOwnKeyRefusal(config, lease, input.reports[lease.holder]);
-  if (ownKey) return noCandidate('candidate', 'the holder has its own key', 'a hand-over', ownKey);
+  const ownKey = checkOwnKeys(input, lease);
+  if (ownKey) return ownKey;
   // An upgrade across several releases uses an operator's switchover, so builds need not be
   // compatible then.
   const isUpgrade = request.kind === 'switchover' && request.cause.kind === 'operator';
@@ -244,6 +244,8 @@ export const checkLowering = (input: AssessInput, lease: Lease): Choice => {
     );
   };
   if (request.cause.kind !== 'operator') return refuseLowering('only an operator may request this');
+  const ownKey = checkOwnKeys(input, lease);
+  if (ownKey) return ownKey;
   // The previous holder's last vote is known only after a release.
   if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') {
     return refuseLowering(`term ${lease.term} is ${lease.phase}; fail over first`);

@@ -129,9 +129,9 @@ describe('a drain', () => {
     ],
     [
       'OwnKey',
-      { reports: { [amber]: makeReport({ distress: 'OwnKey: it has one.' }) } },
-      'The validator on amber still has its own key, so after a move two nodes would sign.',
-      'On amber: install.sh --hand-over (docs/guides/hand-over.md)',
+      { reports: { [birch]: makeReport({ node: birch, distress: 'OwnKey: it has one.' }) } },
+      expect.stringContaining('birch') as string,
+      expect.stringContaining('--hand-over') as string,
     ],
   ])('reports %s', (code, options, message, next) => {
     expect(planMoves([{ ...subject, ...options }], drainAmber)).toEqual({

@@ -126,7 +126,7 @@ const findObstruction = (subject: MoveSubject, source: NodeId): Obstruction | nu
         : `The last move of ${id} has not finished: term ${lease.term} is ${lease.phase}.`;
     return { code: 'Unsettled', message, next: `baton status ${id}` };
   }
-  const ownKey = findOwnKeyRefusal(config, lease, reports[lease.holder]);
+  const ownKey = findOwnKeyRefusal({ config, reports }, lease);
   return ownKey && { code: 'OwnKey', message: ownKey.sentence, next: ownKey.next };
 };
 

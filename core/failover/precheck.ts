@@ -21,10 +21,15 @@ import type { Plan } from './plan.ts';
  */
 export type PrecheckScope = 'planned' | 'automatic' | 'none';
 
-export const getPrecheckScope = (plan: Plan, lease: Lease | undefined): PrecheckScope => {
+/** Whether taking the plan's term would stop the holder. */
+export const wouldStopHolder = (plan: Plan, lease: Lease | undefined): lease is Lease => {
   // The conditional write reports what has happened to a lease that no longer matches the plan.
-  if (lease?.term !== plan.term || lease.phase !== plan.phase) return 'none';
-  if (plan.phase === 'FENCING' || plan.phase === 'FENCED') return 'none';
+  if (lease?.term !== plan.term || lease.phase !== plan.phase) return false;
+  return plan.phase !== 'FENCING' && plan.phase !== 'FENCED';
+};
+
+export const getPrecheckScope = (plan: Plan, lease: Lease | undefined): PrecheckScope => {
+  if (!wouldStopHolder(plan, lease)) return 'none';
   if (plan.candidate === plan.holder) return 'none';
   if (plan.kind === 'switchover') return 'planned';
   // Baton itself decides to leave a new holder, even in an execution that an operator started.

@@ -8,10 +8,12 @@ import {
   checkReleaseFailure,
   checkStillFailing,
   getPrecheckScope,
+  wouldStopHolder,
   type ReleaseFailure,
 } from '../../core/failover/precheck.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { findObstacle, type Obstacle } from '../../core/failover/stuck-standby.ts';
+import { requireNoOwnKey, type ReleaseFacts } from '../../core/guard/own-key.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -209,6 +211,7 @@ const checkApprovedFailover = async (
 };
 
 export interface PrecheckInput extends Move {
+  readonly reports: ReleaseFacts['reports'];
   /** True if the move waited for approval, so that the findings of Assess are out of date. */
   readonly hasWaited: boolean;
   /** From `wakeGuards`. Empty for a failover. */
@@ -227,9 +230,11 @@ export const precheck = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { config, plan, lease } = input;
-  const scope = getPrecheckScope(plan, lease);
-  if (scope === 'none') return;
+  if (!wouldStopHolder(plan, lease)) return;
   try {
+    requireNoOwnKey(input, 'CandidateNotReady');
+    const scope = getPrecheckScope(plan, lease);
+    if (scope === 'none') return;
     const refusal = checkReleaseFailure(plan, scope, input.releaseFailure);
     if (refusal) throw refusal;
     if (scope === 'planned') await checkPlannedMove(deps, input, signal);
@@ -237,7 +242,7 @@ export const precheck = async (
   } catch (error) {
     if (!(error instanceof BatonError) || error.code === 'LeaseUnreachable') throw error;
     // A duplicate of this invocation may have taken the term, and so caused what the check saw.
-    if (getPrecheckScope(plan, await deps.lease.read(config.id, signal)) === 'none') return;
+    if (!wouldStopHolder(plan, await deps.lease.read(config.id, signal))) return;
     const start = { config, execution: plan.execution, cause: plan.cause };
     await releaseLimitSlot(
       deps,

@@ -1,7 +1,7 @@
-import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
+import { requireNoOwnKey } from '../../core/guard/own-key.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';
@@ -84,11 +84,7 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
     { config, lease, relinquishes: evidence.kind === 'relinquished' },
     signal,
   );
-  // Read after the lease. A hand-back reports first and then reads the lease, so one sees the other.
-  if (reports.some((found) => found?.node === lease.holder && reportsDistress(found, 'OwnKey'))) {
-    const message = `${lease.holder} has its own key, so it signs again when its validator starts`;
-    throw new BatonError('EvidenceRefused', message, { fix: 'docs/guides/hand-over.md' });
-  }
+  requireNoOwnKey({ config, lease, reports }, 'EvidenceRefused');
   const head = await deps.chains.getHead(config, signal);
   const reason = explainNotReady({
     config,

@@ -242,7 +242,7 @@ export const takeTerm: Task<
   if (quiet.later) return { state: 'later', ...quiet.later };
 
   const hasWaited = approvalId !== null;
-  await precheck(deps, { config, plan, lease, hasWaited, silent, releaseFailure }, signal);
+  await precheck(deps, { config, plan, lease, reports, hasWaited, silent, releaseFailure }, signal);
   // The check may have probed for seconds, and an operator may have intervened meanwhile.
   if (hasWaited && plan.kind === 'failover') await requireNotHeld(deps, plan, signal);
 

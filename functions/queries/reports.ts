@@ -84,6 +84,22 @@ export const waitForNewReports = async (
   }
 };
 
+/** The next report of each of these nodes, without those whose guard is silent. */
+export const readLiveReports = async (
+  deps: Pick<Sources, 'records' | 'clock'>,
+  validator: ValidatorId,
+  nodes: readonly NodeId[],
+): Promise<NodeReport[]> => {
+  const signal = deps.clock.timeout(durationMs(idleReportTimeoutMs + 10_000));
+  const before = await readReports(deps, validator, nodes, signal);
+  const { reports, silent } = await waitForNewReports(
+    deps,
+    { validator, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
+    signal,
+  );
+  return nodes.filter((node) => !silent.includes(node)).flatMap((node) => reports[node] ?? []);
+};
+
 /** Wakes the guards, and waits for reports from the nodes that could take over. */
 export const wakeAndWaitForReports = async (
   deps: Pick<Sources, 'clock' | 'randomHex' | 'records' | 'lease'>,

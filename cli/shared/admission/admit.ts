@@ -8,6 +8,7 @@ import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { Context } from '../context.ts';
 import { requireSilence } from './silence.ts';
 import { HeldClaims } from './claims.ts';
+import { requireNoKeyOnNodes, requireRemovable } from './handed-over.ts';
 import {
   isDaemon,
   listKeys,
@@ -172,6 +173,18 @@ const planAllKeys = async (
   };
 };
 
+/** A node with its own key would block every failover if it joined, and go unseen if it left. */
+const checkChangedNodes = async (
+  context: Context,
+  { id, nodes }: ValidatorConfig,
+  stored: ValidatorConfig,
+): Promise<void> => {
+  const added = nodes.filter((node) => !stored.nodes.some((old) => old.id === node.id));
+  const removed = stored.nodes.filter((old) => !nodes.some((node) => node.id === old.id));
+  await requireNoKeyOnNodes(context, { id, nodes: added });
+  await requireRemovable(context, { id, nodes: removed }, { isGone: true });
+};
+
 const checkOwners = async (
   context: Context,
   plans: readonly AdmissionPlan[],
@@ -187,7 +200,7 @@ const checkOwners = async (
  * Everything that can refuse a key without waiting for the chain. Reads only.
  * @param reclaim exported validators whose key, the operator states, has come back.
  * @returns an admission for each request that concerns a key.
- * @throws BatonError TableUnsafe, KeyMissing, KeyInvalid or KeyInUse.
+ * @throws BatonError TableUnsafe, KeyMissing, KeyInvalid, KeyInUse or StillInUse.
  */
 export const checkAdmission = async (
   context: Context,
@@ -197,6 +210,7 @@ export const checkAdmission = async (
   const plans: AdmissionPlan[] = [];
   for (const request of requests) {
     const { config, purpose, stored } = request;
+    if (stored) await checkChangedNodes(context, config, stored);
     const plan =
       purpose === 'change' && stored
         ? await planChange(context, config, stored, reclaim)
