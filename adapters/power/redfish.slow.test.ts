@@ -203,6 +203,22 @@ describe('a fence', () => {
       expect((await pass(redfish, powerRequest(), report)).outcome).toBe('proof');
       expect((await pass(client(), powerRequest(), report)).outcome).toBe('proof');
     });
+    describe.each(['Unknown', 'PoweringOn', 'PoweringOff', 'Paused'])('after %s', (state) => {
+      test.each(['system', 'chassis'])(
+        'of its %s, is no proof while its guard reports',
+        async (part) => {
+          const shared: boolean[] = [];
+          if (part === 'system') [bmc.states, bmc.afterOrder] = [[state], [state]];
+          else bmc.chassis = state;
+          await client().off(powerRequest(), never, (wasOn) => shared.push(wasOn));
+          await client().state(powerRequest(), never);
+          [bmc.states, bmc.afterOrder, bmc.chassis] = [['Off'], ['Off'], 'Off'];
+          const report = makeReport({ node: cedar, floor: 2 });
+          expect((await pass(client(), powerRequest(), report)).outcome).toBe('none');
+          expect(shared).toEqual([false]);
+        },
+      );
+    });
     test('is proof once it was seen on after the order, and then went off', async () => {
       const redfish = client();
       [bmc.chassis, bmc.afterOrder] = ['On', ['On', 'Off']];

@@ -2,7 +2,12 @@ import * as z from 'zod';
 import type { RedfishPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
-import { offStates, type PowerRequest, type PowerReading } from '../../core/safety/power-proof.ts';
+import {
+  offStates,
+  onStates,
+  type PowerRequest,
+  type PowerReading,
+} from '../../core/safety/power-proof.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Reply } from './call.ts';
 import {
@@ -226,7 +231,8 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     try {
       await this.#withConnection(request.power, signal, async (connection) => {
         const system = await fetchSystem(connection);
-        if (system.PowerState !== 'Off') await this.#orders.recordOn(request, signal);
+        const isOn = system.PowerState === onStates.redfish;
+        if (isOn) await this.#orders.recordOn(request, signal);
         if (system.PowerState === 'Off' && this.#orders.wasAccepted(request)) return;
         const { target } = await findResetTarget(connection, system);
         const reply = await connection.request('POST', target, { ResetType: 'ForceOff' });
@@ -235,7 +241,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
           throw toStatusError(reply.status, 'the reset request');
         }
         this.#orders.recordOrder(request);
-        onOrder?.(system.PowerState !== 'Off');
+        onOrder?.(isOn);
       });
       return true;
     } catch (cause) {
@@ -287,7 +293,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
    */
   async #wentOff(subject: PowerTarget, power: string, signal: AbortSignal): Promise<boolean> {
     if (power === 'Off') return this.#orders.wasOn(subject, signal);
-    await this.#orders.recordOn(subject, signal);
+    if (power === onStates.redfish) await this.#orders.recordOn(subject, signal);
     return false;
   }
 
@@ -302,7 +308,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
           system = await fetchSystem(connection);
         }
         const { PowerState: state, Id, UUID: uuid } = system;
-        if (state !== 'Off') await this.#orders.recordOn(target, signal);
+        if (state === onStates.redfish) await this.#orders.recordOn(target, signal);
         const wasOn = await this.#orders.wasOn(target, signal);
         const chassisState = wasOn ? null : await fetchChassisPower(connection, system);
         const chassisWentOff =

@@ -317,3 +317,16 @@ describe('powering on', () => {
     expect(await client().wasOn(powerRequest(), never)).toBe(state === 'on');
   });
 });
+
+test.each([
+  ['on', 'proof'],
+  ['unknown', 'none'],
+  ['off', 'none'],
+])('%s and then off, while the guard still reports, gives: %s', async (state, outcome) => {
+  const shared: boolean[] = [];
+  hook.state = state;
+  await client().off(powerRequest(), never, (wasOn) => shared.push(wasOn));
+  hook.state = 'off';
+  expect(await pass()).toMatchObject({ outcome });
+  expect(shared).toEqual([state === 'on']);
+});

@@ -4,7 +4,7 @@ import type { WebhookPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import {
-  offStates,
+  onStates,
   type PowerRequest,
   type PowerReading,
   type PowerSubject,
@@ -202,7 +202,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
       this.#orders.recordOrder(target);
       onOrder?.(
         before?.kind === 'webhook' &&
-          before.received.state !== offStates.webhook &&
+          before.received.state === onStates.webhook &&
           isAbout(before.sent, before.received),
       );
       return true;
@@ -252,7 +252,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     try {
       const { requested, response } = await this.#send('fence.state', target, signal);
       const { validator, node, term, nonce, state } = response;
-      if (state !== offStates.webhook && isAbout(requested, response)) {
+      if (state === onStates.webhook && isAbout(requested, response)) {
         await this.#orders.recordOn(target, signal);
       }
       const wasOn = await this.#orders.wasOn(target, signal);

@@ -83,7 +83,7 @@ export type PowerReading =
       readonly system: string;
       readonly uuid: string;
       readonly state: string;
-      /** True if the controller reported a state other than `Off` since this term was taken. */
+      /** True if the controller reported `On` since this term was taken. */
       readonly wasOn: boolean;
       /** The power state of the system's own chassis, or null if unknown. */
       readonly chassis: string | null;
@@ -94,12 +94,18 @@ export type PowerReading =
       readonly sent: PowerSubject;
       /** The content of the signed response. */
       readonly received: PowerSubject & { readonly state: string };
-      /** True if the webhook reported a state other than `off` since this term was taken. */
+      /** True if the webhook reported `on` since this term was taken. */
       readonly wasOn: boolean;
     };
 
 /** Only these states mean that the power is off. Any other state, known or unknown, does not. */
 export const offStates = { redfish: 'Off', webhook: 'off' } as const;
+
+/**
+ * Only these states mean that the power is on. A controller that has lost track of its machine may
+ * report an unknown or transitional state, and then a wrong "off".
+ */
+export const onStates = { redfish: 'On', webhook: 'on' } as const;
 
 const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
@@ -194,8 +200,8 @@ const checkControllerReading = (
 };
 
 /**
- * Returns why a machine may still be running although its controller has reported "off" throughout
- * this term, or null. A faulty controller would report exactly that. So the chassis must be off
+ * Returns why a machine may still be running although its controller reports "off", or null. A
+ * controller that never reported "on" in this term may be faulty. The chassis must then be off
  * too, and the guard must not have reported since the term was taken.
  */
 const checkAlreadyOff = (
