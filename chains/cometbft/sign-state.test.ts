@@ -82,6 +82,7 @@ const tmkmsUpdate = (state: State, request: SignRequest): boolean => {
 const readers: Readonly<Record<string, (state: State, request: SignRequest) => boolean>> = {
   cometbft: checkHrs,
   horcrux: checkHrs,
+  'horcrux-single': checkHrs,
   tmkms: tmkmsUpdate,
 };
 const maxRound = 2_147_483_647;
@@ -136,6 +137,17 @@ describe('a watermark becomes a sign state', () => {
         ).toBe(true);
       }
     }
+  });
+  // CometBFT's JSON decoder takes an int64 only as a string, and an int32 only as a number.
+  test.each([
+    ['cometbft', 4],
+    ['horcrux', '4'],
+    ['horcrux-single', 4],
+  ])('for %s whose round is %j, and back', (format, round) => {
+    const watermark = { kind: 'consensus', height: 812, round: 4, step: 2 } as const;
+    const state = signStateFormats[format]?.(watermark);
+    expect(state).toEqual({ height: '812', round, step: 2 });
+    expect(fromSignState(JSON.stringify(state))).toEqual(watermark);
   });
   test('only if it is of kind consensus', () => {
     expect(() => signStateFormats['tmkms']?.({ kind: 'slot', slot: 3 })).toThrow(

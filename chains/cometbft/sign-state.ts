@@ -5,7 +5,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 /**
  * Converts between watermarks and the sign states of other signers. An ambiguous state is read as
  * the higher watermark. CometBFT and horcrux number the steps propose 1, prevote 2, precommit 3,
- * and tmkms numbers them 0, 1, 2. horcrux and tmkms write numbers as strings.
+ * and tmkms numbers them 0, 1, 2.
  */
 
 const integer = z.union([
@@ -82,19 +82,23 @@ const nextTmkmsStep = ({
     : { height, round, step: lastStep - 1 };
 };
 
+const toPrivValidatorState = (watermark: Watermark): unknown => {
+  const { height, round, step } = requireConsensus(watermark);
+  return { height: String(height), round, step };
+};
+
 /**
  * Formats a watermark as another signer's state file. None includes a signature or sign bytes, so
  * nothing can be repeated: each signer signs only above it, by its own rules.
  */
 export const signStateFormats: Readonly<Record<string, (watermark: Watermark) => unknown>> = {
-  cometbft: (watermark) => {
-    const { height, round, step } = requireConsensus(watermark);
-    return { height: String(height), round, step };
-  },
+  cometbft: toPrivValidatorState,
+  // Threshold mode takes the round only as a string, and the single signer only as a number.
   horcrux: (watermark) => {
     const { height, round, step } = requireConsensus(watermark);
     return { height: String(height), round: String(round), step };
   },
+  'horcrux-single': toPrivValidatorState,
   tmkms: (watermark) => {
     const { height, round, step } = nextTmkmsStep(requireConsensus(watermark));
     return { height: String(height), round: String(round), step, block_id: null };

@@ -55,7 +55,7 @@ test('refuses a format that the chain does not have', async () => {
   expect(await baton('export-state', 'hub-1', '--format', 'eip3076')).toBe(2);
   expectError({
     code: 'InputInvalid',
-    message: '--format is "eip3076": expected cometbft, horcrux, tmkms',
+    message: '--format is "eip3076": expected cometbft, horcrux, horcrux-single, tmkms',
     field: '--format',
   });
   expect(await baton('export-state', 'hub-1', '--format', 'toString')).toBe(2);
