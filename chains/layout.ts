@@ -8,6 +8,8 @@ export interface LayoutContext {
   readonly launch: ClientLaunch;
   /** The client's home or data folder on this machine, if the operator named it with `--home`. */
   readonly home: string | undefined;
+  /** `unbound`: the guard leaves the client alone. `protected`: this node has seen a term. */
+  readonly stage?: 'unbound' | 'bound' | 'protected';
   /** Ends requests to the client. */
   readonly signal: AbortSignal;
 }
