@@ -24,6 +24,8 @@ export interface WayBack {
   readonly wasEnrolled: boolean;
   /** The highest duty that the lease or this node's guard records. */
   readonly signed: Watermark | null;
+  /** The client's own final record, if the holder's guard passed one on when the lease ended. */
+  readonly handover?: string | undefined;
 }
 
 export interface StateTransfer {

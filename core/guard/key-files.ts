@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { toOneLine } from '../safety/text.ts';
+import { watermark } from '../safety/watermark.ts';
 
 const path = z.string().overwrite(toOneLine).max(1_000);
 
@@ -21,6 +22,8 @@ export const keyFiles = z.object({
   handOver: z.enum(['pending', 'reversible', 'none']),
   /** Guards before 0.4.0 report none. */
   inventory: keyInventory.optional(),
+  /** What the client signed before its hand-over. An enrolment starts above it. */
+  lastDuty: watermark.optional(),
   /** The validator's unit, for the commands that the operator must type. */
   unit: path,
   files: z
