@@ -27,19 +27,20 @@ const kdf = z.discriminatedUnion('function', [
     }),
   }),
 ]);
-const keystore = z.object({
+const encrypted = z.object({
   version: z.literal(4),
-  pubkey: z.string().regex(/^(0x)?[0-9a-fA-F]{96}$/),
   crypto: z.object({
     kdf,
     checksum: z.object({ function: z.literal('sha256'), message: hex }),
     cipher: z.object({
       function: z.literal('aes-128-ctr'),
       params: z.object({ iv: hex }),
-      message: hex,
+      // A Prysm wallet holds all its keys in one message.
+      message: z.hex().min(2),
     }),
   }),
 });
+const keystore = encrypted.extend({ pubkey: z.string().regex(/^(0x)?[0-9a-fA-F]{96}$/) });
 
 const keyBytes = 32;
 /**
@@ -90,15 +91,9 @@ const deriveKey = async (config: z.infer<typeof kdf>, password: string): Promise
 const computeChecksum = (key: Buffer, message: Buffer): string =>
   createHash('sha256').update(key.subarray(16, 32)).update(message).digest('hex');
 
-/**
- * Decrypts a keystore. The caller wipes the secret.
- * @throws Error if it is not a keystore, or the password is wrong.
- */
-export const openKeystore = async (
-  text: string,
-  password: string,
-): Promise<{ publicKey: string; secret: Buffer }> => {
-  const { crypto, pubkey } = keystore.parse(JSON.parse(text));
+/** Like `openKeystore`, for a file that need not name a public key. */
+export const decryptSecret = async (text: string, password: string): Promise<Buffer> => {
+  const { crypto } = encrypted.parse(JSON.parse(text));
   const key = await deriveKey(crypto.kdf, password);
   const message = Buffer.from(crypto.cipher.message, 'hex');
   if (computeChecksum(key, message) !== crypto.checksum.message.toLowerCase()) {
@@ -109,9 +104,21 @@ export const openKeystore = async (
     key.subarray(0, 16),
     Buffer.from(crypto.cipher.params.iv, 'hex'),
   );
+  return Buffer.concat([cipher.update(message), cipher.final()]);
+};
+
+/**
+ * Decrypts a keystore. The caller wipes the secret.
+ * @throws Error if it is not a keystore, or the password is wrong.
+ */
+export const openKeystore = async (
+  text: string,
+  password: string,
+): Promise<{ publicKey: string; secret: Buffer }> => {
+  const { pubkey } = keystore.parse(JSON.parse(text));
   return {
     publicKey: `0x${pubkey.replace(/^0x/, '').toLowerCase()}`,
-    secret: Buffer.concat([cipher.update(message), cipher.final()]),
+    secret: await decryptSecret(text, password),
   };
 };
 

@@ -1,0 +1,53 @@
+import { join } from 'node:path';
+import type { ClientRules } from './client.ts';
+import { listFiles, readRemoteKeys, toSigners } from './key-files.ts';
+
+const urlOptions = ['externalSigner.url', 'externalSigner.urls'];
+
+export const lodestar: ClientRules = {
+  name: 'Lodestar',
+  programName: /lodestar/,
+  subcommands: ['validator'],
+  uniqueOptions: ['rcConfig', 'importKeystores', 'keystoresDir', ...urlOptions],
+  dataOptions: ['dataDir'],
+  apiOptions: ['keymanager'],
+  derivingOptions: ['fromMnemonic', 'interopIndexes'],
+  file: { options: ['rcConfig'], format: 'YAML' },
+  variablePrefix: /^LODESTAR_/,
+  defaultDataFolder: ({ settings, dataHome }) =>
+    join(dataHome, 'lodestar', settings.get('network') ?? 'mainnet'),
+  findSlashingProtection: ({ settings, dataFolder }) =>
+    settings.get('validatorsDbDir') ?? join(dataFolder, 'validator-db'),
+  findKeys: (view) => {
+    const { settings, dataFolder } = view;
+    const findFolder = (name: string): string =>
+      settings.get(`${name}Dir`) ?? join(dataFolder, name);
+    const keystores = findFolder('keystores');
+    const external = settings.list('importKeystores', 'keystore');
+    const remoteKeys = settings.list('externalSigner.pubkeys');
+    const urls = settings.list(...urlOptions);
+    const isRemote = remoteKeys.length > 0 || settings.isOn('externalSigner.fetch');
+    const remoteSigners =
+      remoteKeys.length > 0
+        ? toSigners(urls, remoteKeys)
+        : urls.map((url) => ({ url, publicKeys: null }));
+    return {
+      // Lodestar uses one source: importKeystores, or else a remote signer, or else its own folder.
+      loaded: external.length > 0 || isRemote ? external : [keystores],
+      unused: [keystores],
+      importFolder: keystores,
+      caches: ['local', 'imported'].map((kind) =>
+        join(findFolder('cache'), `${kind}_keystores.cache`),
+      ),
+      passwordFolders: [{ keys: keystores, passwords: findFolder('secrets') }],
+      signers: isRemote
+        ? remoteSigners
+        : readRemoteKeys(view, listFiles(view, findFolder('remoteKeys'))),
+      conflicts: external.slice(0, 1).map((path) => ({
+        cause: `importKeystores names ${path}, so Lodestar loads keys from nowhere else`,
+        fix: "Remove importKeystores and importKeystoresPassword from Lodestar's settings.",
+      })),
+    };
+  },
+  explainSigner: (url) => `Set --externalSigner.url=${url} and --externalSigner.fetch.`,
+};

@@ -1,0 +1,71 @@
+import { join } from 'node:path';
+import type { ClientRules, ClientView } from './client.ts';
+import { findPublicKeys, listFiles, readFile, toSigners } from './key-files.ts';
+
+const walletKinds = ['direct', 'derived'];
+const walletFile = 'all-accounts.keystore.json';
+
+const exists = (view: ClientView, file: string): boolean => listFiles(view, file).length > 0;
+
+const findPath = ({ settings, userHome }: ClientView, option: string): string | undefined =>
+  settings.get(option)?.replace(/^~(?=\/)/, userHome);
+
+const findWallet = (view: ClientView): string =>
+  findPath(view, 'wallet-dir') ?? join(view.userHome, '.eth2validators', 'prysm-wallet-v2');
+
+export const prysm: ClientRules = {
+  name: 'Prysm',
+  programName: /prysm(?!ctl)|^(validator|beacon-chain)(-v\d.*)?$/,
+  subcommands: [],
+  uniqueOptions: [
+    'accept-terms-of-use',
+    'wallet-dir',
+    'wallet-password-file',
+    'beacon-rpc-provider',
+    'beacon-rest-api-provider',
+  ],
+  dataOptions: ['datadir'],
+  apiOptions: ['rpc', 'web'],
+  derivingOptions: ['interop-num-validators'],
+  file: { options: ['config-file'], format: 'YAML' },
+  defaultDataFolder: ({ userHome }) => join(userHome, '.eth2'),
+  findSlashingProtection: (view) => {
+    const file = join(view.dataFolder, 'validator.db');
+    if (view.dataFolder !== join(view.userHome, '.eth2')) return file;
+    // Prysm still uses a database that an earlier version has put into the wallet.
+    const legacy = [...walletKinds, ''].map((kind) => join(findWallet(view), kind, 'validator.db'));
+    return [file, ...legacy].find((path) => exists(view, path)) ?? file;
+  },
+  findKeys: (view, mode) => {
+    const { settings } = view;
+    const wallet = findWallet(view);
+    const folders = walletKinds.map((kind) => join(wallet, kind, 'accounts'));
+    const urls = settings.list('validators-external-signer-url', 'remote-signer-url');
+    const keyList = settings.get('validators-external-signer-key-file', 'remote-signer-keys-file');
+    const defaultPassword = join(wallet, 'walletpassword.txt');
+    const password = findPath(view, 'wallet-password-file');
+    const isLocked = mode === 'keymanager' && !password && !exists(view, defaultPassword);
+    const isDerived = urls.length === 0 && exists(view, join(wallet, 'derived'));
+    return {
+      // With a remote signer, Prysm does not open its wallet.
+      loaded: urls.length > 0 ? [] : folders.map((folder) => join(folder, walletFile)),
+      unused: folders,
+      importFolder: join(wallet, isDerived ? 'derived' : 'direct', 'accounts'),
+      walletPasswordFiles: password ? [defaultPassword, password] : [defaultPassword],
+      signers: toSigners(urls, [
+        ...settings.list('validators-external-signer-public-keys', 'remote-signer-keys'),
+        ...(keyList === undefined ? [] : findPublicKeys(readFile(view, keyList))),
+      ]),
+      conflicts: isLocked
+        ? [
+            {
+              cause: `Prysm has no password for the wallet ${wallet}, into which the guard imports`,
+              fix: 'Keep --wallet-dir and --wallet-password-file in its settings.',
+            },
+          ]
+        : [],
+    };
+  },
+  explainSigner: (url) =>
+    `Set --validators-external-signer-url=${url} and --validators-external-signer-public-keys=${url}/api/v1/eth2/publicKeys.`,
+};
