@@ -10,7 +10,7 @@ import {
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import { wipe, writeNew } from './key-files.ts';
+import { wipeFile, writeNew } from './key-files.ts';
 
 let dir = '';
 let keys = '';
@@ -36,30 +36,18 @@ test('an existing file or link is not written to', () => {
   expect(readdirSync(dir)).toEqual(['keys']);
 });
 
-test('wiping overwrites and deletes everything, including subfolders and large files', () => {
-  mkdirSync(join(keys, 'store', 'deep'), { recursive: true });
-  const [item, two] = [join(keys, 'key'), join(keys, 'store', 'deep', 'key')];
-  writeFileSync(item, Buffer.alloc(200_000, 7), { mode: 0o400 });
-  writeFileSync(two, 'secret');
+test('wiping overwrites and deletes a large file', () => {
+  writeNew(join(keys, 'key'), Buffer.alloc(200_000, 7));
   // A hard link shows what happened to the bytes.
-  linkSync(item, join(dir, 'seen-one'));
-  linkSync(two, join(dir, 'seen-two'));
-  wipe(keys);
+  linkSync(join(keys, 'key'), join(dir, 'seen'));
+  wipeFile(join(keys, 'key'));
   expect(readdirSync(keys)).toEqual([]);
-  expect(readFileSync(join(dir, 'seen-one')).equals(Buffer.alloc(200_000))).toBe(true);
-  expect(readFileSync(join(dir, 'seen-two')).equals(Buffer.alloc(6))).toBe(true);
+  expect(readFileSync(join(dir, 'seen')).equals(Buffer.alloc(200_000))).toBe(true);
 });
 
-test('the target of a symbolic link is left unchanged', () => {
+test('the target of a symbolic link is not wiped', () => {
   writeFileSync(join(dir, 'other'), 'not a key');
   symlinkSync(join(dir, 'other'), join(keys, 'link'));
-  wipe(keys);
-  expect(readdirSync(keys)).toEqual([]);
+  expect(() => wipeFile(join(keys, 'link'))).toThrow('ELOOP');
   expect(readFileSync(join(dir, 'other'), 'utf8')).toBe('not a key');
-});
-
-test('wiping a missing folder throws', () => {
-  expect(() => {
-    wipe(join(dir, 'nothing'));
-  }).toThrow('ENOENT');
 });

@@ -1,23 +1,38 @@
+import { createHash } from 'node:crypto';
 import {
   chmodSync,
   closeSync,
   fsyncSync,
   lstatSync,
   openSync,
-  readdirSync,
-  rmdirSync,
+  readFileSync,
   unlinkSync,
   writeSync,
   constants,
-  type Stats,
 } from 'node:fs';
-import { join } from 'node:path';
 
-/** Key files in a tmpfs folder: readable only by root, and overwritten before deletion. */
+/** The guard's own key files: readable only by root, and overwritten before deletion. */
 
-const maxDepth = 8;
+/** Follows no symbolic link, because the client's user may have put one there. */
+export const readKeyFile = (file: string): Buffer => {
+  const fd = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  try {
+    return readFileSync(fd);
+  } finally {
+    closeSync(fd);
+  }
+};
 
-const wipeFile = (file: string, { size, uid }: Stats): void => {
+export const hashKeyFile = (file: string): string => {
+  const bytes = readKeyFile(file);
+  const hash = createHash('sha256').update(bytes).digest('hex');
+  bytes.fill(0);
+  return hash;
+};
+
+/** Only for a file that the guard has put there: every hard link to it loses the content too. */
+export const wipeFile = (file: string): void => {
+  const { size, uid } = lstatSync(file);
   // The guard may write to another user's file, but not change its mode.
   if (uid === process.getuid?.()) chmodSync(file, 0o600);
   const fd = openSync(file, constants.O_RDWR | constants.O_NOFOLLOW);
@@ -30,26 +45,7 @@ const wipeFile = (file: string, { size, uid }: Stats): void => {
   } finally {
     closeSync(fd);
   }
-};
-
-/**
- * Empties the folder, including anything that a validator left in it. Symbolic links are not
- * followed, because they may point anywhere.
- * @throws if something remains.
- */
-export const wipe = (folder: string, depth = 0): void => {
-  if (depth > maxDepth) throw new Error(`${folder} is too deep to be wiped`);
-  for (const name of readdirSync(folder)) {
-    const path = join(folder, name);
-    const stats = lstatSync(path);
-    if (stats.isDirectory()) {
-      wipe(path, depth + 1);
-      rmdirSync(path);
-      continue;
-    }
-    if (stats.isFile()) wipeFile(path, stats);
-    unlinkSync(path);
-  }
+  unlinkSync(file);
 };
 
 /**

@@ -117,8 +117,8 @@ export const node = z
          */
         restartProves: z.boolean(),
         /**
-         * The folders that hold the client's imported keystores and passwords, and nothing else.
-         * They are wiped if the client does not confirm a deletion and has to be stopped.
+         * The folders that hold the client's imported keystores and passwords. The guard removes
+         * the validator's keys from them if the client does not confirm a deletion.
          */
         keystoreDirs: z.array(absolute).min(1).max(5),
         /** Timeout for importing all keys, in milliseconds. Clients decrypt each one. */

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { formatDistress } from '../../core/guard/distress.ts';
@@ -18,6 +18,7 @@ import { TestClient, token } from '../../test/support/keymanager.ts';
 import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
+import { hasImportedKeys } from './import-record.ts';
 import type { EthereumWatermark } from './watermark.ts';
 
 /**
@@ -155,7 +156,7 @@ describe('a switchover', () => {
     const driver = createDriver();
     await driver.demote();
     expect(await driver.watermark()).toBe(null);
-    expect(client.log).toEqual(['start', 'DELETE']);
+    expect(client.log).toEqual(['start']);
   });
   test('a restarted guard deletes the keys, and reports their watermark', async () => {
     await activatedDriver();
@@ -429,6 +430,67 @@ describe('an unconfirmed import', () => {
     ).rejects.toThrow('the client stores its keys elsewhere');
     await driver.demote();
     expect(client.signsWith).toEqual([]);
+  });
+});
+
+describe('a key that the operator loaded', () => {
+  const activation = { key: keyFile(), floor: startingWatermark };
+  test.each<[string, (driver: KeymanagerDriver) => Promise<unknown>]>([
+    ['a stopped client', async () => client.unit.stop()],
+    ['a running client', async () => client.unit.start()],
+    [
+      'a client whose activation it prevented',
+      async (driver) => {
+        await client.unit.start();
+        driver.prepare(startingWatermark);
+        await expect(driver.activate(activation, signal)).rejects.toThrow();
+        expect(hasImportedKeys(join(folder, 's'))).toBe(false);
+      },
+    ],
+    [
+      'a stopped client that is then activated',
+      async (driver) => {
+        await client.unit.stop();
+        driver.prepare(startingWatermark);
+        await driver.activate(activation, signal);
+      },
+    ],
+    [
+      'a holder, in place of the imported one',
+      async () => {
+        await client.unit.stop();
+        await activatedDriver();
+        rmSync(join(folder, 's', 'set-aside'), { recursive: true });
+        client.plant(first);
+      },
+    ],
+  ])('survives the demotion of %s, and signs no more', async (_, arrange) => {
+    const file = join(client.keystoreDir, first);
+    client.plant(first);
+    const keystore = readFileSync(file, 'utf8');
+    const driver = createDriver();
+    await arrange(driver);
+    await driver.demote();
+    expect(readFileSync(join(folder, 's', 'set-aside', '1', file), 'utf8')).toBe(keystore);
+    expect(readdirSync(join(folder, 's', 'set-aside', '1', client.keystoreDir))).toEqual([first]);
+    await client.unit.start();
+    expect(client.signsWith).toEqual([]);
+  });
+  test('outside keystoreDirs is not deleted through the API', async () => {
+    await client.unit.start();
+    client.plant(first);
+    await createDriver({ keystoreDirs: [join(folder, 'elsewhere')] }).demote();
+    expect([client.up, existsSync(join(client.keystoreDir, first))]).toEqual([false, true]);
+  });
+  test('for another validator stays in a client that crashed', async () => {
+    const another = `0x${'ab'.repeat(48)}`;
+    const driver = await activatedDriver();
+    client.plant(another);
+    client.crash();
+    await driver.demote();
+    await client.unit.start();
+    expect(client.signsWith).toEqual([another]);
+    expect(existsSync(join(folder, 's', 'set-aside'))).toBe(false);
   });
 });
 

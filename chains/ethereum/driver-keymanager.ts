@@ -1,12 +1,10 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { join as joinPath } from 'node:path';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { pluralize } from '../../core/format.ts';
 import type { Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
-import { replaceDurably } from '../../adapters/os/durable.ts';
-import { wipe } from '../../adapters/os/key-files.ts';
+import { getSetAsideFolder } from '../../adapters/os/set-aside.ts';
 import {
   untilAborted,
   type Activation,
@@ -16,10 +14,13 @@ import {
 } from '../driver.ts';
 import { ensureStopped, pollUntil } from '../node.ts';
 import { UnitMonitor } from '../unit-monitor.ts';
+import { raiseToCarried } from './carried-state.ts';
 import type { EthereumNode } from './config.ts';
 import { joinWatermarks } from './eip3076.ts';
 import { getBackfillRange } from './backfill.ts';
 import { checkBeaconHealth } from './health.ts';
+import { clearImportRecord, readImportWatermark, recordImport } from './import-record.ts';
+import { KeystoreFolders } from './keymanager-folders.ts';
 import { Keymanager, type DeleteResult } from './keymanager.ts';
 import { sealKeystore } from './keystore.ts';
 import { toEthereumWatermark, type EthereumWatermark } from './watermark.ts';
@@ -30,7 +31,7 @@ import { parseSealedKeys } from './signer/sealed-keys.ts';
 /**
  * The client signs. Keys are imported with their starting watermark, and deleted with an export of
  * what was signed. The client counts as demoted when it confirms the deletion of each key and lists
- * none of them, or when it is stopped and its keystores are wiped.
+ * none of them, or when it is stopped and no file in `keystoreDirs` can hold one.
  */
 
 export type KeymanagerDriverOptions = Pick<
@@ -55,7 +56,7 @@ export class KeymanagerDriver implements Driver {
   readonly #options: KeymanagerDriverOptions;
   readonly #keymanager: Keymanager;
   readonly #settings: NonNullable<EthereumNode['keymanager']>;
-  readonly #floorFile: string;
+  readonly #folders: KeystoreFolders;
   readonly #monitor: UnitMonitor;
   #closing = false;
   #activating = false;
@@ -76,7 +77,11 @@ export class KeymanagerDriver implements Driver {
     if (chain.keymanager === undefined) throw new Error('keymanager is not set');
     this.#settings = chain.keymanager;
     this.#monitor = new UnitMonitor(options.systemctl, options.config.unit, options.clock);
-    this.#floorFile = joinPath(paths.stateDir, 'given-floor.json');
+    this.#folders = new KeystoreFolders({
+      folders: chain.keymanager.keystoreDirs,
+      publicKeys: chain.publicKeys,
+      stateDir: paths.stateDir,
+    });
     this.#keymanager = new Keymanager({
       ...chain.keymanager,
       clock: options.clock,
@@ -93,30 +98,10 @@ export class KeymanagerDriver implements Driver {
    * While the client signs, only its own record is accurate. A stored watermark would be mistaken
    * for exact.
    */
-  prepare(floor: Watermark): void {
+  prepare(_floor: Watermark): void {
     const stored = this.#options.state.load();
     if (stored !== null) this.#exported = toEthereumWatermark(stored.watermark);
     this.#options.state.remove();
-    this.#saveStartingWatermark(toEthereumWatermark(floor));
-  }
-
-  #saveStartingWatermark(floor: EthereumWatermark): void {
-    replaceDurably({
-      file: this.#floorFile,
-      temporary: `${this.#floorFile}.tmp`,
-      text: JSON.stringify(floor),
-      description: 'the starting watermark',
-    });
-  }
-
-  /**
-   * The starting watermark with which the keys were imported; null if this disk has no record of an
-   * import.
-   */
-  #loadStartingWatermark(): EthereumWatermark | null {
-    return existsSync(this.#floorFile)
-      ? toEthereumWatermark(JSON.parse(readFileSync(this.#floorFile, 'utf8')) as Watermark)
-      : null;
   }
 
   async activate(activation: Activation, signal: AbortSignal): Promise<void> {
@@ -147,33 +132,30 @@ export class KeymanagerDriver implements Driver {
   async #import({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl } = this.#options;
     const { publicKeys, genesisValidatorsRoot, slotsPerEpoch } = config.chain;
-    // The client may have lost its last entries. If this attempt fails before the import, the next
-    // demotion must not take the client's export for exact.
-    const isHistoryInDoubt = isResumed === true && this.#exported === null;
-    if (isHistoryInDoubt) rmSync(this.#floorFile, { force: true });
     const keys = parseSealedKeys(key, publicKeys, await loadBls());
     try {
       const keystores = await Promise.all(keys.map(sealKeystore));
-      if (await systemctl.isDown(config.unit)) await systemctl.start(config.unit);
+      if (await systemctl.isDown(config.unit)) {
+        // The client would sign at once with a key that has been put there since it stopped.
+        this.#folders.removeKeys();
+        await systemctl.start(config.unit);
+      }
       const loadedKeys = await this.#waitForKeyList(
         async () =>
           this.#isClosing() ||
           signal.aborted ||
           (isResumed === true && (await this.#monitor.check()).hasCrashed),
       );
-      if (loadedKeys.length > 0) {
-        throw new Error(
-          `the client already has key ${loadedKeys[0]}, which the guard did not import`,
-        );
-      }
+      this.#requireNoForeignKey(loadedKeys);
+      this.#folders.removeLeftovers();
       const request = { publicKeys, genesisValidatorsRoot, timeoutMs: this.#settings.importMs };
       const histories = await this.#keymanager.readHistories(request);
+      const lowest = raiseToCarried(floor, config.paths.stateDir);
       const startingWatermark =
-        isResumed === true
-          ? await this.#getResumeWatermark(toEthereumWatermark(floor), signal)
-          : toEthereumWatermark(floor);
+        isResumed === true ? await this.#getResumeWatermark(lowest, signal) : lowest;
       if (this.#isClosing()) throw new Error('the gate closed before the keys were imported');
-      if (isHistoryInDoubt) this.#saveStartingWatermark(startingWatermark);
+      const filesBefore = this.#folders.list();
+      recordImport(config.paths.stateDir, startingWatermark);
       await this.#keymanager.importKeys({
         ...request,
         keystores,
@@ -181,20 +163,27 @@ export class KeymanagerDriver implements Driver {
         histories,
         range: getBackfillRange(publicKeys.length, slotsPerEpoch),
       });
-      // The folders that an emergency stop wipes must be the ones that the client uses.
-      if (
-        !this.#settings.keystoreDirs.every(
-          (folder) => existsSync(folder) && readdirSync(folder).length > 0,
-        )
-      ) {
+      // An emergency stop can remove only the keys that it finds.
+      const isUsed = (folder: string): boolean =>
+        existsSync(folder) && readdirSync(folder).length > 0;
+      if (!this.#folders.recordImport(filesBefore) || !this.#settings.keystoreDirs.every(isUsed)) {
         throw new Error(
-          'a folder in chain.keymanager.keystoreDirs is empty after the import, so the client stores its keys elsewhere',
+          'a folder in chain.keymanager.keystoreDirs lacks the imported keys, so the client stores its keys elsewhere',
         );
       }
       this.#exported = null;
     } finally {
       for (const { secret } of keys) secret.fill(0);
     }
+  }
+
+  /** Comes before each DELETE, which makes the client erase a key whoever put it there. */
+  #requireNoForeignKey([loadedKey]: readonly string[]): void {
+    if (loadedKey !== undefined) {
+      throw new Error(`the client already has key ${loadedKey}, which the guard did not import`);
+    }
+    const foreign = this.#folders.listKeySources().find(({ isOwn }) => !isOwn);
+    if (foreign) throw new Error(`${foreign.path} has a key that the guard did not import`);
   }
 
   /**
@@ -257,7 +246,7 @@ export class KeymanagerDriver implements Driver {
   }
 
   async demote(): Promise<void> {
-    const { chain, unit } = this.#options.config;
+    const { paths, unit } = this.#options.config;
     // The client stops with its guard, so every new guard finds it stopped. That is no fault.
     const wasIdle =
       !this.#open &&
@@ -266,14 +255,9 @@ export class KeymanagerDriver implements Driver {
         .catch(logAndReturn('Checking the validator client', false)));
     let result: DeleteResult;
     try {
-      result = await this.#keymanager.deleteKeys({
-        publicKeys: chain.publicKeys,
-        floor: this.#loadStartingWatermark(),
-        genesisValidatorsRoot: chain.genesisValidatorsRoot,
-        restart: this.#settings.restartProves ? () => this.#restart() : null,
-      });
+      result = await this.#deleteImportedKeys();
     } catch (cause) {
-      await this.#stopAndWipe(cause);
+      await this.#stopAndRemoveKeys();
       if (!wasIdle) this.#wipeReason = (cause as Error).message.slice(0, 300);
       this.#open = false;
       return;
@@ -281,7 +265,28 @@ export class KeymanagerDriver implements Driver {
     this.#open = false;
     if (result.watermark !== null)
       this.#options.state.save({ watermark: result.watermark, detail: null });
-    rmSync(this.#floorFile, { force: true });
+    clearImportRecord(paths.stateDir);
+  }
+
+  /** @throws unless the running client is verified to have none of the keys. */
+  async #deleteImportedKeys(): Promise<DeleteResult> {
+    const { chain, paths } = this.#options.config;
+    const floor = readImportWatermark(paths.stateDir);
+    if (floor === null) {
+      this.#requireNoForeignKey(await this.#keymanager.listLoaded(chain.publicKeys));
+      return { watermark: null };
+    }
+    this.#requireNoForeignKey([]);
+    const result = await this.#keymanager.deleteKeys({
+      publicKeys: chain.publicKeys,
+      floor,
+      genesisValidatorsRoot: chain.genesisValidatorsRoot,
+      restart: this.#settings.restartProves ? () => this.#restart() : null,
+    });
+    const [left] = this.#folders.listKeySources();
+    if (left) throw new Error(`${left.path} still has a deleted key`);
+    this.#folders.removeLeftovers();
+    return result;
   }
 
   /** @throws if the client does not respond after the restart. */
@@ -301,19 +306,16 @@ export class KeymanagerDriver implements Driver {
   }
 
   /**
-   * If the client does not confirm the deletion, stops it and wipes its keystores. What it signed
+   * If the client does not confirm the deletion, stops it and removes the keys. What it signed
    * is then unknown.
    * @throws if either step fails.
    */
-  async #stopAndWipe(cause: unknown): Promise<void> {
+  async #stopAndRemoveKeys(): Promise<void> {
     await this.#stopUnit();
-    for (const folder of this.#settings.keystoreDirs.filter((folder) => existsSync(folder))) {
-      wipe(folder);
-      if (readdirSync(folder).length > 0) throw new Error(`${folder} is not empty`, { cause });
-    }
+    this.#folders.removeKeys();
     this.#options.state.remove();
     this.#exported = null;
-    rmSync(this.#floorFile, { force: true });
+    clearImportRecord(this.#options.config.paths.stateDir);
   }
 
   async watermark(): Promise<Watermark | null> {
@@ -374,7 +376,7 @@ export class KeymanagerDriver implements Driver {
         height,
         distress: {
           code: 'ClientWiped',
-          message: `the client did not confirm that it deleted the keys, so the guard stopped it and erased its keystores: ${this.#wipeReason}`,
+          message: `the guard stopped the client, erased the keys that it had imported, and moved any other copy to ${getSetAsideFolder(config.paths.stateDir)}: ${this.#wipeReason}`,
         },
       };
     }

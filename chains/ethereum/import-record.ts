@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import * as z from 'zod';
 import { replaceDurably, syncFolder } from '../../adapters/os/durable.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { toEthereumWatermark, type EthereumWatermark } from './watermark.ts';
 
@@ -11,6 +13,7 @@ import { toEthereumWatermark, type EthereumWatermark } from './watermark.ts';
  */
 
 const toFile = (stateDir: string): string => join(stateDir, 'given-floor.json');
+const toFileList = (stateDir: string): string => join(stateDir, 'imported-files.json');
 
 /** True from just before the guard's import until its keys are verified to be gone. */
 export const hasImportedKeys = (stateDir: string): boolean => existsSync(toFile(stateDir));
@@ -31,8 +34,29 @@ export const recordImport = (stateDir: string, startingWatermark: EthereumWaterm
   });
 };
 
+/** The SHA-256 of each file that the import created, by path. */
+const importedFiles = z.record(z.string(), z.string());
+type ImportedFiles = z.infer<typeof importedFiles>;
+
+/** Empty after an interrupted import, or one by a guard before 0.4.0. */
+export const readImportedFiles = (stateDir: string): ImportedFiles => {
+  const file = toFileList(stateDir);
+  return existsSync(file) ? (tryParseJson(importedFiles, readFileSync(file, 'utf8')) ?? {}) : {};
+};
+
+export const recordImportedFiles = (stateDir: string, files: ImportedFiles): void => {
+  const file = toFileList(stateDir);
+  replaceDurably({
+    file,
+    temporary: `${file}.tmp`,
+    text: JSON.stringify(files),
+    description: 'the list of imported files',
+  });
+};
+
 /** Durable, because a record that came back would claim keys that the operator has loaded since. */
 export const clearImportRecord = (stateDir: string): void => {
   rmSync(toFile(stateDir), { force: true });
+  rmSync(toFileList(stateDir), { force: true });
   syncFolder(stateDir);
 };

@@ -5,6 +5,7 @@ import { noHistory, type KeyHistory } from './eip3076.ts';
 import { messagesUpTo, nextWatermark, type BackfillRange } from './backfill.ts';
 import { getExportWatermark, readInterchange, writeMessages } from './interchange.ts';
 import { callKeymanager, type KeymanagerEndpoint } from './keymanager-api.ts';
+import { normalizeKey } from './keymanager-files.ts';
 import type { EthereumWatermark } from './watermark.ts';
 
 /**
@@ -26,8 +27,6 @@ export interface KeymanagerOptions extends KeymanagerEndpoint {
   /** The fuzzer replaces this to act as the client. */
   readonly call?: typeof callKeymanager;
 }
-
-const normalizeKey = (key: string): string => `0x${key.toLowerCase().replace(/^0x/, '')}`;
 
 export interface DeleteResult {
   /**
@@ -79,7 +78,8 @@ export class Keymanager {
     readonly genesisValidatorsRoot: string;
     readonly timeoutMs: number;
   }): Promise<ReadonlyMap<string, KeyHistory> | null> {
-    // DELETE is the only call that exports, and it does nothing to keys that are not loaded.
+    // DELETE is the only call that exports. It also erases a keystore that is not loaded, so the
+    // caller must know that there is none.
     const { data, slashing_protection: text } = await this.#delete(
       options.publicKeys,
       options.timeoutMs,

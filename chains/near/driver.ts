@@ -1,11 +1,11 @@
-import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { formatDistress, validatorDown, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { wipe, writeNew } from '../../adapters/os/key-files.ts';
+import { KeyFolder } from '../key-folder.ts';
 import { replaceForUser } from '../../adapters/os/users-file.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
@@ -65,6 +65,7 @@ export const createHangUp =
 
 export class NearDriver implements Driver {
   readonly #options: NearOptions;
+  readonly #keyFolder: KeyFolder;
   readonly #lifecycle = new NodeLifecycle();
   readonly #restartWatermark = new RestartWatermark(marginBlocks);
   /** The running neard was started by this guard without a key, and has had none since. */
@@ -72,7 +73,7 @@ export class NearDriver implements Driver {
 
   constructor(options: NearOptions) {
     this.#options = options;
-    mkdirSync(options.paths.keyDir, { recursive: true, mode: 0o700 });
+    this.#keyFolder = new KeyFolder(options.paths);
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -96,7 +97,7 @@ export class NearDriver implements Driver {
     if (obstacle) throw new Error(formatDistress(obstacle));
     await this.#waitForWatermark(activation, signal);
     this.#startedWithoutKey = false;
-    writeNew(join(paths.keyDir, keyFileName), key);
+    this.#keyFolder.write(keyFileName, key);
     chownToUser(await findUnitUser(this.#options), paths.keyDir, join(paths.keyDir, keyFileName));
     // If neard cannot be signalled or does not load the key, restart it.
     if (
@@ -218,9 +219,14 @@ export class NearDriver implements Driver {
   }
 
   async #removeKey(signal: AbortSignal): Promise<void> {
-    const { paths, stopMs, clock, unit, units } = this.#options;
+    const { stopMs, clock, unit, units } = this.#options;
     const startedMs = clock.monotonicMs();
-    wipe(paths.keyDir);
+    try {
+      this.#keyFolder.empty();
+    } catch (error) {
+      await ensureStopped(this.#options);
+      throw error;
+    }
     if (await units.isDown(unit)) return;
     // Leave a keyless neard alone. It may take minutes to start, and would never come up if each
     // demotion restarted it.
@@ -250,6 +256,7 @@ export class NearDriver implements Driver {
   }
 
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
+    this.#keyFolder.preserveForeign();
     try {
       const status = await this.#status(signal);
       const progress = {

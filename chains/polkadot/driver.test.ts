@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
@@ -56,6 +57,15 @@ const startGuard = (
   });
   return { driver, units, clock };
 };
+
+test('session keys that the operator rotated into the keystore survive a demotion', async () => {
+  const { driver, clock } = startGuard({ mode: 'insert-key' });
+  const file = join(root, 'run', `62616265${'34'.repeat(32)}`);
+  writeFileSync(file, '"new phrase"');
+  await clock.run(driver.demote(never));
+  expect(readdirSync(join(root, 'run'))).toEqual([]);
+  expect(readFileSync(join(root, 'state/set-aside/1', file), 'utf8')).toBe('"new phrase"');
+});
 
 test('a guard that was never activated does not start it', async () => {
   const { driver, units, clock } = startGuard();

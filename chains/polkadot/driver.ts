@@ -3,7 +3,7 @@ import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { formatDistress, validatorDown, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { wipe } from '../../adapters/os/key-files.ts';
+import { KeyFolder } from '../key-folder.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import {
   ensureStopped,
@@ -57,6 +57,7 @@ export interface PolkadotOptions extends NodeDeps {
 
 export class PolkadotDriver implements Driver {
   readonly #options: PolkadotOptions;
+  readonly #keyFolder: KeyFolder;
   readonly #call: RpcCall;
   readonly #lifecycle = new NodeLifecycle();
   readonly #restartWatermark = new RestartWatermark(marginBlocks);
@@ -91,7 +92,7 @@ export class PolkadotDriver implements Driver {
     });
     this.#startedMs = options.clock.monotonicMs();
     mkdirSync(options.paths.stateDir, { recursive: true, mode: 0o700 });
-    mkdirSync(options.paths.keyDir, { recursive: true, mode: 0o700 });
+    this.#keyFolder = new KeyFolder(options.paths);
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -246,6 +247,8 @@ export class PolkadotDriver implements Driver {
     for (const { type, suri, public: publicKey } of keys) {
       if (this.#lifecycle.isClosing)
         throw new Error('the gate closed before the activation finished');
+      // The keystore names each file after the key's type and public key.
+      this.#keyFolder.claim(Buffer.from(type).toString('hex') + publicKey.slice(2).toLowerCase());
       await this.#call(
         chain.rpc,
         { method: 'author_insertKey', params: [type, suri, publicKey] },
@@ -346,7 +349,7 @@ export class PolkadotDriver implements Driver {
     this.#sawKeys ||= reportsKeys === true;
     if (!isDown && isEmpty && !hasKeys) return;
     await ensureStopped(this.#options);
-    wipe(paths.keyDir);
+    this.#keyFolder.empty();
     // With a keystore elsewhere, a restart would make it a validator again.
     this.#keepDown ||=
       (!isDown && isEmpty) || !(await units.property(unit, 'ExecStart')).includes(paths.keyDir);
@@ -417,6 +420,7 @@ export class PolkadotDriver implements Driver {
   }
 
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
+    this.#keyFolder.preserveForeign();
     const { chain } = this.#options;
     try {
       const { isSyncing } = await fetchHealth(this.#call, chain.rpc, signal);

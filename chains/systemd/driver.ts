@@ -1,10 +1,8 @@
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
-import { wipe, writeNew } from '../../adapters/os/key-files.ts';
+import { KeyFolder } from '../key-folder.ts';
 import {
   untilAborted,
   type Activation,
@@ -46,6 +44,7 @@ export const parseSlot = (stdout: string): Watermark | null =>
 
 export class SystemdDriver implements Driver {
   readonly #options: SystemdOptions;
+  readonly #keyFolder: KeyFolder;
   readonly #run: typeof runCommand;
   #closing = false;
   #activating = false;
@@ -61,7 +60,7 @@ export class SystemdDriver implements Driver {
     this.#run = options.run ?? runCommand;
     this.#startupDelay = this.#createDelay();
     this.#monitor = new UnitMonitor(options.systemctl, options.config.unit, options.clock);
-    mkdirSync(options.config.paths.keyDir, { recursive: true, mode: 0o700 });
+    this.#keyFolder = new KeyFolder(options.config.paths);
   }
 
   #createDelay(): StartupDelay {
@@ -91,7 +90,7 @@ export class SystemdDriver implements Driver {
 
   async #start({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl, clock } = this.#options;
-    const { chain, unit, paths } = config;
+    const { chain, unit } = config;
     if (isResumed === true) await this.#startupDelay.wait(() => this.#closing, signal);
     if (
       chain.stateCheckCommand &&
@@ -103,11 +102,11 @@ export class SystemdDriver implements Driver {
     if (this.#isRestarting && (await this.#monitor.check()).isMasked) {
       throw new Error(`${unit} is masked`);
     }
-    writeNew(
-      join(paths.keyDir, 'watermark.json'),
+    this.#keyFolder.write(
+      'watermark.json',
       JSON.stringify(isResumed === true ? await this.#getResumeWatermark(floor) : floor),
     );
-    writeNew(join(paths.keyDir, 'key'), key);
+    this.#keyFolder.write('key', key);
     if (this.#isClosing()) throw new Error('the gate closed before the activation finished');
     if (!(await systemctl.start(unit))) throw new Error(`${unit} did not start`);
     for (let poll = 0; poll < maxPolls && !this.#isClosing(); poll += 1) {
@@ -166,7 +165,7 @@ export class SystemdDriver implements Driver {
   async demote(): Promise<void> {
     const { config, systemctl: units, clock } = this.#options;
     await ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
-    wipe(config.paths.keyDir);
+    this.#keyFolder.empty();
     if (this.#needsDelay) this.#startupDelay = this.#createDelay();
     this.#needsDelay = false;
     // A fence would report the stored number as the last duty.
@@ -193,6 +192,7 @@ export class SystemdDriver implements Driver {
   }
 
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
+    this.#keyFolder.preserveForeign();
     const { config } = this.#options;
     signal.throwIfAborted();
     const { exitCode, stdout } = await this.#run(config.chain.healthCommand, {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
-import { wipe } from '../../adapters/os/key-files.ts';
+import { loseContent } from '../../local/node/tmpfs.ts';
 import type { NodeSandbox } from '../../local/node/sandbox.ts';
 import type { DrillChain, DrillNode } from '../drill/chain.ts';
 import type { LocalRequest } from './control.ts';
@@ -97,7 +97,8 @@ export class PracticeMachine {
       sandbox.thaw();
     } else {
       // On a real machine /run is in memory, so the power cut has emptied it.
-      for (const { validator } of this.nodes) wipe(join(sandbox.root, 'run', 'baton', validator));
+      for (const { validator } of this.nodes)
+        loseContent(join(sandbox.root, 'run', 'baton', validator));
       await sandbox.powerOn();
     }
     // A fence command that could not reach the machine arrives now, and would stop the guard again.

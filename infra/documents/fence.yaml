@@ -324,6 +324,8 @@ mainSteps:
           fi
           printable() { printf '%s' "$1" | tr -cd "A-Za-z0-9 .,:=@_/()'\$-" | head -c 300; }
           # --- End of the shared block.
+          # A validator that has its own key signs without its guard, and may keep that key in its container.
+          if [ -e "$state/own-key" ]; then guard_signs=no disposable=no; fi
           # A full disk is no reason not to stop it.
           keep() { (umask 077 && printf '%s\n' "$2" >"$state/$1.new" && sync "$state/$1.new" && mv -f "$state/$1.new" "$state/$1") 2>/dev/null || true; }
           [ -z "$main_program" ] || keep unit "$shown"
@@ -347,6 +349,29 @@ mainSteps:
             for process in $(processes "$1"); do kill -9 "$process" 2>/dev/null || true; done
           }
           end() { timeout 10 systemctl stop "$1" >/dev/null 2>&1 || force "$1"; }
+          # Only the guard's files are erased. Any other may be somebody's only key: it is kept as in adapters/os/set-aside.ts.
+          key_files() { [ ! -d "$root$keys" ] || find -H "$root$keys" -xdev -type f; }
+          is_guards() { # FILE
+            [ ! -e "$state/own-key" ] || return 1
+            # The guard was uninstalled.
+            [ -e "$root/etc/baton/$SSM_Validator.json" ] || [ ! -e "$state/guard.json" ] || return 1
+            name=${1#"$root$keys/"}
+            case "$name" in key | watermark.json | validator_key.json) return 0 ;; esac
+            # Polkadot names a file after the key's type and public key.
+            [ "${#name}" -ge 72 ] && field "$guard_file" sessionKeys | grep -Fqi -e "${name#????????}"
+          }
+          copy_aside() ( # FILE
+            umask 077
+            version=1
+            while copy="$state/set-aside/$version${1#"$root"}" && [ -e "$copy" ]; do
+              if cmp -s "$1" "$copy"; then exit 0; fi
+              version=$((version + 1))
+            done
+            mkdir -p "${copy%/*}" && cat "$1" >"$copy" && sync "$copy" "${copy%/*}" && cmp -s "$1" "$copy"
+          ) 2>/dev/null
+          is_dispensable() { [ ! -s "$1" ] || { is_guards "$root$keys/key" && cmp -s "$1" "$root$keys/key"; } || copy_aside "$1"; }
+          # systemd removes the folder when the guard stops.
+          key_files | while IFS= read -r entry; do is_guards "$entry" || is_dispensable "$entry" || true; done
           # The guard goes first, for it would start the validator again.
           systemctl mask "$guard" >/dev/null 2>&1 || true
           end "$guard"
@@ -396,9 +421,15 @@ mainSteps:
           }
           [ -z "$selector" ] || stop_containers || true
 
-          if [ -d "$root$keys" ]; then
-            find "$root$keys" -type f -exec sh -c 'for f do size=$(wc -c <"$f"); dd if=/dev/zero of="$f" bs=1 count="$size" conv=notrunc 2>/dev/null; rm -f "$f"; done' sh {} +
-          fi
+          key_files | while IFS= read -r entry; do
+            if ! is_guards "$entry" && is_dispensable "$entry"; then rm -f "$entry" || true; fi
+          done
+          key_files | while IFS= read -r entry; do
+            is_guards "$entry" || continue
+            size=$(wc -c <"$entry") || continue
+            dd if=/dev/zero of="$entry" bs=1 count="$size" conv=notrunc 2>/dev/null || true
+            rm -f "$entry" || true
+          done
 
           property() { systemctl show -p "$2" --value "$1" 2>/dev/null || printf 'unknown'; }
           counted() { [ -e "$root/sys/fs/cgroup/systemd/cgroup.procs" ] || [ -e "$root/sys/fs/cgroup/cgroup.procs" ]; }
@@ -559,7 +590,8 @@ mainSteps:
             have_key
             second_guard
             # Where the guard signs, a node that runs beside it asks for signatures in vain.
-            if [ "$(field "$guard_file" kind)" = cometbft ]; then second_signer; else second_program; fi
+            if [ "$(field "$guard_file" kind)" = cometbft ]; then second_signer; fi
+            if [ "$(field "$guard_file" kind)" != cometbft ] || [ -e "$state/own-key" ]; then second_program; fi
           }
           [ "$locked" = yes ] || refuse "another command of this validator is at work, or its lock cannot be taken"
           # Who had the key when it was wiped, and lives, is there at each look. What somebody runs for a moment is not, nor what is just ending.
@@ -581,8 +613,8 @@ mainSteps:
             refuse "process $process ($(base_of "$process" | tr -cd 'A-Za-z0-9._-')) ${stays#* }: $next"
           fi
 
-          left=$(find "$root$keys" -type f 2>/dev/null | wc -l | tr -d ' ')
-          [ "$left" = 0 ] || refuse "a key file is left"
+          left=$([ ! -e "$root$keys" ] || find -H "$root$keys" -type f 2>/dev/null) || refuse "the folder of the key cannot be read"
+          [ -z "$left" ] || refuse "a key file is left"
 
           # Again: until it was stopped the guard may have written too.
           keep_term || refuse "the term cannot be kept on this node"

@@ -63,7 +63,8 @@ mainSteps:
           (umask 077 && mkdir -p "$state" && touch "$state/lock" && chmod 600 "$state/lock") 2>/dev/null || refuse "the lock of this validator cannot be taken"
           exec 9>>"$state/lock"
           flock -w 10 9 || refuse "another command of this validator is at work"
-          [ ! -e "$state/own-key" ] || refuse "its validator has its own key: see docs/guides/hand-over.md"
+          require_keyless() { [ ! -e "$state/own-key" ] || refuse "its validator has its own key: see docs/guides/hand-over.md"; }
+          require_keyless
           # The highest term that a command or the guard saw here. A command that comes late must not unmask what a newer term has fenced.
           if [ -e "$state/term" ]; then
             before=$(sed -n '1s/^\([1-9][0-9]\{0,15\}\) \(fenced\|rejoined\|held\)$/\1/p' "$state/term")
@@ -117,6 +118,8 @@ mainSteps:
             sleep 0.1
           done
           [ "$active" = active ] || refuse "the guard is $active"
+          # The guard may have found a key as it started.
+          require_keyless
           # Where the guard is the signer, the validator runs on a standby too and asks it in vain.
           if [ "$(fact STANDBY_RUNS)" = yes ]; then systemctl start "$unit" >/dev/null || refuse "the validator does not start"; fi
           printf '{"baton":"rejoin","validator":"%s","term":%s,"nonce":"%s","guardActive":"%s","ok":true}\n' "$SSM_Validator" "$SSM_Term" "$SSM_Nonce" "$active"

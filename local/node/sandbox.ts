@@ -12,7 +12,7 @@ import {
 import { createConnection } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { wipe } from '../../adapters/os/key-files.ts';
+import { loseContent } from './tmpfs.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { programFile } from '../../adapters/os/installation.ts';
 import type { LocalMachine, ScriptResult } from '../machines.ts';
@@ -159,7 +159,7 @@ export class NodeSandbox implements LocalMachine {
   async boot(): Promise<void> {
     // On a real machine /run is in memory.
     const keys = join(this.root, 'run', 'baton');
-    for (const folder of existsSync(keys) ? readdirSync(keys) : []) wipe(join(keys, folder));
+    for (const folder of existsSync(keys) ? readdirSync(keys) : []) loseContent(join(keys, folder));
     await this.powerOn();
     for (const unit of this.#enabled) {
       await this.systemctl('start', unit).catch(logAndReturn(`Starting ${unit}`, undefined));

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mergeHistories, noHistory, type KeyHistory } from '../../chains/ethereum/eip3076.ts';
 import type { Messages } from '../../chains/ethereum/backfill.ts';
@@ -232,7 +232,7 @@ export class TestClient {
 
   /** Adds a key that Baton did not import. */
   plant(key: string): void {
-    this.#keep(key);
+    this.#keep(key, JSON.stringify({ version: 4, pubkey: key.slice(2), crypto: {} }));
   }
 
   unit = {
@@ -269,22 +269,15 @@ export class TestClient {
     this.#memory.clear();
   }
 
-  #keep(key: string): void {
+  #keep(key: string, keystore: string): void {
     mkdirSync(this.#folder, { recursive: true });
-    writeFileSync(join(this.#folder, key), '{}');
+    writeFileSync(join(this.#folder, key), keystore);
     this.#disk.add(key);
     this.#memory.add(key);
   }
 
   #kept(): string[] {
-    const left = [...this.#disk].filter((key) => {
-      try {
-        writeFileSync(join(this.#folder, key), '{}', { flag: 'r+' });
-        return true;
-      } catch {
-        return false;
-      }
-    });
+    const left = [...this.#disk].filter((key) => existsSync(join(this.#folder, key)));
     this.#disk.clear();
     for (const key of left) this.#disk.add(key);
     return left;
@@ -377,7 +370,7 @@ export class TestClient {
         data.push({ status: 'duplicate' });
         continue;
       }
-      this.#keep(publicKey);
+      this.#keep(publicKey, text);
       data.push({ status: this.faults.status ?? 'imported' });
     }
     return data;

@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, linkSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { fenceOutput } from '../../../core/safety/proofs.ts';
@@ -87,6 +87,34 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       watermark: { kind: 'consensus', height: 12, round: 0, step: 3 },
     });
     expect(existsSync(join(root, 'run/baton/hub-1/key'))).toBe(false);
+  });
+  test('fence sets a foreign key aside, and erases only that of the guard', () => {
+    const aside = (version: number): string =>
+      join(root, `var/lib/baton/hub-1/set-aside/${version}/run/baton/hub-1`);
+    for (const version of [1, 2]) {
+      const original = join(root, `original-${version}`);
+      writeFileSync(original, `key ${version}`);
+      linkSync(original, join(root, 'run/baton/hub-1/rotated key'));
+      expect(run('fence').code).toBe(0);
+      expect(readFileSync(original, 'utf8')).toBe(`key ${version}`);
+      expect(readFileSync(join(aside(version), 'rotated key'), 'utf8')).toBe(`key ${version}`);
+    }
+    expect(readdirSync(aside(1))).toEqual(['rotated key']);
+  });
+  test('fence leaves a foreign key that it cannot set aside, and gives no proof', () => {
+    writeFileSync(join(root, 'var/lib/baton/hub-1/set-aside'), '');
+    writeFileSync(join(root, 'run/baton/hub-1/rotated'), 'theirs');
+    expect(run('fence')).toMatchObject({ code: 1, last: { reason: 'a key file is left' } });
+    expect(readdirSync(join(root, 'run/baton/hub-1'))).toEqual(['rotated']);
+  });
+  test('before the hand-over, fence erases no foreign key and rejoin starts nothing', () => {
+    writeFileSync(join(root, 'var/lib/baton/hub-1/own-key'), 'found\n');
+    expect(run('fence').code).toBe(0);
+    expect(existsSync(join(root, 'var/lib/baton/hub-1/set-aside/1/run/baton/hub-1/key'))).toBe(
+      true,
+    );
+    expect(run('rejoin').code).toBe(1);
+    expect(readFileSync(join(root, 'state', 'log'), 'utf8')).not.toContain('start ');
   });
   test('fence is idempotent', () => {
     expect(run('fence').code).toBe(0);

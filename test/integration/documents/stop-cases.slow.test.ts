@@ -121,6 +121,9 @@ test.each([{ kind: 'cometbft' }, { kind: 'ethereum', mode: 'signer' }])(
     arrange(findCase('a script that hides its container'), chain);
     expect(node.run('inspect').last['obstacle']).toBeNull();
     expect(node.run('fence').last['ok']).toBe(true);
+    // A validator with its own key needs no guard to sign.
+    writeFileSync(join(node.root, 'var/lib/baton/hub-1/own-key'), 'found\n');
+    expect(node.run('fence').last['ok']).toBe(false);
   },
 );
 

@@ -6,7 +6,7 @@ import { NearDriver } from '../../../chains/near/driver.ts';
 import { FakeNear, fakedClient, type FakeNearNode } from './fakes/near/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { wipe } from '../../../adapters/os/key-files.ts';
+import { loseContent } from '../../../local/node/tmpfs.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair } from './scenarios.ts';
@@ -98,7 +98,7 @@ const toPair = (harness: NearHarness, amber: NearSide, birch: NearSide): NodePai
     const { height } = harness.chain;
     return async () => {
       await amber.stand.stop();
-      wipe(amber.keyDir);
+      loseContent(amber.keyDir);
       amber.stand.head.backTo(height);
     };
   },

@@ -10,7 +10,7 @@ import {
 } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { wipe } from '../../../adapters/os/key-files.ts';
+import { loseContent } from '../../../local/node/tmpfs.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair } from './scenarios.ts';
@@ -131,7 +131,7 @@ const toPair = (harness: PolkadotHarness, amber: PolkadotSide, birch: PolkadotSi
     const height = harness.chain.height - 2;
     return async () => {
       await amber.stand.stop();
-      wipe(amber.keyDir);
+      loseContent(amber.keyDir);
       amber.stand.head.backTo(height);
     };
   },

@@ -255,8 +255,8 @@ export const documentBugs: readonly Bug[] = [
     edits: [
       edit(
         'infra/documents/fence.yaml',
-        '= cometbft ]; then second_signer; else',
-        '= cometbft ]; then :; else',
+        '= cometbft ]; then second_signer; fi',
+        '= cometbft ]; then :; fi',
       ),
     ],
     catchers: [test('test/integration/documents/outside.slow.test.ts')],

@@ -185,7 +185,7 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'key-kept-on-demote',
     story: 'The key stays on the node after its daemon has stopped.',
-    edits: [edit('chains/systemd/driver.ts', 'wipe(config.paths.keyDir);', '')],
+    edits: [edit('chains/systemd/driver.ts', 'this.#keyFolder.empty();', '')],
     catchers: [test('test/integration/node/systemd-driver.slow.test.ts')],
   },
   {

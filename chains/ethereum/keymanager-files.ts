@@ -1,0 +1,115 @@
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import * as z from 'zod';
+import { tryParseJson } from '../../core/parse.ts';
+
+/** Finds the files in `keystoreDirs` that concern the validator's keys. It changes nothing. */
+
+export interface ClientFile {
+  readonly path: string;
+  /**
+   * - `keystore`: holds one of the validator's keys.
+   * - `wallet`: holds keys that it does not name, as Prysm's does.
+   * - `accessory`: named after one of the keys, or in its folder: a password or a lock.
+   * - `folder`: a key's folder, which clients reject when it is empty. Listed after its content.
+   * - `definitions`: Lighthouse's list of keystores.
+   */
+  readonly kind: 'keystore' | 'wallet' | 'accessory' | 'folder' | 'definitions';
+  readonly publicKey?: string | undefined;
+  /** A symbolic link to such a file, or to a folder that holds one. */
+  readonly isLink?: boolean;
+  /** The keystore has the few rounds of key stretching that only the guard uses. */
+  readonly hasGuardFormat?: boolean;
+}
+
+const keystore = z.object({
+  pubkey: z.string().nullish(),
+  crypto: z.object({
+    kdf: z.object({ params: z.object({ c: z.unknown().optional() }).optional() }).optional(),
+    cipher: z.object({ message: z.string().optional() }).optional(),
+  }),
+});
+
+/** What `sealKeystore` has used in every release. */
+const guardRounds = 1_024;
+const maxKeystoreBytes = 64_000_000;
+/** Prysm's cipher keeps the length of its text, in which one key pair takes 108 characters. */
+const minWalletHexDigits = 2 * 108;
+/**
+ * Slashing protection, Nimbus's proposer settings, and Lighthouse's cache, which opens only with
+ * the passwords of all its keystores.
+ */
+const unrelatedName = /\.sqlite|\.db$|^suggested_|^graffiti|^validator_key_cache\.json$/;
+
+export const normalizeKey = (key: string): string => `0x${key.toLowerCase().replace(/^0x/, '')}`;
+
+interface Search {
+  readonly publicKeys: ReadonlySet<string>;
+  /** The real paths of the folders above, which ends a cycle of links. */
+  readonly parents: readonly string[];
+  /** The key after which this entry, or a folder above it, is named. */
+  readonly namedKey?: string | undefined;
+}
+
+const inspectFile = (path: string, { publicKeys, namedKey }: Search): ClientFile[] => {
+  const name = basename(path);
+  if (name === 'validator_definitions.yml') return [{ path, kind: 'definitions' }];
+  const found = tryParseJson(keystore, readFileSync(path, 'utf8').trim());
+  if (name === 'all-accounts.keystore.json') {
+    const digits = found?.crypto.cipher?.message?.length ?? Infinity;
+    return digits < minWalletHexDigits ? [] : [{ path, kind: 'wallet' }];
+  }
+  if (found) {
+    const publicKey = found.pubkey ? normalizeKey(found.pubkey) : namedKey;
+    if (publicKey === undefined) return [{ path, kind: 'wallet' }];
+    const hasGuardFormat = found.crypto.kdf?.params?.c === guardRounds;
+    if (publicKeys.has(publicKey)) return [{ path, kind: 'keystore', publicKey, hasGuardFormat }];
+  }
+  return namedKey === undefined ? [] : [{ path, kind: 'accessory', publicKey: namedKey }];
+};
+
+const inspectFolder = (folder: string, search: Search): ClientFile[] => {
+  const real = realpathSync(folder);
+  if (search.parents.includes(real)) return [];
+  const parents = [...search.parents, real];
+  const files = readdirSync(folder).flatMap((name) => {
+    const stem = normalizeKey(name.replace(/\..*/, ''));
+    const namedKey = search.publicKeys.has(stem) ? stem : search.namedKey;
+    return inspectEntry(join(folder, name), { ...search, parents, namedKey });
+  });
+  return search.namedKey === undefined ? files : [...files, { path: folder, kind: 'folder' }];
+};
+
+const inspectTarget = (path: string, search: Search): ClientFile[] => {
+  const stats = statSync(path);
+  if (stats.isDirectory()) return inspectFolder(path, search);
+  const isCandidate = stats.isFile() && stats.size <= maxKeystoreBytes;
+  return isCandidate && !unrelatedName.test(basename(path)) ? inspectFile(path, search) : [];
+};
+
+const inspectEntry = (path: string, search: Search): ClientFile[] => {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  if (!stats) return [];
+  if (!stats.isSymbolicLink()) return inspectTarget(path, search);
+  if (unrelatedName.test(basename(path))) return [];
+  // A link that leads nowhere for the guard may lead to a key in the client's container.
+  if (!existsSync(path)) return [{ path, kind: 'wallet', isLink: true }];
+  const behind = inspectTarget(path, search).map(({ kind }) => kind);
+  const kind = (['keystore', 'wallet', 'accessory'] as const).find((one) => behind.includes(one));
+  if (kind !== undefined) return [{ path, kind, isLink: true }];
+  const isDefinitions = behind.includes('definitions') && statSync(path).isFile();
+  return isDefinitions ? [{ path: realpathSync(path), kind: 'definitions' }] : [];
+};
+
+/** @throws if a file cannot be read. */
+export const listClientFiles = (
+  folders: readonly string[],
+  publicKeys: readonly string[],
+): ClientFile[] => {
+  const search = { publicKeys: new Set(publicKeys), parents: [] };
+  const files = folders
+    .filter((folder) => statSync(folder, { throwIfNoEntry: false }))
+    .flatMap((folder) => inspectFolder(realpathSync(folder), search));
+  // One folder may lie within another.
+  return [...new Map(files.map((file) => [file.path, file])).values()];
+};
