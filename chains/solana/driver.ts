@@ -1,3 +1,4 @@
+import { existsSync, rmSync } from 'node:fs';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { validatorDown } from '../../core/guard/distress.ts';
 import type { Term } from '../../core/safety/ids.ts';
@@ -23,6 +24,7 @@ import { packVotes, unpackVotes } from './packed-votes.ts';
 import { slotsWithoutTower } from './rules.ts';
 import {
   formats,
+  getCarriedMarker,
   hasVotes,
   readLatestVotes,
   readVotes,
@@ -127,6 +129,7 @@ export class SolanaDriver implements Driver {
       if (this.#lifecycle.isClosing)
         throw new Error('the gate closed before the activation finished');
       this.#record.save({ term, exact: true });
+      rmSync(getCarriedMarker(this.#options.paths.stateDir), { force: true });
       this.#isTowerCurrent = true;
       await this.#toStaked({ keys, earlierVotes, term }, signal);
       this.#lifecycle.open();
@@ -162,7 +165,6 @@ export class SolanaDriver implements Driver {
       }
       return true;
     }
-    archiveVotes(ledger, identity);
     // Only agave is known to load a vote history.
     const canLoadVotes = consensus === 'tower' || client === 'agave';
     // The previous holder's tower lacks any votes that this node has cast since.
@@ -170,12 +172,19 @@ export class SolanaDriver implements Driver {
       isResumed !== true && handover && canLoadVotes
         ? unpackVotes(handover, identity, consensus)
         : null;
+    const hasOwnVotes =
+      votes === null &&
+      canLoadVotes &&
+      existsSync(getCarriedMarker(this.#options.paths.stateDir)) &&
+      readVotes(ledger, identity, consensus) !== null;
+    if (!hasOwnVotes) archiveVotes(ledger, identity);
     if (votes !== null) {
       writeVotes(ledger, identity, votes, consensus);
       return true;
     }
+    // No guard saw the votes from before the hand-over end, so they do not replace the wait.
     await this.#waitForWatermark(activation, consensus, signal);
-    return false;
+    return hasOwnVotes;
   }
 
   async #waitForWatermark(

@@ -18,11 +18,14 @@ export const formats = {
   alpenglow: { name: 'vote history', prefix: 'vote_history', version: 0, maxBytes: 16_000_000 },
 } as const;
 export type SolanaConsensus = keyof typeof formats;
-const consensusKinds = ['tower', 'alpenglow'] as const;
+export const consensusKinds = ['tower', 'alpenglow'] as const;
 const headerBytes = 4 + 64 + 8;
 
 export const votesFile = (ledger: string, identity: string, consensus: SolanaConsensus): string =>
   join(ledger, `${formats[consensus].prefix}-${identity}.bin`);
+
+/** Exists from a hand-over until the next activation: the ledger has the validator's own votes. */
+export const getCarriedMarker = (stateDir: string): string => join(stateDir, 'carried-votes');
 
 /** True if this identity signed these bytes. They may still be stale. */
 export const isValidVotesFile = (
