@@ -6,6 +6,7 @@ import { attemptId, type Term } from '../../core/safety/ids.ts';
 import { enrol } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
+  covers,
   formatDuty,
   computeStartingWatermark,
   type Watermark,
@@ -17,7 +18,7 @@ import { highestWatermark, raiseStartingWatermark } from '../shared/admission/wa
 import { forEachLane } from '../shared/arbiter-lanes.ts';
 import type { Context } from '../shared/context.ts';
 import type { Change } from '../plan/changes.ts';
-import { checkLowWatermark } from '../plan/watermarks.ts';
+import { checkFarWatermark, checkLowWatermark } from '../plan/watermarks.ts';
 
 /** The writes of `apply` and `undo`. A key reaches a lease or an arbiter only with an admission. */
 
@@ -53,6 +54,35 @@ export interface StartingWatermark {
 }
 
 /**
+ * Adds what a client signed between its sealed export and its hand-over, which may be a vote for a
+ * future epoch. A node's report alone must not silence the key for long.
+ */
+const raiseToHandOver = async (
+  { records }: Context,
+  config: ValidatorConfig,
+  { imported, head }: { readonly imported: Watermark | undefined; readonly head: number | null },
+): Promise<Watermark | null> => {
+  let highest = highestWatermark(config, [imported]);
+  for (const node of config.nodes) {
+    const found = await records.readKeyFiles(config.id, node.id);
+    const carried = highestWatermark(config, [found?.lastDuty]);
+    if (carried === null || (highest && covers(highest, carried))) continue;
+    const far = head === null ? null : checkFarWatermark({ config }, carried, head);
+    if (far) {
+      throw new BatonError(
+        'WatermarkUnknown',
+        `the client on ${node.name} has signed far above the head. ${far.sentence}`,
+        {
+          fix: `Read docs/operations/chain-events.md. To go on, copy carried-state.json from that guard's state folder, then: baton seal ${config.id} --key-file FILE --state carried-state.json --replace`,
+        },
+      );
+    }
+    highest = highestWatermark(config, [highest, carried]);
+  }
+  return highest;
+};
+
+/**
  * A new key must not sign at or below this: the head plus a margin, or the previous signer's state,
  * whichever is higher.
  */
@@ -63,7 +93,7 @@ export const readStartingWatermark = async (
   const duty = getDutyNumbering(config);
   const imported = vault?.watermark;
   const head = await context.chains.getHead(config, context.clock.timeout(headMs));
-  const before = imported?.kind === duty.kind ? imported : null;
+  const before = await raiseToHandOver(context, config, { imported, head });
   const floor = computeStartingWatermark({
     before,
     duty,
