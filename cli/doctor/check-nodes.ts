@@ -1,6 +1,5 @@
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { registry } from '../../chains/registry.ts';
-import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readCompanions } from '../../functions/queries/companions.ts';
 import type { Context } from '../shared/context.ts';
@@ -19,17 +18,6 @@ import { observe, readClients, readMachines } from './read.ts';
 const maxConcurrency = 20;
 const readMs = durationMs(10_000);
 
-/** Until the hand-over the holder has its own key, which is then no reason to call it not ready. */
-const expectOwnKey = (reading: ValidatorReading): ValidatorReading => {
-  const config = observedValue(reading.config);
-  const reports = observedValue(reading.reports);
-  const holder = config?.nodes.find(({ name }) => name === config.holder)?.id;
-  const report = holder && reports?.after[holder];
-  if (!reading.isPrepared || !report || !reportsDistress(report, 'OwnKey')) return reading;
-  const after = { ...reports.after, [holder]: { ...report, distress: null } };
-  return { ...reading, reports: { value: { ...reports, after } } };
-};
-
 /** Reads and checks validators that have nodes. It waits for a fresh report from each guard. */
 export const checkValidators = async (
   context: Context,
@@ -42,7 +30,8 @@ export const checkValidators = async (
   const readings = await Promise.all(firstReadings.map((first) => watchReports(context, first)));
   const isHomeRegion = (region: string): boolean =>
     context.stackReader.at({ region }) === undefined;
-  const machines = await mapConcurrently(readings, maxConcurrency, async ({ config, reports }) => {
+  const machines = await mapConcurrently(readings, maxConcurrency, async (reading) => {
+    const { config, reports, isPrepared = false } = reading;
     const loaded = observedValue(config);
     if (!loaded) return [];
     const [facts, clients, companions] = await Promise.all([
@@ -55,17 +44,14 @@ export const checkValidators = async (
       ...checkMachines(facts, loaded),
       ...checkClients(loaded, clients),
       ...checkCompanions(loaded, companions),
-      ...(await checkKeyFiles(context, loaded)),
+      ...(await checkKeyFiles(context, { config: loaded, isPrepared })),
     ];
   });
   const singleOperator =
     subjects.length > 0 && observedValue(await observe(readSingleOperator(context))) === true;
   const nowMs = context.clock.epochMs();
   const findings = readings.flatMap((reading, index) => [
-    ...checkValidatorReading(
-      { ...expectOwnKey(reading), singleOperator },
-      { nowMs, chains: registry },
-    ),
+    ...checkValidatorReading({ ...reading, singleOperator }, { nowMs, chains: registry }),
     ...(machines[index] ?? []),
   ]);
   return { findings, readings };

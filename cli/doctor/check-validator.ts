@@ -10,6 +10,7 @@ import {
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import { pluralize } from '../../core/format.ts';
 import { areBuildsCompatible, formatBuild } from '../../core/guard/builds.ts';
+import { awaitsHandOver } from '../../core/guard/own-key.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
@@ -306,6 +307,7 @@ const checkNode = (
     fresh: FreshReports;
     known: boolean;
     head: number;
+    isPrepared: boolean;
     quarantined: Observed<readonly NodeId[]>;
   },
 ): NamedDiagnosis[] => {
@@ -328,17 +330,28 @@ const checkNode = (
         `baton readmit ${config.id} ${name}`,
       );
     }
+    // Until the hand-over the holder has its own key, and its client may be stopped.
+    const isHandingOver = input.isPrepared && name === config.holder && awaitsHandOver(report);
+    const isDown = isHandingOver && !report.synced;
     const reason = explainNotReady({
       config,
       node: id,
-      report,
+      report: {
+        ...report,
+        ...(isHandingOver && { distress: null }),
+        ...(isDown && { synced: true, height: input.head }),
+      },
       head: input.head,
       build: undefined,
       isPlanned: true,
     });
-    return reason === null
-      ? ok(`Synced, at height ${String(report.height)}.`)
-      : fail(`Not ready: ${reason}.`, status);
+    if (reason !== null) return fail(`Not ready: ${reason}.`, status);
+    if (!isDown) return ok(`Synced, at height ${String(report.height)}.`);
+    return diagnose(
+      'warn',
+      `Its client is down or not synced. Its guard reports: ${String(report.distress)}`,
+      `If the client works, correct its address in the guard's file, then: baton node add ${name}`,
+    );
   });
   return [
     ['guard', name, ok('Its guard is alive.')],
@@ -348,9 +361,11 @@ const checkNode = (
 
 const checkGuards = (
   config: ValidatorConfig,
-  { lease, quarantined }: { lease: Lease | undefined; quarantined: Observed<readonly NodeId[]> },
+  reading: ValidatorReading,
   { before, after }: { before: ReportSnapshot; after: ReportSnapshot },
 ): NamedDiagnosis[] => {
+  const { quarantined, isPrepared = false } = reading;
+  const lease = observedValue(reading.lease);
   const ids = config.nodes.map(({ id }) => id);
   const silent = findSilentNodes(ids, [before, after]);
   const fresh: FreshReports = Object.fromEntries(
@@ -360,7 +375,13 @@ const checkGuards = (
   const holders = config.nodes.filter(({ id }) => id === lease?.holder);
   return [
     ...config.nodes.flatMap((node) =>
-      checkNode(config, node, { fresh, known: after[node.id] !== undefined, head, quarantined }),
+      checkNode(config, node, {
+        fresh,
+        known: after[node.id] !== undefined,
+        head,
+        quarantined,
+        isPrepared,
+      }),
     ),
     ...holders.map(({ name }): NamedDiagnosis => [
       'armed',
@@ -405,11 +426,7 @@ const runValidatorChecks = (
     ['drill', null, checkDrill(reading, config, nowMs)],
     ['fences', null, checkFences(reading, config, nowMs)],
     ...('value' in reports
-      ? checkGuards(
-          config,
-          { lease: observedValue(reading.lease), quarantined: reading.quarantined },
-          reports.value,
-        )
+      ? checkGuards(config, reading, reports.value)
       : [
           [
             'guards',

@@ -13,6 +13,7 @@ import { diagnose, fail, ok, type Diagnosis, type Finding } from '../../doctor/f
 import { checkAdmission, type Admission } from '../../shared/admission/admit.ts';
 import { listOwnKeyNodes } from '../../shared/admission/handed-over.ts';
 import type { Context } from '../../shared/context.ts';
+import { checkHolder } from './check-holder.ts';
 import { checkRecoveryCopy } from './check-recovery.ts';
 
 /** Everything that `apply --wait` can check while the validator still signs. It writes nothing. */
@@ -185,7 +186,11 @@ export const checkReadiness = async (
     checkVantages(context, config),
     config.chain.kind === 'cometbft' ? readShare(context, config) : null,
   ]);
-  const diagnoses: [string, Diagnosis][] = [...key, ['vantages-here', vantages]];
+  const diagnoses: [string, Diagnosis][] = [
+    ...key,
+    ['vantages-here', vantages],
+    ['signer', await attempt(() => checkHolder(context, config))],
+  ];
   // Ethereum produces blocks however many validators are missing.
   if (config.chain.kind !== 'ethereum') diagnoses.push(['halt', describeShare(config, share)]);
   const own = diagnoses.map(([check, diagnosis]): Finding => ({

@@ -104,7 +104,7 @@ const announce = async (context: Context, config: ValidatorConfig): Promise<void
   }
   if (pending.length === 0) {
     output.progress(
-      `No node of ${config.id} has its own key. If it still signs anywhere else, stop it there now, and remove its key.`,
+      `No node of ${config.id} has its own key. If it still signs anywhere else, stop it there now, and move its key to offline storage.`,
     );
   }
   output.progress(
@@ -122,7 +122,7 @@ const notEnrolled = async (
 ): Promise<BatonError> => {
   const [pending] = await listOwnKeyNodes(context, config);
   const state = pending
-    ? `${pending.node.name} still has its own key`
+    ? `The hand-over is pending: ${pending.message}`
     : 'If its old signer has stopped, the validator is down';
   const wayBack = pending
     ? ''
@@ -133,6 +133,12 @@ const notEnrolled = async (
     { fix: `Run the same command again to continue.${wayBack}` },
   );
 };
+
+/** The only place that advises deleting a key, because only this command opens the recovery copy. */
+const adviseOnCopies = ({ json }: Result): string =>
+  json.checks?.some(({ check, state }) => check === 'recovery' && state === 'ok')
+    ? '  The recovery copy is verified. Store it and its identity offline, then delete the plain copies of this key.'
+    : '  This run verified no recovery copy, so keep your copies of the key, in offline storage.';
 
 const waitForSignature = async (
   { output }: Context,
@@ -151,7 +157,11 @@ const waitForSignature = async (
   }
   const { downMs } = signed;
   const down = downMs === null ? '' : ` ${formatDowntime(downMs)}`;
-  const lines = [`${id} signs through Baton.${down}`, `  next: baton doctor ${id}`];
+  const lines = [
+    `${id} signs through Baton.${down}`,
+    adviseOnCopies(result),
+    `  next: baton doctor ${id}`,
+  ];
   return {
     ...result,
     lines: [...result.lines, ...lines],
@@ -180,7 +190,6 @@ const enrolAndWait = async (
     return {
       lines: [
         `${id} is not ready for the hand-over; nothing was changed. Fix each row marked fail or unknown, and run this command again.`,
-        `  If the validator is already down, you can skip the checks: baton apply ${file}`,
       ],
       json: { changes: [{ validator: id, kind: 'enrol' }], applied: false, checks },
       exitCode: exitCodes.notFit,

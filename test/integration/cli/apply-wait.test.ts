@@ -46,6 +46,8 @@ const createWorld = () => ({
   /** From the stop until amber's guard reports that it has handed over. */
   restartMs: 8_000,
   resumesAt: Infinity,
+  /** What amber's guard reports until then, if not that its synced client has its own key. */
+  holderReport: {},
   lines: [] as string[],
   interrupt: new AbortController(),
   interruptMs: Infinity,
@@ -93,7 +95,7 @@ const runGuards = async (): Promise<void> => {
   for (const node of [amber, birch]) {
     const distress = node === amber && hasOwnKey ? formatDistress(ownKey) : null;
     const state = { node, sequence: world.nowMs, height: getHead(), signing: false, distress };
-    await records().writeReport(core.makeReport(state));
+    await records().writeReport(core.makeReport({ ...state, ...(distress && world.holderReport) }));
   }
   const floor = (await cli.leases().read(hub))?.watermark;
   if (floor) world.resumesAt = getHeight(floor) + 1;
@@ -103,7 +105,9 @@ const createContext = (): Context => {
   const progress = (line: string): void => {
     world.lines.push(line);
     if (!line.endsWith('--hand-over') || world.reactionMs === null) return;
-    world.stoppedMs = world.nowMs + world.reactionMs;
+    const handOverMs = world.nowMs + world.reactionMs;
+    if (world.stoppedMs < 0) world.restartMs = handOverMs - world.stoppedMs;
+    else world.stoppedMs = handOverMs;
   };
   const context = cli.createTestContext({ ...createSilentOutput(progress), progress });
   const checkRelease = async (): Promise<void> => {
@@ -261,6 +265,47 @@ test.each<[string, string, () => unknown]>([
   ]);
   await expectUntouched();
 });
+
+test.each([
+  ['has no key', { distress: null }],
+  ['has no key, and is not bound', { distress: 'NotHandedOver: so.' }],
+  ['may have a key', { distress: 'KeyUnknown: so.' }],
+  ['does not respond', { synced: false, height: null }],
+])('refuses if the chain shows signatures, but the holder %s', async (_, holderReport) => {
+  world.holderReport = holderReport;
+  await writeKeyFiles(amber, {});
+  const { json, lines, exitCode } = await protect();
+  expect(exitCode).toBe(7);
+  expect(json.checks?.filter(({ state }) => state === 'fail')).toMatchObject([{ check: 'signer' }]);
+  expect(lines.join()).not.toContain('baton apply');
+  await expectUntouched();
+});
+
+test('enrols a holder whose client is stopped with its own key', async () => {
+  const holderReport = { synced: false, height: null, distress: 'OwnKey: port 14957 is closed.' };
+  Object.assign(world, { stoppedMs: -60_000, restartMs: Infinity, holderReport });
+  const { json } = await protect();
+  expect(json.applied).toBe(true);
+  expect(json.checks?.find(({ check }) => check === 'ready')).toMatchObject({
+    state: 'warn',
+    sentence: expect.stringContaining('14957') as string,
+  });
+});
+
+test.each([true, false])(
+  'advises deleting copies if it verified the recovery copy: %s',
+  async (isVerified) => {
+    const options = {
+      wait: true,
+      yes: true,
+      attest: cli.statement,
+      ...(isVerified && { identity }),
+    };
+    const { json, lines } = await applyAndWait(createContext(), path, options);
+    expect(json.applied).toBe(true);
+    expect(/delete|remove|shred/i.test([...world.lines, ...lines].join())).toBe(isVerified);
+  },
+);
 
 test('--yes does not waive the recovery copy, and the statement comes before the stop', async () => {
   rmSync(copy());
