@@ -38,10 +38,12 @@ export const recordImport = (stateDir: string, startingWatermark: EthereumWaterm
 const importedFiles = z.record(z.string(), z.string());
 type ImportedFiles = z.infer<typeof importedFiles>;
 
-/** Empty after an interrupted import, or one by a guard before 0.4.0. */
-export const readImportedFiles = (stateDir: string): ImportedFiles => {
+/** Null after an interrupted import, or one by a guard before 0.4.0. */
+export const readImportedFiles = (stateDir: string): ImportedFiles | null => {
   const file = toFileList(stateDir);
-  return existsSync(file) ? (tryParseJson(importedFiles, readFileSync(file, 'utf8')) ?? {}) : {};
+  return existsSync(file)
+    ? (tryParseJson(importedFiles, readFileSync(file, 'utf8')) ?? null)
+    : null;
 };
 
 export const recordImportedFiles = (stateDir: string, files: ImportedFiles): void => {

@@ -18,7 +18,7 @@ export interface ClientFile {
   readonly publicKey?: string | undefined;
   /** A symbolic link to such a file, or to a folder that holds one. */
   readonly isLink?: boolean;
-  /** The keystore has the few rounds of key stretching that only the guard uses. */
+  /** It is named as clients name an import, and has the guard's few rounds of key stretching. */
   readonly hasGuardFormat?: boolean;
 }
 
@@ -62,7 +62,7 @@ const inspectFile = (path: string, { publicKeys, namedKey }: Search): ClientFile
   if (found) {
     const publicKey = found.pubkey ? normalizeKey(found.pubkey) : namedKey;
     if (publicKey === undefined) return [{ path, kind: 'wallet' }];
-    const hasGuardFormat = found.crypto.kdf?.params?.c === guardRounds;
+    const hasGuardFormat = publicKey === namedKey && found.crypto.kdf?.params?.c === guardRounds;
     if (publicKeys.has(publicKey)) return [{ path, kind: 'keystore', publicKey, hasGuardFormat }];
   }
   return namedKey === undefined ? [] : [{ path, kind: 'accessory', publicKey: namedKey }];

@@ -16,6 +16,7 @@ import {
   startingWatermark,
   useEthereumFolder,
 } from '../../test/support/ethereum.ts';
+import { clientNames, writeClientFolders } from '../../test/support/ethereum-layouts.ts';
 import { recordImport } from './import-record.ts';
 import { KeystoreFolders } from './keymanager-folders.ts';
 import { sealKeystore } from './keystore.ts';
@@ -145,6 +146,16 @@ describe("Lighthouse's definitions", () => {
     folders.removeKeys();
     expect([parse(read(client)[name] ?? ''), readAside()]).toEqual([[], filesWith('')]);
   });
+});
+
+test.each(clientNames)('the folders that %s leaves lose no content', async (name) => {
+  const { keystoreDirs, keptFiles } = await writeClientFolders(name, client);
+  const before = Object.entries(read(client)).filter(([, text]) => text !== '');
+  const all = new KeystoreFolders({ folders: keystoreDirs, publicKeys, stateDir });
+  all.removeKeys();
+  expect(all.list().filter(({ kind }) => kind === 'keystore' || kind === 'wallet')).toEqual([]);
+  expect(keptFiles.filter((file) => !existsSync(file))).toEqual([]);
+  expect({ ...read(client), ...readAside() }).toMatchObject(Object.fromEntries(before));
 });
 
 test.each(['', 'key.json'])('only the link to disk/%s is removed', (target) => {

@@ -43,12 +43,12 @@ export class KeystoreFolders {
     const { stateDir } = this.#options;
     if (!hasImportedKeys(stateDir)) return [];
     const recorded = readImportedFiles(stateDir);
+    const plainFiles = files.filter(isPlainFile);
+    if (recorded) return plainFiles.filter(({ path }) => recorded[path] === hashKeyFile(path));
     const keys = new Set(files.flatMap((file) => (file.hasGuardFormat ? [file.publicKey] : [])));
-    return files.filter(isPlainFile).filter(({ path, kind, publicKey, hasGuardFormat }) => {
-      if (recorded[path] === hashKeyFile(path)) return true;
-      if (kind === 'accessory') return keys.has(publicKey) && isGuardPassword(path);
-      return hasGuardFormat;
-    });
+    return plainFiles.filter(({ path, kind, publicKey, hasGuardFormat }) =>
+      kind === 'accessory' ? keys.has(publicKey) && isGuardPassword(path) : hasGuardFormat,
+    );
   }
 
   #judge(): JudgedFile[] {
