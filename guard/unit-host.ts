@@ -17,7 +17,7 @@ const timeoutMs = 5_000;
  * Null if the sandbox hides the file, or it is missing. Opens without blocking, because another
  * user may put a pipe in the file's place.
  */
-const readHead = (file: string): string | null => {
+export const readHead = (file: string): string | null => {
   try {
     const fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
@@ -63,6 +63,18 @@ const observationFile = (file: string): UnitHost['observation'] => {
   };
 };
 
+/** The command with which systemd runs `argv` under these unit settings, outside any sandbox. */
+export const toTransientUnit = (argv: readonly string[], settings: readonly string[]): string[] => {
+  // Rootless podman leaves a helper behind that its containers share.
+  const properties = [`RuntimeMaxSec=${timeoutMs}ms`, 'KillMode=process', ...settings];
+  return [
+    ...['systemd-run', '--quiet', '--wait', '--pipe', '--collect'],
+    ...properties.map((property) => `--property=${property}`),
+    // `env` finds a bare name in the unit's PATH.
+    ...['--', '/usr/bin/env', ...argv],
+  ];
+};
+
 /**
  * @param options `isSandboxed`: the guard's own unit hides home folders and forbids what podman
  * does, so systemd runs these commands in a transient unit.
@@ -70,17 +82,7 @@ const observationFile = (file: string): UnitHost['observation'] => {
 const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): UnitHost => {
   const run: RunOnHost = (argv, settings) => {
     if (!options.isSandboxed && settings.length === 0) return runCommand(argv, { timeoutMs });
-    // Rootless podman leaves a helper behind that its containers share.
-    const properties = [`RuntimeMaxSec=${timeoutMs}ms`, 'KillMode=process', ...settings];
-    return runCommand(
-      [
-        ...['systemd-run', '--quiet', '--wait', '--pipe', '--collect'],
-        ...properties.map((property) => `--property=${property}`),
-        // `env` finds a bare name in the unit's PATH.
-        ...['--', '/usr/bin/env', ...argv],
-      ],
-      { timeoutMs },
-    );
+    return runCommand(toTransientUnit(argv, settings), { timeoutMs });
   };
   return {
     run,

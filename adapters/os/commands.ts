@@ -37,6 +37,7 @@ export const runCommand = (
     timeoutMs: number;
     env?: Readonly<Record<string, string>>;
     input?: Buffer;
+    maxOutputBytes?: number;
     signal?: AbortSignal | undefined;
   },
 ): Promise<CommandResult> =>
@@ -50,7 +51,7 @@ export const runCommand = (
       {
         timeout,
         killSignal: 'SIGKILL',
-        maxBuffer: maxOutputBytes,
+        maxBuffer: options.maxOutputBytes ?? maxOutputBytes,
         env: environment(options.env),
         signal: options.signal,
       },

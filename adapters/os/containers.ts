@@ -37,7 +37,7 @@ const parseContainer = (line: string): Container | null => {
   return { id, status, pid: Number(pid), restarts: !['', 'no', 'never'].includes(policy) };
 };
 
-const listFilters = (selector: string): string[] => {
+export const listFilters = (selector: string): string[] => {
   const [name = '', service] = selector.split('/');
   if (service === undefined) return [`name=^/?${name.replaceAll('.', '[.]')}$`];
   return [

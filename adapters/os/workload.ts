@@ -66,7 +66,8 @@ export const workloadProperties: readonly string[] = [
 ];
 
 /** Matches any of these patterns, which are separated by white space, as a whole word. */
-const anyOf = (patterns: string): RegExp => new RegExp(`^(${patterns.split(/\s+/).join('|')})$`);
+export const anyOf = (patterns: string): RegExp =>
+  new RegExp(`^(${patterns.split(/\s+/).join('|')})$`);
 
 /** Programs whose containers run outside the caller's cgroup. */
 export const containerTools = anyOf(`docker podman nerdctl docker-compose podman-compose conmon ctr
@@ -80,8 +81,8 @@ const wrappers = anyOf(`env exec nice ionice timeout taskset chrt numactl stdbuf
   if then elif else while until do !`);
 /** An option, a variable or a number in front of the program. */
 const wrapperArgument = /^(-|\w+=|[0-9][0-9.,-]*[smhd]?$|0x[0-9a-f]+$)/;
-const shells = anyOf('sh bash dash');
-const shellScript = /^#! ?\S*\/(env +)?(sh|bash|dash)(\s|$)/;
+export const shells = anyOf('sh bash dash');
+export const shellScript = /^#! ?\S*\/(env +)?(sh|bash|dash)(\s|$)/;
 /** These start nothing. */
 const utilities = anyOf(`: [[] test true false set unset cd ulimit umask echo printf trap wait
   exit fi done mkdir rm cp mv ln chown chmod touch install cat sleep sysctl kill logger`);
@@ -90,7 +91,8 @@ const passiveSubcommands = anyOf(
   'pull build create stop kill rm down wait logs ps inspect network volume image login',
 );
 /** Options of the runtimes that take no value. */
-const switches = anyOf(`-[aditPq]+ --rm --init --detach --interactive --tty --privileged --read-only
+export const switches =
+  anyOf(`-[aditPq]+ --rm --init --detach --interactive --tty --privileged --read-only
   --replace --no-healthcheck --attach --build --remove-orphans --force-recreate --no-color
   --abort-on-container-exit --wait`);
 const selectsDaemon = /^(DOCKER_|CONTAINER_|CONTAINERS_|XDG_)\w*=/;

@@ -5,6 +5,7 @@ const timeoutMs = 5_000;
 export interface User {
   readonly name: string;
   readonly uid: number;
+  readonly gid: number;
   readonly home: string;
 }
 
@@ -12,6 +13,7 @@ export interface User {
 export const findUser = async (nameOrUid: string): Promise<User | null> => {
   const argv = ['getent', 'passwd', nameOrUid === '' ? 'root' : nameOrUid];
   const { exitCode, stdout } = await runCommand(argv, { timeoutMs });
-  const [name = '', , uid, , , home] = stdout.split(':');
-  return exitCode === 0 && home !== undefined ? { name, uid: Number(uid), home } : null;
+  const [name = '', , uid, gid, , home] = stdout.split(':');
+  if (exitCode !== 0 || home === undefined) return null;
+  return { name, uid: Number(uid), gid: Number(gid), home };
 };

@@ -1,0 +1,118 @@
+import { basename } from 'node:path';
+import { anyOf, type Launches } from '../../adapters/os/workload.ts';
+import type { Invocation } from '../../chains/launch.ts';
+import { toGap, toInvocation, type Command, type Findings } from './command.ts';
+import { readCompose } from './compose.ts';
+import { readContainerRun } from './container-run.ts';
+import { followCommand } from './follow.ts';
+import type { LaunchHost } from './host.ts';
+import { parseOptions } from './options.ts';
+import { listProcessTree, readProcesses } from './processes.ts';
+import { Runtime, type ContainerLaunch, type StartedContainers } from './runtime.ts';
+
+/** The programs in the containers that a unit starts. */
+
+const globalSwitches = anyOf('-D --debug --tls --tlsverify -r --remote --syslog');
+
+/** A container's users are not this machine's. */
+const findNoUser: LaunchHost['findUser'] = async () => null;
+
+const inContainer = ({ image, toCommand }: ContainerLaunch, command: Command): Invocation => ({
+  ...toInvocation(command),
+  image,
+  toCommand,
+});
+
+export class ContainerReader {
+  readonly next: Invocation[] = [];
+  readonly running: Invocation[] = [];
+  /** The containers' processes, which podman may keep in the unit's cgroup. */
+  readonly pids = new Set<number>();
+  readonly #host: LaunchHost;
+  readonly #findings: Findings;
+
+  constructor(host: LaunchHost, findings: Findings) {
+    this.#host = host;
+    this.#findings = findings;
+  }
+
+  /** Reads one call of a container runtime or of Compose. */
+  async readCall(caller: Command): Promise<void> {
+    const [program = '', ...args] = caller.args;
+    const [, engine] = /^(.*)-compose$/.exec(basename(program)) ?? [];
+    const { operands } = parseOptions(args, (name) => !globalSwitches.test(name));
+    const prefix = caller.args.slice(0, caller.args.length - operands.length);
+    const [action, ...rest] = operands[0] === 'container' ? operands.slice(1) : operands;
+    const runtime = new Runtime(engine === undefined ? prefix : [engine], caller, this.#host);
+    const findings = this.#findings;
+    await this.#add(runtime, async () => {
+      if (engine !== undefined) return readCompose({ program: [program], args }, runtime, findings);
+      switch (action) {
+        case 'compose':
+          return readCompose({ program: [...prefix, action], args: rest }, runtime, findings);
+        case 'run':
+        case 'create':
+          return readContainerRun(rest, runtime, findings);
+        case 'start':
+          return this.#readExisting(
+            runtime,
+            rest.filter((word) => !word.startsWith('-')),
+          );
+        default:
+          return { containers: [], selectors: [] };
+      }
+    });
+  }
+
+  /** Reads the container that `launches` names, for a unit whose commands did not lead to it. */
+  async readDeclared(declared: Exclude<Launches, string>, base: Command): Promise<void> {
+    const selector =
+      'container' in declared
+        ? declared.container
+        : `${declared.composeProject}/${declared.composeService ?? ''}`;
+    const user = declared.user === undefined ? null : await this.#host.findUser(declared.user);
+    const caller = {
+      ...base,
+      ...(user && { user, environment: { ...base.environment, HOME: user.home } }),
+      args: [declared.runtime],
+    };
+    const runtime = new Runtime(caller.args, caller, this.#host);
+    await this.#add(runtime, async () =>
+      this.next.length > 0
+        ? { containers: [], selectors: [selector] }
+        : this.#readExisting(runtime, [selector]),
+    );
+  }
+
+  async #readExisting(runtime: Runtime, selectors: string[]): Promise<StartedContainers> {
+    const containers = (await Promise.all(selectors.map((name) => runtime.list(name)))).flat();
+    if (containers.length === 0) throw new Error(`it has no container ${selectors.join(' or ')}`);
+    return { containers, selectors };
+  }
+
+  async #add(runtime: Runtime, read: () => Promise<StartedContainers>): Promise<void> {
+    try {
+      const { containers, selectors } = await read();
+      for (const container of containers) {
+        const commands = await followCommand(container.command, findNoUser, this.#findings);
+        this.next.push(...commands.map((command) => inContainer(container, command)));
+      }
+      for (const selector of selectors) await this.#addRunning(runtime, selector);
+    } catch (error) {
+      this.#findings.gaps.push(
+        toGap(error, `Baton cannot tell what ${runtime.caller.args[0]} starts`),
+      );
+    }
+  }
+
+  async #addRunning(runtime: Runtime, selector: string): Promise<void> {
+    for (const container of await runtime.list(selector)) {
+      if (container.pid === 0 || this.pids.has(container.pid)) continue;
+      const pids = await listProcessTree(container.pid, this.#host);
+      for (const pid of pids) this.pids.add(pid);
+      const host = { run: this.#host.run, findUser: findNoUser };
+      const commands = await readProcesses(pids, container.command, host);
+      this.running.push(...commands.map((command) => inContainer(container, command)));
+    }
+  }
+}

@@ -1,0 +1,164 @@
+import { basename } from 'node:path';
+import * as z from 'zod';
+import { listFilters } from '../../adapters/os/containers.ts';
+import { tryParseJson } from '../../core/parse.ts';
+import {
+  parseVariables,
+  toHostCommand,
+  type Command,
+  type Mount,
+  type Variables,
+} from './command.ts';
+import type { LaunchHost } from './host.ts';
+
+/** Asks docker, podman or nerdctl about images, volumes and containers. It changes nothing. */
+
+export interface ContainerLaunch {
+  readonly image: string;
+  readonly command: Command;
+  /** Runs other arguments in a new container with the same image, user and volumes. */
+  readonly toCommand: (args: readonly string[]) => string[];
+}
+
+/** What a command starts, and the selectors of those containers, as in `ContainerTarget`. */
+export interface StartedContainers {
+  readonly containers: readonly ContainerLaunch[];
+  readonly selectors: readonly string[];
+}
+
+/** What is undefined comes from the image. */
+interface ContainerSettings {
+  readonly image: string;
+  readonly entrypoint: readonly string[] | undefined;
+  readonly args: readonly string[] | undefined;
+  readonly environment: Variables;
+  readonly directory: string | undefined;
+  readonly user: string | undefined;
+  readonly mounts: readonly Mount[];
+}
+
+const words = z.array(z.string()).nullish();
+const sharedConfig = z.object({
+  Env: words,
+  User: z.string().optional(),
+  WorkingDir: z.string().optional(),
+});
+const imageReply = z.array(
+  z.object({ Config: sharedConfig.extend({ Entrypoint: words, Cmd: words }) }),
+);
+const volumeReply = z.array(
+  z.object({ Mountpoint: z.string(), Options: z.record(z.string(), z.string()).nullish() }),
+);
+const containerReply = z.array(
+  z.object({
+    Path: z.string(),
+    Args: words,
+    State: z.object({ Pid: z.number() }),
+    Config: sharedConfig.extend({ Image: z.string() }),
+    Mounts: z.array(
+      z.object({ Name: z.string().optional(), Source: z.string(), Destination: z.string() }),
+    ),
+  }),
+);
+
+export class Runtime {
+  /** The command that calls the runtime. Its user and variables select the daemon. */
+  readonly caller: Command;
+  readonly #program: readonly string[];
+  readonly #host: LaunchHost;
+
+  constructor(program: readonly string[], caller: Command, host: LaunchHost) {
+    this.#program = program;
+    this.caller = caller;
+    this.#host = host;
+  }
+
+  /** The output of a whole command line; null if it fails. */
+  async run(argv: readonly string[]): Promise<string | null> {
+    const { exitCode, stdout } = await this.#host.run(toHostCommand(this.caller, argv));
+    return exitCode === 0 ? stdout : null;
+  }
+
+  async #inspect<T>(kind: string, names: readonly string[], reply: z.ZodType<T[]>): Promise<T[]> {
+    const output = await this.run([...this.#program, kind, 'inspect', ...names]);
+    return tryParseJson(reply, output ?? '') ?? [];
+  }
+
+  /** Null if the volume does not exist, or its files are only there while a container runs. */
+  async locateVolume(name: string): Promise<string | null> {
+    const [volume] = await this.#inspect('volume', [name], volumeReply);
+    const { device, o: options = '' } = volume?.Options ?? {};
+    if (device === undefined) return volume?.Mountpoint ?? null;
+    return options.includes('bind') ? device : null;
+  }
+
+  /** @param options those of `run` that give a new container the same view of the files. */
+  toRunCommand(image: string, options: readonly string[]): ContainerLaunch['toCommand'] {
+    return ([program = '', ...args]) =>
+      toHostCommand(this.caller, [
+        ...[...this.#program, 'run', '--rm', '--interactive', ...options],
+        ...['--entrypoint', program, image, ...args],
+      ]);
+  }
+
+  /** The first command in a container. An image that is not pulled yet has an unknown program. */
+  async describe(settings: ContainerSettings): Promise<Command> {
+    const [image] = await this.#inspect('image', [settings.image], imageReply);
+    const defaults = image?.Config ?? {
+      Entrypoint: ['$ENTRYPOINT'],
+      WorkingDir: '$PWD',
+      User: '$USER',
+    };
+    const user = settings.user ?? defaults.User ?? '';
+    const defaultArgs = settings.entrypoint === undefined ? defaults.Cmd : [];
+    return {
+      args: [
+        ...(settings.entrypoint ?? defaults.Entrypoint ?? []),
+        ...(settings.args ?? defaultArgs ?? []),
+      ],
+      environment: {
+        // Any other user's home is in the image's /etc/passwd.
+        HOME: /^(root|0|)(:|$)/.test(user) ? '/root' : '$HOME',
+        ...parseVariables(defaults.Env ?? []),
+        ...settings.environment,
+      },
+      hasHiddenVariables: image === undefined,
+      directory: (settings.directory ?? defaults.WorkingDir) || '/',
+      user,
+      mounts: settings.mounts,
+    };
+  }
+
+  /** The containers that exist. `pid` is 0 for one that is stopped. */
+  async list(selector: string): Promise<(ContainerLaunch & { pid: number })[]> {
+    const filters = listFilters(selector).flatMap((filter) => ['--filter', filter]);
+    const listed = await this.run([...this.#program, 'ps', '--all', '--quiet', ...filters]);
+    const ids = listed?.match(/\S+/g) ?? [];
+    const replies = ids.length === 0 ? [] : await this.#inspect('container', ids, containerReply);
+    if (listed === null || replies.length !== ids.length) {
+      throw new Error(`${basename(this.#program[0] ?? '')} does not report on ${selector}`);
+    }
+    const containers = [];
+    for (const { Path, Args, State, Config, Mounts } of replies) {
+      const { Image: image, User: user = '', WorkingDir: directory } = Config;
+      const mounts: Mount[] = [];
+      const options = (Config.Env ?? []).map((entry) => `--env=${entry}`);
+      if (user) options.push(`--user=${user}`);
+      if (directory) options.push(`--workdir=${directory}`);
+      for (const { Name: name, Source: source, Destination: target } of Mounts) {
+        mounts.push({ target, source: name ? await this.locateVolume(name) : source });
+        if (source !== '') options.push(`--volume=${name || source}:${target}`);
+      }
+      const environment = parseVariables(Config.Env ?? []);
+      const settings = { image, user, directory, environment, mounts };
+      const command = await this.describe({ ...settings, entrypoint: [Path], args: Args ?? [] });
+      containers.push({
+        image,
+        command,
+        pid: State.Pid,
+        toCommand: this.toRunCommand(image, options),
+      });
+    }
+    return containers;
+  }
+}
