@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { validatorId } from '../../core/safety/ids.ts';
+import { chainSignedBy } from '../support/admission-harness.ts';
 import { client, file, records, set, statement, useCli } from '../support/cli-harness.ts';
 import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample, sampleFile } from './stored.ts';
@@ -78,6 +79,7 @@ describe('what 0f1f427 added', () => {
 
   test('undo brings a retired validator back', async () => {
     const { baton } = await openStack(release);
+    chainSignedBy();
     expect(await baton('undo', 'retired', '--yes')).toEqual(succeeded);
     expect(await records().readFleet()).toContain('retired');
   });

@@ -1,5 +1,68 @@
 import { existsSync } from 'node:fs';
 
+/** The scripts use the names of 0f1f427. These tables give what d2b13393 calls the same things. */
+
+const movedFiles = {
+  'chains/arbiter-memory.ts': 'chains/arbiter-versions.ts',
+  'chains/own-record.ts': 'chains/term-record.ts',
+  'chains/polkadot/unnamed.ts': 'chains/polkadot/unregistered-cache.ts',
+  'cli/commands/carry-key.ts': 'cli/export-key.ts',
+  'cli/exit-codes.ts': 'cli/shared/exit-codes.ts',
+  'core/people/answer.ts': 'core/approvals/decision.ts',
+  'local/drill/answers.ts': 'cli/drill/operators.ts',
+  'local/drill/until.ts': 'local/until.ts',
+};
+
+const movedFolders = [
+  [/^aws\//, 'adapters/aws/'],
+  [/^runtime\//, 'adapters/os/'],
+  [/^local\/drill\//, 'cli/drill/'],
+  [/^cli\/commands\//, 'cli/'],
+  [/^cli\/commands\/(.*)\.ts$/, 'cli/$1/$1.ts'],
+];
+
+const renamed = {
+  ArbiterMemory: 'ArbiterVersions',
+  RecordFile: 'TermRecordFile',
+  Unnamed: 'UnregisteredCache',
+  answer: 'promiseResponse',
+  answerReply: 'decisionResponse',
+  answerRequest: 'decisionRequest',
+  answersOf: 'createResponder',
+  before: 'saveBeforeRaise',
+  buttonValueOf: 'encodeButtonValue',
+  contextOf: 'getContext',
+  exitCodeOf: 'toExitCode',
+  factsOf: 'formatFacts',
+  goesOn: 'advance',
+  keepTerm: 'persistTerm',
+  makeWorld: 'startWorld',
+  metadataOf: 'encodeDialogMetadata',
+  note: 'record',
+  noteSilence: 'recordSilence',
+  privateKeyOf: 'toPrivateKey',
+  programFor: 'buildProgram',
+  question: 'promiseRequest',
+  rawPublicKeyOf: 'getRawPublicKey',
+  ring: 'sendWakeUp',
+};
+
+/** Makes an object's renamed members available under their old names too. */
+export const withOldNames = (object) => {
+  for (const [old, name] of Object.entries(renamed)) {
+    if (name in object) object[old] ??= object[name];
+  }
+  return object;
+};
+
+const listLocations = (path) => [
+  path,
+  movedFiles[path] ?? path,
+  ...movedFolders.map(([from, to]) => path.replace(from, to)),
+];
+
 /** Imports the first of these modules that the release has: files move between releases. */
-export const load = (...paths) =>
-  import(`../../${paths.find((path) => existsSync(path)) ?? paths[0]}`);
+export const load = async (...paths) => {
+  const found = paths.flatMap(listLocations).find((path) => existsSync(path));
+  return withOldNames({ ...(await import(`../../${found ?? paths[0]}`)) });
+};

@@ -1,0 +1,42 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { StateFile } from '../../chains/watermark-file.ts';
+import { keyFiles } from '../../core/guard/key-files.ts';
+import { readMarker } from '../../guard/hand-over/marker.ts';
+import { readRecord } from '../../guard/hand-over/record.ts';
+import { storedHandOvers, unpackHandOver } from './hand-overs.ts';
+
+describe.each(storedHandOvers)('a hand-over of d2b13393: $chain, $stage', (stored) => {
+  test('its record shows where the key is', () => {
+    const { config, keyFile, key } = unpackHandOver(stored);
+    const isMoved = stored.stage !== 'recorded';
+    const record = readRecord(config.paths.stateDir);
+    expect(record).toMatchObject({
+      wasRunning: true,
+      wasEnabled: true,
+      files: isMoved ? [{ path: keyFile, mode: 0o600 }] : [],
+    });
+    expect(existsSync(keyFile)).toBe(!isMoved);
+    expect(readFileSync(record?.files[0]?.kept ?? keyFile, 'utf8')).toBe(key);
+  });
+
+  test('its marker stays until it is finished', () => {
+    const { stateDir } = unpackHandOver(stored).config.paths;
+    expect(readMarker(stateDir)).toBe(stored.stage === 'finished' ? null : 'found');
+  });
+
+  test('its report of key files keeps its meaning', () => {
+    const { report } = unpackHandOver(stored);
+    expect(keyFiles.parse(report)).toEqual(report);
+  });
+});
+
+test.each(['moved', 'finished'] as const)(
+  '%s: the guard knows the last vote of CometBFT',
+  (stage) => {
+    const { stateDir } = unpackHandOver({ chain: 'cometbft', stage }).config.paths;
+    const state = new StateFile(join(stateDir, 'watermark.json')).load();
+    expect(state?.watermark).toEqual({ kind: 'consensus', height: 50, round: 1, step: 2 });
+  },
+);
