@@ -13,6 +13,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { companions, feeRecipients, socket, unitAnswer, type InstallAnswers } from './answers.ts';
 import { proposeSocket, proposeUnit, type GuardSettings } from './guard-settings.ts';
 import type { LookupDeps } from './lookup.ts';
+import { findLocalRpc, toRpcUrl } from './node-rpc.ts';
 import { prompt, splitList, type Question, type Terminal } from './terminal.ts';
 
 /** Asks what the guards must know about the software on the nodes. */
@@ -58,15 +59,33 @@ const askEachNode = async (
   return guards;
 };
 
-const askCometbft = async ({ ask, unit }: Session): Promise<ChainAnswers> => ({
-  socket: await ask({
+const askCometbftRpc = ({ ask, unit }: Session): Promise<string> => {
+  const local = findLocalRpc(unit);
+  return ask({
+    field: 'rpc',
+    help: local
+      ? `According to ${local.file}, this machine’s node has its RPC at ${local.url}.`
+      : 'The node’s RPC address is laddr under [rpc] in its config.toml.',
+    text: 'Port or URL of each node’s own RPC',
+    schema: z.url({
+      protocol: /^http$/,
+      error: 'expected a port, or a URL that begins with http://',
+    }),
+    fallback: local?.url ?? 'http://127.0.0.1:26657',
+    read: toRpcUrl,
+  });
+};
+
+const askCometbft = async (session: Session): Promise<ChainAnswers> => ({
+  socket: await session.ask({
     field: 'socket',
     help: 'After the hand-over, the node requests signatures from Baton’s guard on this socket (priv_validator_laddr). Baton creates the socket’s folder if it is directly under /run.',
     text: 'Path of the signer socket',
     schema: socket,
-    fallback: proposeSocket(unit),
+    fallback: proposeSocket(session.unit),
     read: (line) => line.replace(/^unix:\/\//, ''),
   }),
+  guard: { rpc: await askCometbftRpc(session) },
 });
 
 const askKeymanager = async ({ ask }: Session): Promise<GuardSettings> => {
@@ -301,7 +320,7 @@ export const promptGuards = async (
       fallback: toFallback(readPath(sibling?.chain, question.field)) ?? question.fallback,
     });
   const answers = await chainQuestions[chain.kind]?.({ ...subject, terminal, deps, unit, ask });
-  // The node's own RPC has a default, and so no question.
+  // Outside Cosmos, few operators change the RPC's port, so no question asks for it.
   const rpc = toFallback(readPath(sibling?.chain, 'rpc'));
   const inherited = companions.safeParse(sibling?.companions).data;
   return {

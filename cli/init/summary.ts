@@ -64,7 +64,16 @@ const reviewGuard = (
   }
   const chain = parseGuardChain(config, steps, answers);
   const warning = getChain(config).getWarning?.(chain);
-  return warning ? [`! In the guard files, ${warning}`] : [];
+  const { rpc } = chain;
+  const answered = answers.guards?.[node.name]?.['rpc'] ?? answers.guard?.['rpc'];
+  return [
+    ...(warning ? [`! In the guard files, ${warning}`] : []),
+    ...(typeof rpc === 'string' && answered === undefined
+      ? [
+          `The guard files assume that a node’s RPC is at ${rpc}. If it is not, change chain.rpc there.`,
+        ]
+      : []),
+  ];
 };
 
 const reviewChainId = ({ chain: { kind, chainId } }: ValidatorConfig): string[] => {

@@ -1,6 +1,6 @@
-import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Connect } from '../../../chains/index.ts';
 import { registry } from '../../../chains/registry.ts';
 import { init, type InitOptions } from '../../../cli/init/init.ts';
@@ -20,6 +20,9 @@ type Answers = Parameters<typeof answeringTerminal>[0];
 let out = '';
 beforeEach(() => {
   out = join(tempDirForTest('init-'), 'validators.yaml');
+  vi.stubEnv('HOME', dirname(out));
+  vi.stubEnv('DAEMON_HOME', join(dirname(out), 'cosmovisor'));
+  return () => vi.unstubAllEnvs();
 });
 
 const { address = '', publicKey = '' } = hubChain.members[0] ?? {};
@@ -61,7 +64,7 @@ const run = async (answers: Answers, options: Partial<InitOptions> = {}) => {
 };
 
 describe('with an endpoint', () => {
-  test('asks 16 questions for two Cosmos nodes, and prints the stages', async () => {
+  test('asks 17 questions for two Cosmos nodes, and prints the stages', async () => {
     const { questions, printed, lines, json } = await run({
       ...online,
       'Region of amber': 'eu-west-1',
@@ -80,6 +83,7 @@ describe('with an endpoint', () => {
       'Power switch of birch (ec2, redfish, webhook, none) [ec2]: ',
       'Unit on the nodes: ',
       'Path of the signer socket [/run/gaiad/privval.sock]: ',
+      'Port or URL of each node’s own RPC [http://127.0.0.1:26657]: ',
       'Who approves, two people or one alone [two]: ',
       'Change the custody, policy or timing? [y/N]: ',
       `Write this to ${out}? [y/N]: `,
@@ -118,6 +122,24 @@ describe('with an endpoint', () => {
     ]);
     expect(printed).toContain('  - id: hub-1');
     expect(`${printed}${lines.join()}`).not.toContain('read timeout');
+  });
+
+  test.each([
+    ['.gaia', '', 'http://127.0.0.1:14957'],
+    ['cosmovisor', '', 'http://127.0.0.1:14957'],
+    ['.osmosisd', '', 'http://127.0.0.1:26657'],
+    ['.gaia', '15057', 'http://127.0.0.1:15057'],
+    ['.gaia', 'tcp://10.0.0.5:15057', 'http://10.0.0.5:15057'],
+    ['.gaia', 'http://localhost:15057', 'http://localhost:15057'],
+  ])('with a config.toml in %s, the answer "%s" gives the RPC %s', async (home, typed, rpc) => {
+    const folder = join(dirname(out), home, 'config');
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(
+      join(folder, 'config.toml'),
+      '[p2p]\nladdr = "tcp://0.0.0.0:14956"\n[rpc]\nladdr = "tcp://0.0.0.0:14957"\n',
+    );
+    await run({ ...online, 'Port or URL': typed });
+    expect(readGuard('birch')).toMatchObject({ chain: { rpc } });
   });
 
   const base58 = '4vJ9JU1bJJE96FWSJKvHsmmFADCg4gpZQff4P3bkLKi';
@@ -364,11 +386,11 @@ validators:
 `;
   const listComments = (text: string): string[] => text.match(/#.*$/gm) ?? [];
 
-  test('gives a watched validator its nodes in 14 questions, and keeps the rest', async () => {
+  test('gives a watched validator its nodes in 15 questions, and keeps the rest', async () => {
     writeFileSync(out, watched);
     const { questions, json } = await run(nodes, { add: true });
     expect(questions[0]).toBe('Add nodes to [hub-1]: ');
-    expect(questions).toHaveLength(14);
+    expect(questions).toHaveLength(15);
     expect(listComments(readFileSync(out, 'utf8'))).toEqual(listComments(watched));
     expect(read()).toMatchObject({
       holder: 'amber',
