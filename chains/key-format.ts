@@ -29,6 +29,15 @@ export interface KeyFormat {
    */
   readonly readBare?: (bytes: Buffer) => ParsedKey | null;
   /**
+   * Picks the validator's keys from its client's folder, and returns them as the text of a key file.
+   * @throws BatonError InputInvalid, KeyInvalid or ProbeFailed.
+   */
+  readonly readFolder?: (
+    folder: string,
+    config: ValidatorConfig,
+    endpoints: readonly Endpoint[],
+  ) => Promise<string>;
+  /**
    * Returns the validator's expected key if `publicKey` differs from it, or else null.
    * @throws BatonError ProbeFailed if only the chain knows the key and does not respond.
    */

@@ -1,10 +1,17 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
+import {
+  makeKeystore,
+  makePrysmWallet,
+  password,
+  testKeys,
+  writeClientFolders,
+} from '../../test/support/ethereum-layouts.ts';
 import { pbkdf2Keystore, vector } from '../../test/support/keystore.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { hashKeySet } from './key-set.ts';
-import { sealKeystore } from './keystore.ts';
+import { openKeystore, sealKeystore } from './keystore.ts';
 import { decryptKeystores } from './keystore-files.ts';
 import { loadBls } from './signer/bls.ts';
 
@@ -12,6 +19,8 @@ import { loadBls } from './signer/bls.ts';
 
 const standard = (overrides: Record<string, unknown> = {}): string =>
   JSON.stringify({ ...pbkdf2Keystore, ...overrides });
+
+const definitions = 'validator_definitions.yml';
 
 let root = '';
 beforeEach(() => {
@@ -73,6 +82,94 @@ describe('keystores', () => {
     put('keystore.json', standard());
     put('password.txt', vector.password);
     expect((await decrypt('keystore.json')).publicKeys).toEqual([vector.publicKey]);
+  });
+});
+
+describe('folders after months of use', () => {
+  const [first, second] = testKeys;
+  const sorted = testKeys.toSorted((a, b) => a.publicKey.localeCompare(b.publicKey));
+  const expectBothKeys = async (keystores?: string, passwords?: string): Promise<void> => {
+    const { plaintext, forImport } = await decrypt(keystores, passwords);
+    expect(plaintext.toString()).toBe(sorted.map(({ secret }) => `${secret}\n`).join(''));
+    const copy = JSON.parse(forImport) as { keystores: string[]; passwords: string[] };
+    const recovered = await Promise.all(
+      copy.keystores.map((text, index) => openKeystore(text, copy.passwords[index] ?? '')),
+    );
+    expect(recovered.map((key) => ({ ...key, secret: key.secret.toString('hex') }))).toEqual(
+      sorted,
+    );
+  };
+
+  test.each([
+    ['Lighthouse', '.', '.'],
+    ['Lighthouse', 'validators', 'secrets'],
+    ['Lighthouse', `validators/${definitions}`, `validators/${definitions}`],
+    ['Prysm', '.', 'password.txt'],
+    ['Prysm', 'wallet/direct/accounts/all-accounts.keystore.json', 'password.txt'],
+    ['Teku', '.', '.'],
+    ['Nimbus', '.', '.'],
+    ['Nimbus', 'validators', 'secrets'],
+    ['Lodestar', '.', '.'],
+    ['Lodestar', 'keystores', 'secrets'],
+  ] as const)('%s: keys in %s, passwords in %s', async (client, keystores, passwords) => {
+    await writeClientFolders(client, root);
+    await expectBothKeys(keystores, passwords);
+  });
+
+  test('eth-docker, with exports and other encrypted files beside the keys', async () => {
+    const folder = '.eth/validator_keys';
+    const { crypto } = pbkdf2Keystore;
+    const files = {
+      'keystore-0.json': await makeKeystore(first),
+      'keystore-0.txt': password,
+      [`keys/${second.publicKey}/voting-keystore.json`]: await makeKeystore(second),
+      [`secrets/${second.publicKey}`]: password,
+      'slashing_protection.json': `{"data":[${' '.repeat(5_000_000)}]}`,
+      'slashing_protection-failed.json': '',
+      'log.json': '{"a":1}\n{"a":2}\n',
+      'wallet.json': JSON.stringify({ crypto, version: 1, nextaccount: 2 }),
+      'netkey.json': JSON.stringify({ crypto, version: 1, pubkey: '08021221' }),
+    };
+    for (const [name, text] of Object.entries(files)) put(`${folder}/${name}`, text);
+    await expectBothKeys(folder, folder);
+  });
+
+  test('links, a loop, and keys that are there twice, once under an old password', async () => {
+    const old = await sealKeystore({ ...first, secret: Buffer.from(first.secret, 'hex') });
+    put('keys/a-old.json', old.keystore);
+    symlinkSync(put('first', await makeKeystore(first)), join(root, 'keys/b.json'));
+    put('disk/c.json', await makeKeystore(second));
+    put('disk/all-accounts.keystore.json', await makePrysmWallet([second]));
+    symlinkSync('../disk', join(root, 'keys/more'));
+    symlinkSync('../keys', join(root, 'disk/loop'));
+    symlinkSync('rotated.log', join(root, 'keys/current.log'));
+    put('password.txt', password);
+    await expectBothKeys();
+  });
+
+  test("Teku's subfolders, whose files all have one name", async () => {
+    for (const fill of [1, 2, 3, 4, 5]) {
+      const key = await createKeystore(fill);
+      put(`keys/pool/${fill}/key.json`, key.keystore);
+      put(`secrets/pool/${fill}/key.txt`, key.password);
+    }
+    expect((await decrypt('keys', 'secrets')).publicKeys).toHaveLength(5);
+  });
+
+  test("a copy of Lighthouse's folder, with inline passwords and a disabled key", async () => {
+    const entries = testKeys.map(
+      (key) =>
+        `- { enabled: ${key === first}, voting_public_key: ${key.publicKey}, voting_keystore_path: /gone.json, voting_keystore_password: ${password} }`,
+    );
+    put(definitions, entries.join('\n'));
+    put('a.json', await makeKeystore(first));
+    const disabled = put('b.json', await makeKeystore(second));
+    expect(await decrypt('.', '.')).toMatchObject({
+      publicKeys: [first.publicKey],
+      skipped: [disabled],
+    });
+    const paths = { keystores: root, passwords: root, configured: [second.publicKey] };
+    expect((await decryptKeystores(paths)).publicKeys).toHaveLength(2);
   });
 });
 
@@ -140,23 +237,43 @@ describe('decryption fails for', () => {
     put('password.txt', none.password);
     await refused(decrypt(), 'KeyInvalid', 'belongs to no valid key');
   });
-  test('a duplicate key', async () => {
+  test.each<[string, Record<string, string>, string, string]>([
+    [
+      'remote keys',
+      { '0xab/remote_keystore.json': '{"version":3}' },
+      'KeyInvalid',
+      'remote signer',
+    ],
+    [
+      'a definition whose keystore is missing',
+      {
+        [definitions]:
+          '- { enabled: true, voting_public_key: 0xab, voting_keystore_path: /gone.json }',
+      },
+      'KeyInvalid',
+      '/gone.json',
+    ],
+    ['broken definitions', { [definitions]: '- a: b\n  c: hunter2: x' }, 'InputInvalid', 'line 2'],
+  ])('%s', async (_, files, code, message) => {
+    for (const [name, text] of Object.entries(files)) put(`keys/${name}`, text);
+    await refused(decrypt('keys', 'keys'), code, message);
+  });
+  test('a link to keys that are not there', async () => {
     put('keys/a.json', standard());
-    put(
-      'keys/deep/b.json',
-      standard({ pubkey: vector.publicKey.toUpperCase().replace('0X', '0x') }),
-    );
-    put('password.txt', vector.password);
-    await refused(decrypt(), 'KeyInvalid', 'contain the same key');
+    symlinkSync('../disk', join(root, 'keys/more'));
+    await refused(decrypt(), 'InputInvalid', 'keys/more is a link');
+  });
+  test('an empty wallet, and a wallet with another password', async () => {
+    put('keys/all-accounts.keystore.json', await makePrysmWallet([]));
+    put('password.txt', password);
+    await refused(decrypt(), 'KeyInvalid', 'has 0 keystores');
+    put('password.txt', 'hunter2');
+    await refused(decrypt(), 'KeyInvalid', 'the password is wrong');
   });
   test('a key without a password, and missing paths', async () => {
     put('keys/a.json', standard());
     mkdirSync(join(root, 'secrets'));
-    await refused(
-      decrypt('keys', 'secrets'),
-      'InputInvalid',
-      `expected ${vector.publicKey} or a.txt`,
-    );
+    await refused(decrypt('keys', 'secrets'), 'InputInvalid', 'a.txt');
     await refused(decrypt('keys', 'none'), 'InputInvalid', 'cannot read');
     await refused(decrypt('none', 'secrets'), 'InputInvalid', 'cannot read');
     put('secrets/a.txt', '');

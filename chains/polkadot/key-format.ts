@@ -1,7 +1,10 @@
 import * as hdkd from '@polkadot-labs/hdkd-helpers';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
+import type { Endpoint } from '../round-cache.ts';
 import { parseConfig, keyList } from './config.ts';
+import { areSessionKeys, readKeystoreFolder } from './keystore-folder.ts';
 import { fetchStorage } from './node-rpc.ts';
 import { nextKeys } from './storage.ts';
 
@@ -34,12 +37,24 @@ const derivesTo = (suri: string, publicKey: string): boolean => {
   });
 };
 
+const fetchRegistered = async (
+  config: ValidatorConfig,
+  endpoints: readonly Endpoint[],
+): Promise<string[]> => {
+  const key = nextKeys(parseConfig(config.chain).stash);
+  const responses = await queryVantages(config, endpoints, (call, { url, signal }) =>
+    fetchStorage(call, { url, key }, signal),
+  );
+  return responses.filter((joined) => joined !== null);
+};
+
 /**
  * For mode insert-key. validators.yaml names the stash, and the chain holds that stash's session
  * keys.
  */
 export const polkadotKey: KeyFormat = {
-  description: 'session keys as {"keys": [{"type", "suri", "public"}]}',
+  description:
+    'the node’s keystore folder, or session keys as {"keys": [{"type", "suri", "public"}]}',
   read: (text) => {
     const keys = tryParseJson(keyList, text)?.keys;
     if (!keys) return null;
@@ -48,18 +63,12 @@ export const polkadotKey: KeyFormat = {
       throw invalidKey(`the suri of ${mismatched.type} does not match its public key`, 'keys');
     return { plaintext: Buffer.from(text), publicKey: keys.map((key) => key.public).join(' ') };
   },
+  readFolder: async (folder, config, endpoints) =>
+    readKeystoreFolder(folder, await fetchRegistered(config, endpoints)),
   findMismatch: async (publicKey, config, endpoints) => {
-    const key = nextKeys(parseConfig(config.chain).stash);
-    const responses = await queryVantages(config, endpoints, (call, { url, signal }) =>
-      fetchStorage(call, { url, key }, signal),
-    );
-    // The chain concatenates them in the order of its runtime.
-    const publicKeys = publicKey.split(' ').map((hex) => hex.slice(2));
-    const matches = (joined: string | null): boolean =>
-      joined?.length === publicKeys.join('').length + 2 &&
-      publicKeys.reduce((rest, hex) => rest.replace(hex, ''), joined) === '0x';
-    return responses.some(matches)
+    const registered = await fetchRegistered(config, endpoints);
+    return registered.some((joined) => areSessionKeys(publicKey.split(' '), joined))
       ? null
-      : (responses[0] ?? 'not set yet (stakingRcClient.setKeys)');
+      : (registered[0] ?? 'not set yet (stakingRcClient.setKeys)');
   },
 };

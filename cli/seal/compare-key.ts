@@ -17,6 +17,14 @@ const requestMs = durationMs(10_000);
 type CompareContext = Pick<Context, 'chains' | 'clock' | 'output'>;
 export type KeyIdentity = Pick<Vault, 'publicKey' | 'voter' | 'raw'>;
 
+export const openVantages = (
+  { chains, clock }: Pick<Context, 'chains' | 'clock'>,
+  config: ValidatorConfig,
+): Endpoint[] =>
+  config.vantages.map((vantage) =>
+    openEndpoint(chains, { config, vantage }, clock.timeout(requestMs)),
+  );
+
 /** @throws BatonError ConfigInvalid if a vantage is on another network. */
 export const requireNetwork = async (
   { chains, clock }: CompareContext,
@@ -63,10 +71,7 @@ const requireOwnKey = async (
     );
     return;
   }
-  const open = (): Endpoint[] =>
-    config.vantages.map((vantage) =>
-      openEndpoint(chains, { config, vantage }, clock.timeout(requestMs)),
-    );
+  const open = (): Endpoint[] => openVantages({ chains, clock }, config);
   const expected = await format.findMismatch(publicKey, config, open());
   if (expected !== null) {
     throw new BatonError(

@@ -1,15 +1,19 @@
 import { createHash } from 'node:crypto';
+import { existsSync, statSync } from 'node:fs';
 import * as z from 'zod';
 import { cometbftKey } from '../../chains/cometbft/key-format.ts';
-import { decryptKeystores } from '../../chains/ethereum/keystore-files.ts';
+import { parseConfig as ethereumConfig } from '../../chains/ethereum/config.ts';
+import { decryptKeystores, type KeystorePaths } from '../../chains/ethereum/keystore-files.ts';
 import { UnsupportedKey, type ParsedKey } from '../../chains/key-format.ts';
 import { findKeyFormat, keyFormats } from '../../chains/key-formats.ts';
-import type { ChainConfig } from '../../core/config/config.ts';
+import type { ChainConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { tryParseAnyJson } from '../../core/parse.ts';
 import { decodeText, readBytes } from '../../adapters/os/text-file.ts';
+import type { Context } from '../shared/context.ts';
+import { openVantages } from './compare-key.ts';
 
-/** Reads and parses the file that is given to `--key-file`. */
+/** Reads and parses the file or folder that is given to `--key-file`. */
 
 const field = '--key-file';
 const maxSealedBytes = 65_536;
@@ -118,9 +122,12 @@ export const parseKeyBytes = async (
 };
 
 /** @throws BatonError InputInvalid, KeyInvalid or KeyTooLarge. */
-export const readKeyFile = async (file: string, options: KeyFileOptions): Promise<KeyToSeal> => {
+const readKeyFile = async (file: string, options: KeyFileOptions): Promise<KeyToSeal> => {
   const { chain, raw } = options;
-  const fix = 'Give the key file itself. A folder of keystores needs --password-file.';
+  const expected = chain && findKeyFormat(chain)?.description;
+  const fix = expected
+    ? `Give ${expected}.`
+    : 'Give the key file itself. A folder of keystores needs --password-file, and a Polkadot keystore needs --file validators.yaml.';
   // UTF-16 and Windows' line ends more than double a file.
   const bytes = readBytes(file, {
     field,
@@ -145,9 +152,8 @@ export const readKeyFile = async (file: string, options: KeyFileOptions): Promis
 };
 
 /** @throws BatonError InputInvalid or KeyInvalid. */
-export const readKeystores = async (
-  keystores: string,
-  passwords: string,
+const readKeystores = async (
+  paths: KeystorePaths,
   progress: (line: string) => void,
 ): Promise<KeyToSeal> => {
   const onOpened = (opened: number, all: number): void => {
@@ -161,11 +167,7 @@ export const readKeystores = async (
     set,
     skipped: passedOver,
     forImport,
-  } = await decryptKeystores({
-    keystores,
-    passwords,
-    onOpened,
-  });
+  } = await decryptKeystores({ ...paths, onOpened });
   const range = [publicKeys[0], publicKeys.at(-1)]
     .map((key) => `${key?.slice(0, 14)}…`)
     .join(' to ');
@@ -181,4 +183,55 @@ export const readKeystores = async (
     summary,
     passedOver,
   };
+};
+
+export const formatFirstFew = (items: readonly string[]): string =>
+  `${items.slice(0, 5).join(', ')}${items.length > 5 ? `, and ${items.length - 5} more` : ''}`;
+
+/** The comparison with the configuration shows only the hashes of the two sets. */
+const listDifferences = (
+  file: string,
+  found: readonly string[],
+  configured: readonly string[],
+): string[] => {
+  const extra = found.filter((key) => !configured.includes(key));
+  const missing = configured.filter((key) => !found.includes(key));
+  return [
+    ...(extra.length > 0
+      ? [`${file} has keys that chain.publicKeys lacks: ${formatFirstFew(extra)}`]
+      : []),
+    ...(missing.length > 0
+      ? [`${file} lacks keys of chain.publicKeys: ${formatFirstFew(missing)}`]
+      : []),
+  ];
+};
+
+interface KeyOptions extends Omit<KeyFileOptions, 'chain'> {
+  readonly config: ValidatorConfig | undefined;
+  readonly passwords: string | undefined;
+}
+
+/** @throws BatonError InputInvalid, KeyInvalid, KeyTooLarge or ProbeFailed. */
+export const readKey = async (
+  context: Context,
+  file: string,
+  { config, passwords, raw, warn }: KeyOptions,
+): Promise<KeyToSeal> => {
+  const chain = config?.chain;
+  if (passwords !== undefined) {
+    const configured = chain?.kind === 'ethereum' ? ethereumConfig(chain).publicKeys : undefined;
+    const key = await readKeystores({ keystores: file, passwords, configured }, (line) =>
+      context.output.progress(line),
+    );
+    if (configured) {
+      for (const line of listDifferences(file, key.publicKeys ?? [], configured)) warn(line);
+    }
+    return key;
+  }
+  const readFolder = chain && findKeyFormat(chain)?.readFolder;
+  if (config && readFolder && existsSync(file) && statSync(file).isDirectory()) {
+    const text = await readFolder(file, config, openVantages(context, config));
+    return parseKeyBytes(file, Buffer.from(text), { chain, raw, warn });
+  }
+  return readKeyFile(file, { chain, raw, warn });
 };

@@ -9,7 +9,7 @@ import { parseValidator, type Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
 import { checkFarWatermark, requireAccepted } from '../plan/watermarks.ts';
 import type { KeyIdentity } from './compare-key.ts';
-import { readKeyFile, readKeystores, type KeyToSeal } from './read-key.ts';
+import { formatFirstFew, readKey, type KeyToSeal } from './read-key.ts';
 import { createRecoveryWriter } from './recovery-copy.ts';
 import {
   mergeStates,
@@ -44,18 +44,14 @@ export interface SealOptions {
   readonly acceptFloor?: string;
 }
 
-/** Never advise removing a copy of the key unless there is a recovery copy to fall back on. */
-const formatAdvice = (file: string, recovery: string | null): string[] =>
+/** Only the identity's owner can verify a recovery copy, so this never advises removing a key. */
+const formatAdvice = (recovery: string | null): string[] => [
   recovery === null
-    ? [
-        '  Keep one copy offline: no command returns a sealed key. To write an encrypted copy, add --recovery age1…',
-        '  Before you enrol, stop every signer that has this key. A copy that can sign is a second signer.',
-      ]
-    : [
-        `  Check that the recovery copy opens (age -d -i IDENTITY ${recovery}), and store it offline.`,
-        `  Then remove every plain copy before you enrol: ${file}, standbys, backups. A copy that can sign is a second signer.`,
-        '  Keep the copy that the running validator uses. baton apply --wait prints the command that removes it at the hand-over.',
-      ];
+    ? '  Keep one copy offline: no command returns a sealed key. To write an encrypted copy, add --recovery age1…'
+    : `  Check that the recovery copy opens (age -d -i IDENTITY ${recovery}), and store it offline.`,
+  '  Keep every copy of the key until a recovery copy is verified. baton apply --wait --identity IDENTITY does that before the hand-over.',
+  '  Start no other signer with this key. A copy that can sign is a second signer.',
+];
 
 const identify = ({ publicKey, voter }: KeyToSeal): KeyIdentity => {
   if (publicKey === null) return { raw: true };
@@ -136,7 +132,7 @@ const describeStaged = ({ sealed }: Target, file = 'validators.yaml'): string =>
   `  The key is staged: ${sealed ? 'the earlier key stays in use' : 'no node can get it'} until you run: baton apply ${file}`;
 
 const describeSkipped = (files: readonly string[]): string =>
-  `  Skipped, because they are not keystores: ${files.slice(0, 5).join(', ')}${files.length > 5 ? ', …' : ''}`;
+  `  Skipped, because they are disabled or are not keystores: ${formatFirstFew(files)}`;
 
 /**
  * `baton seal`: encrypts the key with the context {validator} and stores it. The key file is left
@@ -166,9 +162,12 @@ export const seal = async (
       fix: `To replace it: baton seal ${validator} --key-file ${file} --replace`,
     });
   }
-  const key = await (options.passwordFile === undefined
-    ? readKeyFile(file, { chain: target.config?.chain, raw: options.raw === true, warn })
-    : readKeystores(file, options.passwordFile, (line) => context.output.progress(line)));
+  const key = await readKey(context, file, {
+    config: target.config,
+    passwords: options.passwordFile,
+    raw: options.raw === true,
+    warn,
+  });
 
   let record: Vault;
   let isStaged: boolean;
@@ -185,6 +184,10 @@ export const seal = async (
   } finally {
     key.plaintext.fill(0);
     key.original.fill(0);
+  }
+  const earlier = (isStaged ? target.staged : target.sealed)?.publicKey;
+  if (earlier !== undefined && earlier !== key.publicKey) {
+    warn(`This replaces a different key, ${earlier}. Keep your own copy of that key.`);
   }
   isStaged ||= !(await writeDirectly(context, validator, target, record));
   if (isStaged) await context.records.vaults.stage(validator, record);
@@ -208,7 +211,7 @@ export const seal = async (
       ...(isStaged ? [describeStaged(target, options.file)] : []),
       ...(!isStaged && target.staged ? ['  The previously staged key was discarded.'] : []),
       ...(passedOver.length === 0 ? [] : [describeSkipped(passedOver)]),
-      ...formatAdvice(file, recovery),
+      ...formatAdvice(recovery),
     ],
     json: { validator, sealed: true, staged: isStaged, publicKey, watermark, recovery },
   };

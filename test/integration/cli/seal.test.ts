@@ -1,5 +1,5 @@
 import { armor, Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { base58 } from '../../../chains/base58.ts';
@@ -21,6 +21,7 @@ import {
   applyAttested,
 } from '../../support/cli-harness.ts';
 import { hubKey, makeKeyFromSeed } from '../../support/core.ts';
+import { makePrysmWallet, password, testKeys } from '../../support/ethereum-layouts.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 import { savedForms } from '../../support/saved-forms.ts';
 
@@ -172,7 +173,7 @@ describe('each chain compares its key', () => {
     await expectRefused(publicAddress(hubKey), keyFile(other), '--file', path);
     expect(await seal(keyFile(hubKey), '--file', path)).toBe(0);
   });
-  test('Polkadot, with the session keys of the stash', async () => {
+  test('Polkadot, with the session keys of the stash, also among rotated ones', async () => {
     // Substrate's development keys.
     const babe = {
       type: 'babe',
@@ -201,7 +202,54 @@ describe('each chain compares its key', () => {
       path,
     );
     expect(await seal(JSON.stringify({ keys: [babe, gran] }), '--file', path)).toBe(0);
+
+    const folder = join(dir, 'keystore');
+    const store = (key: typeof babe): string =>
+      file(
+        `keystore/${Buffer.from(key.type).toString('hex')}${key.public.slice(2)}`,
+        JSON.stringify(key.suri),
+      );
+    const sealFolder = () =>
+      batonText('seal', hub, '--key-file', folder, '--file', path, '--replace');
+    const rotated = [babe, gran].map((key) => ({ ...key, suri: '//Old', public: root }));
+    mkdirSync(folder);
+    [...rotated, babe].forEach(store);
+    expect(await sealFolder()).toBe(2);
+    expect(text).toContain(gran.public);
+    store(gran);
+    expect(await sealFolder(), text).toBe(0);
+    expect(JSON.parse(String(await readSealedBytes()))).toEqual({ keys: [babe, gran] });
   });
+});
+
+test("a Prysm wallet's keys that differ from the configuration are named", async () => {
+  const [first, second] = testKeys;
+  const wallet = await makePrysmWallet(testKeys);
+  const options = (...publicKeys: string[]): string[] => [
+    '--password-file',
+    file('password', password),
+    '--file',
+    fleet({ chain: { kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: root } }),
+  ];
+  const absent = `0x${'a'.repeat(96)}`;
+  await expectRefused(second.publicKey, wallet, ...options(first.publicKey, absent));
+  expect(text).toContain(absent);
+  expect(await seal(wallet, ...options(first.publicKey, second.publicKey)), text).toBe(0);
+});
+
+test('a linked key file is read, and a node’s folder is refused with the file to give', async () => {
+  const link = join(dir, 'link');
+  symlinkSync(file('real', hubKey.file), link);
+  expect(await batonText('seal', hub, '--key-file', dir, '--file', fleet())).toBe(2);
+  expect(text).toContain('priv_validator_key.json');
+  expect(await batonText('seal', hub, '--key-file', link, '--file', fleet())).toBe(0);
+  expect(await readSealedBytes()).toEqual(hubKey.seed);
+});
+
+test('--replace names a different key that it replaces', async () => {
+  expect(await seal(other.file)).toBe(0);
+  expect(await seal(hubKey.file, '--replace', '--file', fleet())).toBe(0);
+  expect(text).toContain(other.publicKey);
 });
 
 test('a folder of keystores opens with progress, whatever macOS has left in it', async () => {
@@ -277,7 +325,7 @@ describe('an EIP-3076 export', () => {
 });
 
 describe('the recovery copy', () => {
-  test('opens for each recipient, and only with it are operators advised to remove copies', async () => {
+  test('opens for each recipient, and nothing advises removing a key before it is verified', async () => {
     const typed = ['seal', 'hub-1', '--key-file', file('key', hubKey.file), '--replace'];
     expect(await batonText(...typed)).toBe(0);
     expect(text).not.toMatch(/remove/i);
@@ -289,7 +337,7 @@ describe('the recovery copy', () => {
     expect(await batonText(...typed, '--recovery', recipients.join(), '--recovery-out', copy)).toBe(
       0,
     );
-    expect(text).toContain('Then remove every plain copy');
+    expect(text).not.toMatch(/remove|delete/i);
     for (const identity of identities) {
       const decrypter = new Decrypter();
       decrypter.addIdentity(identity);
@@ -310,5 +358,6 @@ describe('the recovery copy', () => {
       '--recovery-out',
       file('old.age', 'x'),
     );
+    expect(readFileSync(join(dir, 'old.age'), 'utf8')).toBe('x');
   });
 });

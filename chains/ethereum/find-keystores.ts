@@ -1,0 +1,209 @@
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { basename, extname, join, relative } from 'node:path';
+import { parseDocument } from 'yaml';
+import * as z from 'zod';
+import { identifyFile } from '../../adapters/os/client-files.ts';
+import { readTextFile } from '../../adapters/os/text-file.ts';
+import { isRecord } from '../../core/config/chain-rules.ts';
+import { BatonError } from '../../core/errors.ts';
+import { tryParseAnyJson } from '../../core/parse.ts';
+
+/**
+ * Finds keystores and their passwords among everything else that a client or a deposit tool leaves
+ * in its folders. No message contains a secret or a password.
+ */
+
+const keyField = '--key-file';
+const passwordField = '--password-file';
+/** A larger file is no keystore and no wallet, but something like a slashing protection export. */
+const maxJsonBytes = 4_000_000;
+const maxPasswordBytes = 4_096;
+/** Each attempt takes a second, and a thousand folders may hold a file of the same name. */
+const maxPasswordFiles = 3;
+/** macOS leaves `._NAME` and `__MACOSX` beside what it copies, and only root reads `lost+found`. */
+const ignoredNames = /^(\..*|__MACOSX|lost\+found)$/;
+
+export interface KeystoreFile {
+  readonly file: string;
+  readonly text: string;
+  /** Null if the file names none, as Prysm's wallet does. */
+  readonly publicKey: string | null;
+}
+
+export const invalidKeystore = (message: string): BatonError =>
+  new BatonError('KeyInvalid', message, {
+    field: keyField,
+    fix: 'Nothing was sealed. Give the keystores that validators.yaml names, and their passwords.',
+  });
+
+const unreadable = (path: string, field: string, reason: string): BatonError =>
+  new BatonError('InputInvalid', `cannot read ${path}: ${reason}`, {
+    field,
+    fix: `Give ${field} a file or folder that you can read in full. Copy a folder with cp -rL, so that its links become files.`,
+  });
+
+const readText = (file: string, field: string, maxBytes = maxJsonBytes): string =>
+  readTextFile(file, { field, maxBytes, fix: `Give a file or a folder to ${field}.` });
+
+/** The files below a folder, through links too. For a file or a pipe, only that path. */
+const listFiles = (root: string, field: string): string[] => {
+  const visited = new Set<string | null>();
+  const visit = (path: string): string[] => {
+    const facts = statSync(path, { throwIfNoEntry: false });
+    if (!facts) {
+      if (path === root) throw new Error('there is no such file');
+      const mayHoldKeys = field === keyField && ['', '.json'].includes(extname(path));
+      if (mayHoldKeys) throw new Error(`${path} is a link whose target is missing`);
+      return [];
+    }
+    if (!facts.isDirectory()) return facts.isFile() || path === root ? [path] : [];
+    const id = identifyFile(path);
+    if (visited.has(id)) return [];
+    visited.add(id);
+    const names = readdirSync(path).filter((name) => !ignoredNames.test(name));
+    return names.sort().flatMap((name) => visit(join(path, name)));
+  };
+  try {
+    return visit(root);
+  } catch (error) {
+    throw unreadable(root, field, (error as Error).message);
+  }
+};
+
+const definition = z.object({
+  enabled: z.string(),
+  voting_public_key: z.string().toLowerCase(),
+  voting_keystore_path: z.string().optional(),
+  voting_keystore_password: z.string().optional(),
+  voting_keystore_password_path: z.string().optional(),
+});
+
+/** Lighthouse's list of keys, which holds or names their passwords. */
+const isDefinitions = (file: string): boolean => basename(file) === 'validator_definitions.yml';
+
+const readDefinitions = (files: readonly string[], field: string): z.infer<typeof definition>[] =>
+  files.filter(isDefinitions).flatMap((file) => {
+    // Any other schema would read an unquoted key or password as a number.
+    const document = parseDocument(readText(file, field), { schema: 'failsafe' });
+    const line = document.errors[0]?.linePos?.[0].line;
+    if (line !== undefined) throw unreadable(file, field, `line ${line} is not valid YAML`);
+    const parsed = z.array(definition).safeParse(document.toJS() || []);
+    if (!parsed.success) throw unreadable(file, field, 'it is not a list of validators');
+    return parsed.data;
+  });
+
+/** @returns null if the file is something else. */
+const readKeystore = (file: string): KeystoreFile | null => {
+  if (statSync(file).size > maxJsonBytes) return null;
+  const text = readText(file, keyField);
+  const value = tryParseAnyJson(text);
+  if (value === undefined && (/keystore/i.test(basename(file)) || text.includes('"crypto"'))) {
+    throw text === ''
+      ? unreadable(file, keyField, 'it is empty')
+      : invalidKeystore(`${file} is not JSON`);
+  }
+  if (!isRecord(value) || !isRecord(value['crypto'])) return null;
+  const { pubkey, version } = value;
+  if (typeof pubkey === 'string' && /^(0x)?[0-9a-fA-F]{96}$/.test(pubkey)) {
+    return { file, text, publicKey: `0x${pubkey.replace(/^0x/, '').toLowerCase()}` };
+  }
+  // Lighthouse's key cache, seed wallets, network keys and account keys are encrypted alike.
+  if (version !== 4) return null;
+  if (pubkey) throw invalidKeystore(`${file} does not name its public key`);
+  return { file, text, publicKey: null };
+};
+
+/**
+ * A key that Lighthouse has disabled may sign elsewhere, so it counts only if it is `configured`.
+ * @throws BatonError InputInvalid or KeyInvalid.
+ */
+export const findKeystores = (
+  root: string,
+  configured: readonly string[],
+): { found: KeystoreFile[]; skipped: string[] } => {
+  const files = listFiles(root, keyField);
+  const definitions = readDefinitions(files, keyField);
+  const isDisabled = (publicKey: string | null): boolean => {
+    const own = definitions.filter((entry) => entry.voting_public_key === publicKey);
+    const isOff = own.length > 0 && own.every(({ enabled }) => enabled === 'false');
+    return isOff && !configured.some((key) => key === publicKey);
+  };
+  const found: KeystoreFile[] = [];
+  const skipped: string[] = [];
+  const add = (file: string): void => {
+    const keystore = readKeystore(file);
+    if (keystore && !isDisabled(keystore.publicKey)) found.push(keystore);
+    else skipped.push(file);
+  };
+  for (const file of files) {
+    if (/\.json$/i.test(file) || (file === root && !isDefinitions(file))) add(file);
+  }
+  for (const { voting_public_key: key, voting_keystore_path: file } of definitions) {
+    if (!file || isDisabled(key) || found.some(({ publicKey }) => publicKey === key)) continue;
+    if (!existsSync(file)) {
+      throw invalidKeystore(
+        `validator_definitions.yml names ${file}, which is not on this machine`,
+      );
+    }
+    add(file);
+  }
+  const isRemote =
+    definitions.some((entry) => entry.voting_keystore_path === undefined) ||
+    files.some((file) =>
+      /(remote_keystore\.json|(remoteKeys|key-manager\/remote)\/[^/]+)$/.test(file),
+    );
+  if (found.length === 0 && isRemote) {
+    throw invalidKeystore(`${root} only refers to a remote signer, which has the keystores`);
+  }
+  return { found, skipped };
+};
+
+const readPassword = (file: string): string => {
+  const text = readText(file, passwordField, maxPasswordBytes);
+  if (text === '') throw unreadable(file, passwordField, 'it is empty');
+  return text;
+};
+
+/** What clients call the file with a keystore's password. */
+export const listPasswordNames = ({ file, publicKey }: KeystoreFile): string[] => [
+  ...(publicKey === null ? [] : [publicKey, publicKey.slice(2)]),
+  `${basename(file, extname(file))}.txt`,
+];
+
+/**
+ * @returns a function that lists the passwords that may open a keystore, the likeliest first.
+ * @throws BatonError InputInvalid.
+ */
+export const findPasswords = (
+  root: string,
+  keystoreRoot: string,
+): ((keystore: KeystoreFile) => string[]) => {
+  const files = listFiles(root, passwordField);
+  if (files[0] === root && !isDefinitions(root)) {
+    // Read it only once, because it may be a pipe.
+    const shared = readPassword(root);
+    return () => [shared];
+  }
+  const definitions = readDefinitions(files, passwordField);
+  const filesByName = new Map<string, string[]>();
+  for (const file of files) {
+    // Lodestar also names each key's settings after the key.
+    if (/\/(proposerConfigs|remoteKeys)\//.test(file)) continue;
+    filesByName.set(basename(file), [...(filesByName.get(basename(file)) ?? []), file]);
+  }
+  return (keystore) => {
+    const own = definitions.filter((entry) => entry.voting_public_key === keystore.publicKey);
+    const named = listPasswordNames(keystore).flatMap((name) => filesByName.get(name) ?? []);
+    // Teku's folder of passwords has the same subfolders as that of its keys.
+    const mirrored = join(root, relative(keystoreRoot, keystore.file)).replace(/\.json$/i, '.txt');
+    const candidates = new Set([
+      ...own.flatMap((entry) => entry.voting_keystore_password_path ?? []).filter(existsSync),
+      ...named.filter((file) => file === mirrored),
+      ...named,
+    ]);
+    return [
+      ...own.flatMap((entry) => entry.voting_keystore_password ?? []),
+      ...[...candidates].slice(0, maxPasswordFiles).map(readPassword),
+    ];
+  };
+};
