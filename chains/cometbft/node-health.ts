@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { logFailure } from '../../adapters/os/failure-log.ts';
+import { formatAddress } from '../../core/guard/distress.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { getHeight, type Watermark } from '../../core/safety/watermark.ts';
 import type { Health } from '../driver.ts';
@@ -56,6 +58,7 @@ export class NodeHealth {
   /** @param connected whether the node is connected to its signer now. */
   async check(connected: boolean, signal: AbortSignal): Promise<Health> {
     const { clock, rpc, chainId, fetchJson } = this.#options;
+    const address = `${formatAddress(rpc)} (chain.rpc)`;
     const now = clock.monotonicMs();
     if (connected) this.#lastSeenMs = now;
     const disconnectedMs = elapsedMs(this.#lastSeenMs, now);
@@ -64,7 +67,7 @@ export class NodeHealth {
         await fetchJson(rpc, '/status', signal),
       );
       if (chainId !== undefined && info !== undefined && info.network !== chainId) {
-        const message = `the node is on ${info.network.slice(0, 50)}, but chain.chainId is ${chainId}.`;
+        const message = `the node at ${address} is on ${info.network.slice(0, 50)}, but chain.chainId is ${chainId}.`;
         return { synced: false, height: null, distress: { code: 'WrongChain', message } };
       }
       this.horizon.recordHead(toHorizonHead(sync.latest_block_height));
@@ -77,6 +80,7 @@ export class NodeHealth {
           : null;
       return { synced: !sync.catching_up, height: sync.latest_block_height, distress };
     } catch (error) {
+      logFailure(`Reading the node's status at ${address}`, error);
       // A connected node signs even if its RPC fails, and `distress` would count it as down.
       if (
         disconnectedMs > maxDisconnectedMs &&
@@ -87,7 +91,7 @@ export class NodeHealth {
           height: null,
           distress: {
             code: 'NodeUnreadable',
-            message: 'chain.rpc responds, but not with the /status of a CometBFT node.',
+            message: `${address} responds, but not with the /status of a CometBFT node.`,
           },
         };
       }
@@ -98,7 +102,7 @@ export class NodeHealth {
           disconnectedMs > maxDisconnectedMs
             ? {
                 code: 'ValidatorDown',
-                message: `the node has not responded for ${Math.round(disconnectedMs / 1_000)} s.`,
+                message: `the node has not responded at ${address} for ${Math.round(disconnectedMs / 1_000)} s.`,
               }
             : null,
       };

@@ -18,7 +18,7 @@ import { raiseToCarried } from './carried-state.ts';
 import type { EthereumNode } from './config.ts';
 import { joinWatermarks } from './eip3076.ts';
 import { getBackfillRange } from './backfill.ts';
-import { checkBeaconHealth } from './health.ts';
+import { beaconDown, checkBeaconHealth } from './health.ts';
 import { clearImportRecord, readImportWatermark, recordImport } from './import-record.ts';
 import { KeystoreFolders } from './keymanager-folders.ts';
 import { Keymanager, type DeleteResult } from './keymanager.ts';
@@ -400,9 +400,7 @@ export class KeymanagerDriver implements Driver {
     return {
       synced,
       height,
-      distress: isReachable
-        ? null
-        : { code: 'ValidatorDown', message: 'the beacon node does not respond.' },
+      distress: isReachable ? null : beaconDown(config.chain.beacon),
     };
   }
 }

@@ -206,7 +206,10 @@ describe('health', () => {
     expect(await driver.health(false, never)).toEqual({
       synced: false,
       height: null,
-      distress: { code: 'ValidatorDown', message: 'the beacon node does not respond.' },
+      distress: {
+        code: 'ValidatorDown',
+        message: expect.stringMatching(/127\.0\.0\.1:\d+/) as string,
+      },
     });
   });
 });

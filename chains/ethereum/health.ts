@@ -1,4 +1,5 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
+import { formatAddress, type Distress } from '../../core/guard/distress.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { beacon } from './beacon.ts';
 
@@ -7,6 +8,11 @@ export interface BeaconHealth {
   readonly height: number | null;
   readonly isReachable: boolean;
 }
+
+export const beaconDown = (url: string): Distress => ({
+  code: 'ValidatorDown',
+  message: `the beacon node does not respond at ${formatAddress(url)} (chain.beacon).`,
+});
 
 /** Checks the local beacon node. Never throws: a failure sets `isReachable` to false. */
 export const checkBeaconHealth = async (

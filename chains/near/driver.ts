@@ -294,7 +294,7 @@ export class NearDriver implements Driver {
       return {
         synced: false,
         height: null,
-        distress: isHolder ? validatorDown(error) : this.#checkKeyFile(),
+        distress: isHolder ? validatorDown(this.#options.chain.rpc, error) : this.#checkKeyFile(),
       };
     }
   }

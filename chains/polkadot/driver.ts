@@ -475,7 +475,9 @@ export class PolkadotDriver implements Driver {
       return {
         synced: false,
         height: null,
-        distress: isHolder ? validatorDown(error) : this.#explainKeptDown(),
+        distress: isHolder
+          ? validatorDown(this.#options.chain.rpc, error)
+          : this.#explainKeptDown(),
       };
     }
   }

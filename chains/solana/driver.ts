@@ -388,7 +388,11 @@ export class SolanaDriver implements Driver {
         },
       };
     } catch (error) {
-      return { synced: false, height: null, distress: isHolder ? validatorDown(error) : null };
+      return {
+        synced: false,
+        height: null,
+        distress: isHolder ? validatorDown(this.#options.chain.rpc, error) : null,
+      };
     }
   }
 }

@@ -32,10 +32,14 @@ export const unitDead: Distress = {
   message: 'systemd cannot keep the node running.',
 };
 
+/** An endpoint as messages name it: without the credentials that its URL may hold. */
+export const formatAddress = (url: string): string =>
+  URL.canParse(url) ? new URL(url).origin : 'an invalid URL';
+
 /** The node did not respond to the guard. */
-export const validatorDown = (error: unknown): Distress => ({
+export const validatorDown = (rpc: string, error: unknown): Distress => ({
   code: 'ValidatorDown',
-  message: (error as Error).message.slice(0, 200),
+  message: `the request to ${formatAddress(rpc)} (chain.rpc) failed: ${(error as Error).message.slice(0, 200)}`,
 });
 
 export const ownKey: Distress = {

@@ -9,7 +9,7 @@ import type { SignState, StateFile } from '../../watermark-file.ts';
 import { beacon } from '../beacon.ts';
 import { readCarriedWatermark } from '../carried-state.ts';
 import type { EthereumNode } from '../config.ts';
-import { checkBeaconHealth } from '../health.ts';
+import { beaconDown, checkBeaconHealth } from '../health.ts';
 import { toEthereumWatermark, type EthereumWatermark } from '../watermark.ts';
 import { Callers } from './callers.ts';
 import { getFeeRecipient, isForBuilders, signRequest } from './duties.ts';
@@ -193,9 +193,7 @@ export class SignerHost {
       distress:
         status.fault ??
         this.#callers.fault ??
-        (isReachable
-          ? null
-          : { code: 'ValidatorDown', message: 'the beacon node does not respond.' }),
+        (isReachable ? null : beaconDown(this.#chain.beacon)),
     };
   }
 }

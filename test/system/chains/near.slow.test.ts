@@ -174,7 +174,10 @@ describe('demotion', () => {
       distress: { code: 'ValidatorLost' },
     });
     await stand.stop();
-    expect((await driver.health(true, harness.never)).distress?.code).toBe('ValidatorDown');
+    expect((await driver.health(true, harness.never)).distress).toEqual({
+      code: 'ValidatorDown',
+      message: expect.stringContaining('http://127.0.0.1:') as string,
+    });
     await driver.demote(harness.never);
   });
 });

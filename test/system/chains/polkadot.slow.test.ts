@@ -246,7 +246,10 @@ describe('insert-key', () => {
       distress: { code: 'KeysLost' },
     });
     await stand.stop();
-    expect((await driver.health(true, harness.never)).distress?.code).toBe('ValidatorDown');
+    expect((await driver.health(true, harness.never)).distress).toEqual({
+      code: 'ValidatorDown',
+      message: expect.stringContaining('http://127.0.0.1:') as string,
+    });
   });
 });
 

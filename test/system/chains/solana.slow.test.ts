@@ -224,7 +224,10 @@ describe('demotion', () => {
     expect((await driver.health(false, harness.never)).distress?.code).toBe('IdentityUnasked');
     expect([stand.identity.address, stand.voters]).toEqual([stand.spare.address, []]);
     await stand.stop();
-    expect((await driver.health(true, harness.never)).distress?.code).toBe('ValidatorDown');
+    expect((await driver.health(true, harness.never)).distress).toEqual({
+      code: 'ValidatorDown',
+      message: expect.stringContaining('http://127.0.0.1:') as string,
+    });
   });
 });
 
