@@ -74,6 +74,9 @@ export class ClientSearch {
     this.next = pickClients(launch.next, launch, rules.isClient);
     this.running = pickClients(launch.running, launch, rules.isClient);
     if (this.next.length === 0) this.doubt(`no command of ${config.unit} looks like ${rules.name}`);
+    if (launch.gaps.length > 0 && this.next.some(({ image }) => image !== null)) {
+      this.doubt(`the containers of ${config.unit} could not be read in full`);
+    }
     for (const { args } of this.next) {
       const hidden = args.find(
         (arg, index) => index > 0 && arg.startsWith('$') && !takesValue.test(args[index - 1] ?? ''),
@@ -82,11 +85,9 @@ export class ClientSearch {
     }
   }
 
-  /** True if the client runs in a unit without Baton's drop-in, so no guard has given it a key. */
+  /** True if the client runs, and any key that it has is not from its guard. */
   get runsUnbound(): boolean {
-    const names = this.#context.launch.files.map((file) => basename(file));
-    const isUnitRead = names.some((name) => name.endsWith('.service'));
-    return this.running.length > 0 && isUnitRead && !names.includes('baton.conf');
+    return this.running.length > 0 && this.#context.stage === 'unbound';
   }
 
   doubt(cause: string): void {

@@ -20,6 +20,8 @@ export interface Invocation {
   readonly userHome: string | null;
   /** The container's image; null for a program that runs on the host. */
   readonly image: string | null;
+  /** True for a container whose loopback is not the host's. */
+  readonly hasOwnNetwork?: boolean;
   /**
    * Where one of the program's paths, absolute or relative, is on this machine. Null if it contains
    * a `$`, or is on no volume of the container.

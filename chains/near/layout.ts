@@ -130,6 +130,8 @@ export const inspectLayout: InspectLayout = async (context) => {
   const used = [...nextPlaces, ...runningPlaces];
   const isNamed = home !== undefined && next.every(({ keyFiles }) => keyFiles.length > 0);
   const missing = next.find(({ configFile }) => !existsSync(configFile));
+  const lacksFlag = search.next.some((client) => listFlagValues(client, ['--home']).length === 0);
+  if (lacksFlag && context.launch.gaps.length > 0) search.doubt('NEAR_HOME may be set');
   if (missing) search.doubt(`${missing.configFile} is missing`);
   return {
     nextPlaces: [...nextPlaces, ...sources],

@@ -49,6 +49,7 @@ const service = z.object({
   environment: z
     .union([z.array(text).transform(parseVariables), z.record(z.string(), text.catch(''))])
     .default({}),
+  network_mode: text.optional(),
   working_dir: text.optional(),
   user: text.optional(),
   volumes: z.array(z.union([longMount, shortMount])).default([]),
@@ -134,6 +135,7 @@ export const readCompose = async (
     const run = [...compose, 'run', '--rm', '--no-deps', '-T', '--entrypoint'];
     containers.push({
       image,
+      network: settings.network_mode,
       command,
       toCommand: ([program = '', ...args]) =>
         toHostCommand(runtime.caller, [...run, program, name, ...args]),

@@ -87,7 +87,14 @@ export const readContainerRun = async (
   });
   const view = viewOptions.flatMap((name) => list(name).flatMap((value) => [name, value]));
   return {
-    containers: [{ image, command, toCommand: runtime.toRunCommand(image, view) }],
+    containers: [
+      {
+        image,
+        network: last('--network', '--net'),
+        command,
+        toCommand: runtime.toRunCommand(image, view),
+      },
+    ],
     selectors: list('--name').filter((name) => !isUnknown(name)),
   };
 };

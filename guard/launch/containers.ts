@@ -17,9 +17,13 @@ const globalSwitches = anyOf('-D --debug --tls --tlsverify -r --remote --syslog'
 /** A container's users are not this machine's. */
 const findNoUser: LaunchHost['findUser'] = async () => null;
 
-const inContainer = ({ image, toCommand }: ContainerLaunch, command: Command): Invocation => ({
+const inContainer = (
+  { image, network, toCommand }: ContainerLaunch,
+  command: Command,
+): Invocation => ({
   ...toInvocation(command),
   image,
+  hasOwnNetwork: network !== 'host',
   toCommand,
 });
 

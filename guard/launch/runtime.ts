@@ -15,6 +15,7 @@ import type { LaunchHost } from './host.ts';
 
 export interface ContainerLaunch {
   readonly image: string;
+  readonly network: string | undefined;
   readonly command: Command;
   /** Runs other arguments in a new container with the same image, user and volumes. */
   readonly toCommand: (args: readonly string[]) => string[];
@@ -53,6 +54,7 @@ const containerReply = z.array(
   z.object({
     Path: z.string(),
     Args: words,
+    HostConfig: z.object({ NetworkMode: z.string() }).optional(),
     State: z.object({ Pid: z.number() }),
     Config: sharedConfig.extend({ Image: z.string() }),
     Mounts: z.array(
@@ -105,7 +107,7 @@ export class Runtime {
   async describe(settings: ContainerSettings): Promise<Command> {
     const [image] = await this.#inspect('image', [settings.image], imageReply);
     const defaults = image?.Config ?? {
-      Entrypoint: ['$ENTRYPOINT'],
+      Entrypoint: [`$(entry point of the image ${basename(settings.image)})`],
       WorkingDir: '$PWD',
       User: '$USER',
     };
@@ -139,10 +141,12 @@ export class Runtime {
       throw new Error(`${basename(this.#program[0] ?? '')} does not report on ${selector}`);
     }
     const containers = [];
-    for (const { Path, Args, State, Config, Mounts } of replies) {
+    for (const { Path, Args, State, Config, HostConfig, Mounts } of replies) {
       const { Image: image, User: user = '', WorkingDir: directory } = Config;
       const mounts: Mount[] = [];
       const options = (Config.Env ?? []).map((entry) => `--env=${entry}`);
+      // The container's own network may be removed when the unit stops.
+      if (HostConfig?.NetworkMode === 'host') options.push('--network=host');
       if (user) options.push(`--user=${user}`);
       if (directory) options.push(`--workdir=${directory}`);
       for (const { Name: name, Source: source, Destination: target } of Mounts) {
@@ -155,6 +159,7 @@ export class Runtime {
       containers.push({
         image,
         command,
+        network: HostConfig?.NetworkMode,
         pid: State.Pid,
         toCommand: this.toRunCommand(image, options),
       });

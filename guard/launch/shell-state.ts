@@ -17,7 +17,7 @@ export interface ShellState extends Pick<Command, 'directory' | 'mounts' | 'hasH
 const maxPaths = 32;
 const maxValueLength = 256 * 1024;
 const setByShell =
-  /^([$!?_-]|E?UID|PPID|RANDOM|SECONDS|SHELL|OLDPWD|LOGNAME|OPT(ARG|IND)|(HOST|OS|BASH)\w*(NAME|TYPE|VERSION))$/;
+  /^([$!?_]|E?UID|PPID|RANDOM|SECONDS|SHELL|OLDPWD|LOGNAME|OPT(ARG|IND)|(HOST|OS|BASH)\w*(NAME|TYPE|VERSION))$/;
 
 /** Empty if the variable is not set. */
 export const getVariable = (state: ShellState, name: string): readonly string[] => {

@@ -37,6 +37,7 @@ import { expandText, expandWord } from './shell-words.ts';
 
 /** Ends a recursion or an endless loop. */
 const maxSteps = 20_000;
+const maxSourced = 128;
 const maxRounds = 20;
 
 const mayBe = (status: boolean, states: readonly ShellState[]): ShellState[] =>
@@ -53,6 +54,7 @@ class ScriptReader {
   /** The variables that the function being read has declared as local. */
   #locals: string[] = [];
   #steps = 0;
+  #sourced = 0;
 
   constructor(caller: Command, findings: Findings) {
     this.#caller = caller;
@@ -235,6 +237,8 @@ class ScriptReader {
 
   #source(path: string, state: ShellState): ShellState[] {
     const file = locate(state, path);
+    this.#sourced += 1;
+    if (this.#sourced > maxSourced) throw new Error('it sources too many files');
     try {
       const text = file === null ? null : readClientFile(file);
       if (file === null || text === null) throw new Error('it was not found');
@@ -263,6 +267,8 @@ export const readScript = (text: string, caller: Command, findings: Findings): C
       '0': [name],
       BASH_SOURCE: [name],
       '@': parameters,
+      // The options of a shell that is not interactive, for which ~/.bashrc returns early.
+      '-': ['hB'],
       '~': [findHome(caller) ?? '$HOME'],
     },
     exported: Object.keys(environment),
