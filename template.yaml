@@ -5826,6 +5826,7 @@ Resources:
                   - watermark
                   - version
                   - attempt
+                  - call
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: OpenAndClose
             Effect: Allow

@@ -21,6 +21,7 @@ import {
   withClaims,
   type Admission,
 } from './shared/admission/admit.ts';
+import { requireRemovable } from './shared/admission/handed-over.ts';
 import { highestWatermark } from './shared/admission/watermark.ts';
 import { readArbiter } from './shared/arbiter-lanes.ts';
 import { type Context, parseValidator, requireYes } from './shared/context.ts';
@@ -42,14 +43,21 @@ export const exportedKey = z.strictObject({
 const readMs = durationMs(10_000);
 
 /** Proves that nothing in this stack can sign any more. @returns what may have been signed. */
-const endSigning = async (context: Context, retired: Retirement): Promise<Watermark> => {
+const endSigning = async (
+  context: Context,
+  retired: Retirement,
+  requireSilence: () => Promise<void>,
+): Promise<Watermark> => {
   const { config } = retired;
   if (config.custody === 'release') {
     await endLease(context, retired);
-    return readFinalWatermark(context, config);
+    return readFinalWatermark(context, config, requireSilence);
   }
   const arbiter = await readArbiter(context, config);
-  if (arbiter?.phase === 'closed') return arbiter.watermark;
+  if (arbiter?.phase === 'closed') {
+    await requireSilence();
+    return arbiter.watermark;
+  }
   throw new BatonError('StillInUse', `the arbiter of ${config.id} is not closed`, {
     fix: `baton undo ${config.id}, then: baton gate close ${config.id}`,
   });
@@ -132,6 +140,7 @@ export const exportKey = async (
     throw alreadyExported(validator, retired.carriedTo);
   }
   const admission = await checkExistingKeys(context, { config: retired.config, purpose: 'export' });
+  await requireRemovable(context, retired.config, { isGone: true });
   const sealed = admission.vault;
   if (!sealed) {
     throw new BatonError('KeyMissing', `${validator} has no sealed key`, {
@@ -146,8 +155,9 @@ export const exportKey = async (
     `${validator} will stop signing, and can never run under this stack again. Type ${validator} to go on:`,
     validator,
   );
-  let watermark = await endSigning(context, retired);
-  await requireSilentAfterFence(context, admission);
+  let watermark = await endSigning(context, retired, () =>
+    requireSilentAfterFence(context, admission),
+  );
   const votes = await readPendingVotes(context, retired.config);
   await withClaims(context, admission, {
     prepare: async (signedBefore) => {

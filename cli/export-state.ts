@@ -4,12 +4,18 @@ import { getStateWriter } from '../chains/sign-states.ts';
 import { hashJson } from '../core/canonical.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { isEnded } from '../core/safety/lease.ts';
+import { isEnded, type Lease } from '../core/safety/lease.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { listKeys } from './shared/admission/keys.ts';
 import { readClaims } from './shared/admission/owners.ts';
+import { precedesProof } from './shared/admission/own-signer.ts';
+import {
+  adviseUnconfirmed,
+  requireSilentHolder,
+  type ChainNotSeenOption,
+} from './shared/admission/silence.ts';
 import { nodeLabel, type Context, parseValidator } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 import { estimateWatermark } from './recover/next-step.ts';
@@ -17,15 +23,36 @@ import { readAssessState } from './explain/policy.ts';
 
 const headMs = durationMs(10_000);
 
+/** A holder that is cut off from AWS reports nothing, and neither does a signer outside Baton. */
+const requireNoLaterSignature = async (
+  context: Context,
+  config: ValidatorConfig,
+  lease: Lease,
+  options: ChainNotSeenOption,
+): Promise<void> => {
+  const proof = isEnded(lease) ? lease.evidence : undefined;
+  if (proof && proof.kind !== 'attested' && (await precedesProof(context, config, proof))) return;
+  const holder = nodeLabel(config, lease.holder);
+  await requireSilentHolder(context, config, {
+    signer: holder,
+    ifSigning: {
+      problem: `${config.id} is still signing, so the file would miss its later signatures`,
+      fix: `Stop whatever signs with the key, on ${holder} or elsewhere. Then run this again.`,
+    },
+    ifUnconfirmed: proof ? null : adviseUnconfirmed(options),
+  });
+};
+
 /**
  * An upper bound on what may have been signed: the head plus a margin, and never below the lease's
  * watermark.
- * @throws BatonError HolderSigns while the holder's guard reports that it signs, because later
+ * @throws BatonError HolderSigns while the holder's gate is open or the key signs, because later
  * signatures would be missing.
  */
 export const readFinalWatermark = async (
   context: Context,
   config: ValidatorConfig,
+  requireSilence: (lease: Lease) => Promise<void>,
 ): Promise<Watermark> => {
   const { lease, reports, silent } = (
     await readAssessState(context, { config, hash: hashJson(config) })
@@ -45,7 +72,14 @@ export const readFinalWatermark = async (
       },
     );
   }
-  const head = await context.chains.getHead(config, context.clock.timeout(headMs));
+  const readHead = (): Promise<number | null> =>
+    context.chains.getHead(config, context.clock.timeout(headMs));
+  let head = await readHead();
+  if (head !== null) {
+    await requireSilence(lease);
+    // The key may have signed during the check.
+    head = await readHead();
+  }
   const nodes = {
     heights: config.nodes.map(({ id }) => reports[id]?.height),
     maxLag: config.policy.maxLag,
@@ -93,14 +127,16 @@ const requireKeyUnmoved = async (
 export const exportState = async (
   context: Context,
   name: string,
-  options: { readonly format: string },
+  options: ChainNotSeenOption & { readonly format: string },
 ): Promise<CommandResult<'export-state'>> => {
   const validator = parseValidator(name);
   const retired = await context.records.past.retirement(validator);
   const { config } = retired ?? (await requireConfig(context, validator));
   const formatState = getStateWriter(config, options.format);
   if (retired) await requireKeyUnmoved(context, retired);
-  const watermark = await readFinalWatermark(context, config);
+  const watermark = await readFinalWatermark(context, config, (lease) =>
+    requireNoLaterSignature(context, config, lease, options),
+  );
   if (retired && !isEnded(await context.lease.read(validator))) {
     context.output.progress(
       `! The holder of ${validator} signs again when its guard starts. Before you start another signer, end the lease: baton retire ${validator} --stop`,

@@ -13,12 +13,17 @@ import {
 } from './shared/admission/admit.ts';
 import { requireNoKeyOnNodes } from './shared/admission/handed-over.ts';
 import { raiseStartingWatermark } from './shared/admission/watermark.ts';
-import { isSigningHere } from './shared/admission/own-signer.ts';
+import { explainsSignatures } from './shared/admission/own-signer.ts';
+import { adviseUnconfirmed, type ChainNotSeenOption } from './shared/admission/silence.ts';
 import { type Context, parseValidator, requireYes } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 import { formatChange, diffValidator } from './plan/changes.ts';
 import { checkImportedState } from './plan/watermarks.ts';
 import { readStartingWatermark, writeChange } from './apply/write.ts';
+
+export interface UndoOptions extends ChainNotSeenOption {
+  readonly yes?: boolean;
+}
 
 /** A watermark never falls, and `undo` has no option to accept one that is far ahead. */
 const requireNearState = async (
@@ -32,7 +37,7 @@ const requireNearState = async (
 const restoreRetired = async (
   context: Context,
   retired: Retirement,
-  yes: boolean,
+  options: UndoOptions,
 ): Promise<CommandResult<'undo'>> => {
   const { config, carriedTo } = retired;
   const { id } = config;
@@ -60,16 +65,16 @@ const restoreRetired = async (
     (await checkExistingKeys(context, {
       config,
       purpose: 'restore',
-      maySignHere: await isSigningHere(context, config),
+      maySignHere: await explainsSignatures(context, config),
     }));
   await requireNearState(context, admission);
   await requireYes(
     context,
-    yes,
+    options.yes,
     `Baton may release the key of ${id} again. Is it true that no signer outside this stack has used it since?`,
   );
   if (admission) {
-    const isSilent = await requireSilentKeys(context, [admission]);
+    const isSilent = await requireSilentKeys(context, [admission], adviseUnconfirmed(options));
     await withClaims(context, admission, {
       prepare: (signedBefore) =>
         raiseStartingWatermark(context, admission, { signedBefore, isSilent }),
@@ -92,12 +97,12 @@ const restoreRetired = async (
 export const undo = async (
   context: Context,
   name: string,
-  { yes = false }: { readonly yes?: boolean },
+  options: UndoOptions,
 ): Promise<CommandResult<'undo'>> => {
   const validator = parseValidator(name);
   const { past, monitored } = context.records;
   const retired = await past.retirement(validator);
-  if (retired) return restoreRetired(context, retired, yes);
+  if (retired) return restoreRetired(context, retired, options);
   if (!(await context.records.readConfig(validator)) && (await monitored.readLast(validator))) {
     throw new BatonError(
       'NothingToUndo',
@@ -122,7 +127,7 @@ export const undo = async (
   await requireNearState(context, admission);
   for (const line of formatChange({ ...change, staged: admission?.staged }))
     context.output.progress(line);
-  await requireYes(context, yes, 'Write this?');
+  await requireYes(context, options.yes, 'Write this?');
   if (!(await requireSilentKeys(context, admissions))) {
     throw new BatonError(
       'InputInvalid',

@@ -16,6 +16,7 @@ import {
   type ReportWithTable,
   type TableClaim,
 } from '../../core/safety/table-identity.ts';
+import { watermark } from '../../core/safety/watermark.ts';
 import { itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
 import { matchExactly, putReport } from './report.ts';
 
@@ -23,6 +24,12 @@ const clientItem = z.strictObject({ client: clientInfo });
 /** The attribute has this name because a node's policy lists the names that it may write. */
 const keyFilesItem = z.object({ client: keyFiles });
 const companionsItem = z.object({ client: companionStates });
+/** `sequence` is that of the report with which the guard responded to a wake-up signal. */
+const lastDutyItem = z.object({ client: z.object({ sequence: z.number(), watermark }) });
+type LastDuty = z.infer<typeof lastDutyItem>['client'];
+
+const lastDutyKey = (validator: ValidatorId, node: NodeId): string =>
+  `${itemKeys.node(validator, node)}#duty`;
 
 const companionsKey = (validator: ValidatorId, node: NodeId): string =>
   `${itemKeys.node(validator, node)}#companions`;
@@ -140,6 +147,24 @@ export const nodeRecords = (table: Table) => ({
     signal?: AbortSignal,
   ): Promise<void> {
     await putItem(table, companionsKey(validator, node), { client: states }, null, signal);
+  },
+
+  async readLastDuty(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<LastDuty | undefined> {
+    return (await readParsed(table, lastDutyKey(validator, node), lastDutyItem, signal))?.client;
+  },
+
+  /** A separate item, because released functions reject a report with unknown fields. */
+  async writeLastDuty(
+    { validator, node, sequence }: NodeKey & Pick<NodeReport, 'sequence'>,
+    duty: LastDuty['watermark'],
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const client = { sequence, watermark: duty };
+    await putItem(table, lastDutyKey(validator, node), { client }, null, signal);
   },
 
   readQuarantine(

@@ -1,4 +1,5 @@
 import { describeRestore } from '../../adapters/aws/table.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
@@ -22,6 +23,9 @@ import {
   requireSilentKeys,
   type AdmissionRequest,
 } from '../shared/admission/admit.ts';
+import { requireNoKeyOnNodes } from '../shared/admission/handed-over.ts';
+import { explainsSignatures } from '../shared/admission/own-signer.ts';
+import { adviseUnconfirmed, type ChainNotSeenOption } from '../shared/admission/silence.ts';
 import { requireIdentity } from '../shared/adopted-table.ts';
 import { readArbiter } from '../shared/arbiter-lanes.ts';
 import { nodeLabel, type Context } from '../shared/context.ts';
@@ -37,7 +41,7 @@ import { readFreeText } from '../shared/free-text.ts';
  * prints the steps that get a holder signing again.
  */
 
-export interface AdoptOptions {
+export interface AdoptOptions extends ChainNotSeenOption {
   readonly yes?: boolean;
   /** The id or name of a machine that can never sign again. */
   readonly without?: string;
@@ -55,6 +59,7 @@ interface ValidatorInTable {
 }
 
 const readMs = durationMs(10_000);
+const maxConcurrency = 20;
 const minStatementLength = 20;
 
 interface ConfigsToAdopt {
@@ -299,23 +304,26 @@ const formatStatus = ({ config }: ValidatorInTable, { nodes, next }: AdoptionSta
   ...(next === null ? [] : [`  next: ${next}`]),
 ];
 
-/**
- * The backup does not know of a key that has since gone to another id or stack. The chain shows that,
- * unless one of the validator's own nodes may still sign through the previous table.
- */
+/** The backup does not know of a key that has since left this validator. Only the chain shows that. */
 const admitKeys = async (
   context: Context,
   adopting: readonly ValidatorInTable[],
-  statuses: readonly AdoptionStatus[],
+  without: readonly ExcludedNode[],
+  options: AdoptOptions,
 ): Promise<void> => {
-  const requests = adopting.map(({ config, reports }): AdmissionRequest => {
-    const nodes = statuses.find(({ validator }) => validator === config.id)?.nodes ?? [];
-    const isSigning = config.nodes.some(
-      ({ id }, index) => reports[id]?.signing === true && nodes[index]?.without !== true,
+  const toRequest = async ({ config }: ValidatorInTable): Promise<AdmissionRequest> => {
+    const nodes = config.nodes.filter(
+      ({ id }) => !without.some(({ validator, node }) => validator === config.id && node === id),
     );
-    return { config, purpose: 'adopt', maySignHere: isSigning || findMissing(nodes) !== undefined };
-  });
-  await requireSilentKeys(context, await checkAdmission(context, requests));
+    await requireNoKeyOnNodes(context, { id: config.id, nodes });
+    return { config, purpose: 'adopt', maySignHere: await explainsSignatures(context, config) };
+  };
+  const requests = await mapConcurrently(adopting, maxConcurrency, toRequest);
+  await requireSilentKeys(
+    context,
+    await checkAdmission(context, requests),
+    adviseUnconfirmed(options),
+  );
 };
 
 /**
@@ -402,9 +410,11 @@ export const adoptTable = async (
       exitCode: exitCodes.refused,
     };
   }
-  const isNew = ({ config }: ValidatorInTable): boolean =>
-    before?.validators.includes(config.id) !== true;
-  await admitKeys(context, [...leased.filter(isNew), ...toRaise], statuses);
+  // A statement about a machine is checked against the chain too.
+  const isAffected = ({ config }: ValidatorInTable): boolean =>
+    before?.validators.includes(config.id) !== true ||
+    added.some(({ validator }) => validator === config.id);
+  await admitKeys(context, [...leased.filter(isAffected), ...toRaise], without, options);
   const raised: string[] = [];
   for (const { config, reports } of toRaise) {
     const floor = await raiseArbiter(context, config, Object.values(reports));

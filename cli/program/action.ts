@@ -30,3 +30,8 @@ export const collect = (value: string, previous: readonly string[] = []): string
   ...previous,
   value,
 ];
+
+export const chainNotSeen = [
+  '--chain-not-seen',
+  'go on if the chain cannot confirm that the key is silent; you have checked that yourself',
+] as const;

@@ -1,5 +1,5 @@
 import { Argument, Option } from 'commander';
-import type { Program, Run } from './action.ts';
+import { chainNotSeen, type Program, type Run } from './action.ts';
 
 /** Commands by which nodes and validators join, are upgraded, and leave. */
 
@@ -89,6 +89,7 @@ export const registerMaintenance = (program: Program, run: Run): void => {
     .command('undo <validator>')
     .description('revert the last apply, or restore a retired validator')
     .option(...yes)
+    .option(...chainNotSeen)
     .action(
       run(async (context, validator, options) => {
         const { undo } = await import('../undo.ts');

@@ -1,6 +1,6 @@
 import type { GlobalOptions } from '../shared/global-options.ts';
 import type { GuardStack } from '../init/next-steps.ts';
-import type { Program, Run, RunOffline } from './action.ts';
+import { chainNotSeen, type Program, type Run, type RunOffline } from './action.ts';
 
 /** Commands that bring a validator in, or change it. */
 
@@ -66,6 +66,7 @@ const registerAdopt = (program: Program, run: Run): void => {
     )
     .option('--statement <text>', 'what happened to that machine')
     .option('--yes', 'do not ask for confirmation')
+    .option(...chainNotSeen)
     .action(
       run(async (context, file, options) => {
         const { adoptTable } = await import('../adopt-table/adopt-table.ts');
@@ -126,6 +127,7 @@ const registerExport = (program: Program, run: Run): void => {
       '--format <name>',
       'cometbft, tmkms, horcrux or eip3076, depending on the chain',
     )
+    .option(...chainNotSeen)
     .action(
       run(async (context, validator, options) => {
         const { exportState } = await import('../export-state.ts');

@@ -18,7 +18,7 @@ import {
 } from './next-step.ts';
 import { configureNode, type NewNodeOptions } from './configure-node.ts';
 import { readRecoveryState, requireLease, type RecoveryReading } from './read.ts';
-import { requireLost } from '../shared/admission/silence.ts';
+import { requireSilentHolder } from '../shared/admission/silence.ts';
 import { mayActAlone } from '../shared/single-operator.ts';
 import { toMoveResult, failover, followExecution } from '../failover/failover.ts';
 
@@ -222,7 +222,15 @@ export const recover = async (
     };
   }
   if (next.step === 'start') {
-    await requireLost(context, config, { holder: reading.from, to: node.name });
+    await requireSilentHolder(context, config, {
+      signer: reading.from,
+      ifSigning: {
+        problem: `${validator} signs now, so ${reading.from} is not lost; nothing was started`,
+        fix: `Move it while it works: baton switchover ${validator} --to ${node.name}. Or stop ${reading.from} first, and type this again.`,
+      },
+      // The failover still needs its proof.
+      ifUnconfirmed: null,
+    });
   }
   const execution = next.step === 'follow' ? { execution: next.execution } : {};
   return startOrFollow(

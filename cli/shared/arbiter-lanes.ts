@@ -42,6 +42,8 @@ export interface CombinedArbiter {
   readonly watermark: Watermark;
   /** The claim behind the watermark. Null if nothing was claimed, or there are several lanes. */
   readonly claimed: Arbiter['claimed'];
+  /** False while the watermark is only the one that it was opened with. */
+  readonly hasClaims: boolean;
   readonly writes: number;
 }
 
@@ -58,6 +60,7 @@ export const combineLanes = (
     watermark:
       findLanes(config)?.combine(items.map(({ watermark }) => watermark)) ?? first.watermark,
     claimed: items.length === 1 ? first.claimed : null,
+    hasClaims: items.some(({ claimed }) => claimed !== null),
     writes: items.reduce((sum, { version }) => sum + version, 0),
   };
 };

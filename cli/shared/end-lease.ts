@@ -1,5 +1,6 @@
 import { withRetries } from '../../adapters/aws/poll.ts';
 import type { Retirement } from '../../adapters/aws/past-configs.ts';
+import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
@@ -27,6 +28,7 @@ import { lapseMs } from '../../core/safety/timing.ts';
 import { logVotes } from '../../functions/queries/recorded-votes.ts';
 import { requireSameTable } from '../../functions/queries/table-identity.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
+import { requireSilentHolder } from './admission/silence.ts';
 import type { Context } from './context.ts';
 import { mayActAlone } from './single-operator.ts';
 
@@ -140,8 +142,8 @@ const requireAttester = async (
 
 /**
  * Safe to repeat: it continues in the term that it took before.
- * @throws BatonError HolderNotFenced or HolderSigns if there is no proof. The lease then stays
- * FENCING.
+ * @throws BatonError HolderNotFenced, HolderSigns or ProbeFailed if there is no proof. The lease
+ * then stays FENCING.
  */
 export const endLease = async (
   context: Context,
@@ -175,25 +177,37 @@ export const endLease = async (
   if (isEnded(lease)) return lease;
 
   const result = await seekEvidence(context, config, lease, options);
-  let { evidence } = result;
-  // A guard that still reports contradicts the statement that its machine is gone.
-  if (!evidence && attestation && !result.liveReport) {
-    const { holder: node, term } = lease;
-    const atMs = context.clock.epochMs();
-    evidence = { kind: 'attested', node, term, atMs, ...attestation };
-  }
-  if (evidence) {
-    return context.lease.mustWrite(recordProof(lease, { evidence, attempt: newAttempt() }));
-  }
+  const record = (evidence: Evidence): Promise<Lease> =>
+    context.lease.mustWrite(recordProof(lease, { evidence, attempt: newAttempt() }));
+  if (result.evidence) return record(result.evidence);
 
   const reasons =
     result.reasons.join('; ') || 'policy.evidence accepts no proof that this command can get';
-  const attester = (await mayActAlone(context, config)) ? 'run' : 'a second custodian runs';
-  throw new BatonError(
-    result.liveReport?.signing === true ? 'HolderSigns' : 'HolderNotFenced',
-    `there is no proof that ${holder} has stopped signing for ${id} (${reasons}). Its guard will not open again.`,
-    {
-      fix: `Start its guard, and run this again. For a lost machine, ${attester}: baton retire ${id} --stop --attest STATEMENT`,
+  const problem = `there is no proof that ${holder} has stopped signing for ${id} (${reasons})`;
+  const message = `${problem}. Its guard will not open again.`;
+  // A guard that still reports contradicts the statement that its machine is gone.
+  if (result.liveReport) {
+    throw new BatonError(result.liveReport.signing ? 'HolderSigns' : 'HolderNotFenced', message, {
+      fix: `Its guard still reports. See why it gives no proof, then run this again: journalctl -u baton-guard@${id}`,
+    });
+  }
+  await requireSilentHolder(context, config, {
+    signer: holder,
+    ifSigning: {
+      problem,
+      fix: `Let its guard reach AWS, or stop whatever signs with the key. Then: baton retire ${id} --stop`,
     },
-  );
+    ifUnconfirmed:
+      statement === undefined || acknowledgesChainNotSeen(statement)
+        ? null
+        : `Only if you have checked yourself that the node is off, add the words "${chainNotSeenPhrase}" to the statement.`,
+  });
+  if (attestation) {
+    const { holder: node, term } = lease;
+    return record({ kind: 'attested', node, term, atMs: context.clock.epochMs(), ...attestation });
+  }
+  const attester = (await mayActAlone(context, config)) ? 'run' : 'a second custodian runs';
+  throw new BatonError('HolderNotFenced', message, {
+    fix: `Start its guard, and run this again. For a lost machine, ${attester}: baton retire ${id} --stop --attest STATEMENT`,
+  });
 };

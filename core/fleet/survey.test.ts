@@ -376,6 +376,10 @@ describe('an operator', () => {
       evaluate({ lease: makeLease({ claim: run('one') }), claimRunning: false }).needsPerson,
     ).toBe(null);
   });
+  test('is needed if a standby has its own key', () => {
+    const polls = [makeReports(1), makeReports(2, { birch: { distress: 'OwnKey: it has one.' } })];
+    expect(evaluate({ polls }).needsPerson).toContain('birch');
+  });
   test("is needed if the holder reports distress, while a standby's distress only disqualifies it", () => {
     const distress = 'DiskFull: no space.';
     expect(

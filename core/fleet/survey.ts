@@ -5,6 +5,7 @@ import { explainNotReady } from '../failover/standby.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
+import { findReleaseObstacle } from '../guard/own-key.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { dayMs, durationMs, type EpochMs } from '../safety/time.ts';
 import type { VerdictState } from '../watch/verdict.ts';
@@ -217,17 +218,19 @@ const drillAge = (
 
 /**
  * A standby's distress only disqualifies it as a candidate, which is counted separately. The
- * holder's distress needs an operator.
+ * holder's distress needs an operator, and so does a key of its own on any node.
  */
 const findOperatorNeed = (surveyed: SurveyedValidator): string | null => {
-  const { lease, polls, claimRunning, verdict } = surveyed;
+  const { config, lease, polls, claimRunning, verdict } = surveyed;
   // No signature can settle that term before the validator has duties again.
   const awaitsDuties = lease.phase === 'RELEASED' && verdict === 'inactive';
   if (lease.phase !== 'HELD' && !claimRunning && !awaitsDuties) {
     return `term ${lease.term} is ${lease.phase} and ${lease.claim} has ended`;
   }
   const distress = polls.at(-1)?.[lease.holder]?.distress ?? null;
-  return distress === null ? null : `${lease.holder} reports a fault: ${distress}`;
+  if (distress !== null) return `${lease.holder} reports a fault: ${distress}`;
+  const reports = Object.values(polls.at(-1) ?? {});
+  return findReleaseObstacle({ config, lease, reports })?.message ?? null;
 };
 
 /**

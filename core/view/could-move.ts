@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { type Assessment, assessRequest } from '../failover/assess.ts';
+import { findOwnKeyRefusal } from '../failover/candidate.ts';
 import { findUnavailability } from '../failover/placement.ts';
 import type { Cause } from '../failover/plan.ts';
 import { getPrincipalName } from '../safety/approval.ts';
@@ -88,7 +89,10 @@ export const checkCouldMove = (
   }
   if (assessment.code === 'ClaimRunning')
     return no('A failover is already running.', assessment.next);
-  if (assessment.code === 'NoCandidate') return no(assessment.sentence, 'baton recover --help');
+  if (assessment.code === 'NoCandidate') {
+    const ownKey = snapshot.lease && findOwnKeyRefusal({ ...snapshot, config }, snapshot.lease);
+    return no(assessment.sentence, ownKey ? ownKey.next : 'baton recover --help');
+  }
   if (assessment.code !== 'CandidateNotReady')
     return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
   const standbys = nodes.filter(({ holder }) => !holder);

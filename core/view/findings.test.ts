@@ -152,6 +152,15 @@ test.each<[Finding, SnapshotOverrides]>([
   ],
   [
     finding(
+      'act',
+      'in distress',
+      expect.stringContaining('birch') as string,
+      expect.stringContaining('--hand-over') as string,
+    ),
+    reporting({}, { distress: 'OwnKey: it has one.' }),
+  ],
+  [
+    finding(
       'look',
       'short of a standby',
       'birch is not ready: its guard reports: Disk full.',

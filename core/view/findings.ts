@@ -1,6 +1,7 @@
 import { isDrainMove } from '../drain/moves.ts';
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
 import type { Pause } from '../failover/pause.ts';
+import { formatHandOver, getKeyState } from '../guard/own-key.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
@@ -242,6 +243,11 @@ const listNodeFindings = (
   const { validator, lease, config } = snapshot;
   const { name, current } = node;
   const isMoving = snapshot.running.length > 0;
+  // Also if it is drained, quarantined or silent: it signs when its validator starts.
+  if (lease && !node.holder && getKeyState(snapshot.reports[node.id]) === 'own') {
+    const text = `The standby ${name} has its own key, so it can sign beside the holder, and no failover is possible. If it is gone, run baton node remove ${name} --validator ${validator} --gone. Otherwise, on ${name}:`;
+    return [act('in distress', text, formatHandOver(validator, undefined))];
+  }
   // A drained machine is expected to be down.
   if (node.drain !== null && !node.holder) return [];
   if (node.quarantined && !node.holder) {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { BatonError } from '../errors.ts';
 import type { NoDuty, Observation } from './verdict.ts';
 
 /**
@@ -111,4 +112,33 @@ export const checkStillSigning = (
     state: 'unseen',
     sentence: `Too few vantages can tell whether it signs. ${formatViews(views)}`,
   };
+};
+
+export interface SilenceClaim {
+  /** What must have stopped. */
+  readonly signer: string;
+  readonly ifSigning: { readonly problem: string; readonly fix: string };
+  /**
+   * What to do if the chain confirms nothing. Null if something else vouches for the silence: a
+   * proof, or an operator who knows that the chain cannot.
+   */
+  readonly ifUnconfirmed: string | null;
+}
+
+/**
+ * The rule for everything that relies on a silent key. Nothing outweighs a signature, and a chain
+ * that cannot be read is not silent.
+ * @throws BatonError HolderSigns or ProbeFailed.
+ */
+export const requireSilent = (
+  { state, sentence }: SigningCheck,
+  { signer, ifSigning, ifUnconfirmed }: SilenceClaim,
+): void => {
+  const detail = `${sentence} ${falseAttestationWarning}`;
+  if (state === 'signs') {
+    throw new BatonError('HolderSigns', `${ifSigning.problem}. ${detail}`, { fix: ifSigning.fix });
+  }
+  if (state === 'stopped' || ifUnconfirmed === null) return;
+  const message = `the chain cannot confirm that ${signer} has stopped. ${detail}`;
+  throw new BatonError('ProbeFailed', message, { fix: ifUnconfirmed });
 };

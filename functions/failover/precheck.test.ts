@@ -248,3 +248,12 @@ describe('the dry run of the release', () => {
     expect(await attempt(world, plan, { error, cause: '{"errorMessage":"why"}' })).toBe(outcome);
   });
 });
+
+test.each([switchover, automatic, {}])(
+  'a key that appears after Assess refuses %j',
+  async (plan) => {
+    const world = makeWorld();
+    world.reports.set(amber, makeReport({ distress: 'OwnKey: it has one.' }));
+    expect(await attempt(world, plan)).toMatch(/^CandidateNotReady: .*own key/);
+  },
+);

@@ -13,6 +13,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call } from '../../test/support/failover.ts';
+import { makeSubject } from '../../test/support/placement.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -50,10 +51,14 @@ describe('release-key', () => {
     });
     expect(world.released).toEqual([{ node: birch, term: 2 }]);
   });
-  test('releases nothing while the fenced holder has its own key', async () => {
+  test.each([amber, birch, cedar])('no node gets the key while %s has its own', async (node) => {
     const world = fenced();
-    setReport(amber, { distress: formatDistress(ownKey) })(world);
-    await expect(call(world, releaseKey, input)).rejects.toThrow('has its own key');
+    world.config = makeSubject('hub-1', { amber: {}, birch: {}, cedar: {} }).config;
+    setReport(node, { distress: formatDistress(ownKey) })(world);
+    await expect(call(world, releaseKey, input)).rejects.toMatchObject({ code: 'EvidenceRefused' });
+    await expect(call(world, reinstate, { ...driven, holder: amber })).rejects.toMatchObject({
+      code: 'CandidateNotReady',
+    });
     expect(world.released).toEqual([]);
   });
   test('uses the head if a disk restored from a snapshot reports a stale watermark', async () => {

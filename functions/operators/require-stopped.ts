@@ -4,7 +4,7 @@ import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approva
 import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
-import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
+import { requireSilent } from '../../core/watch/still-signing.ts';
 import { probeForSignatures } from '../queries/still-signing.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -77,30 +77,24 @@ export const requireStopped = async (
     .catch(logAndReturn('Storing the probes', undefined));
   const [name = 'the node'] = parseAttestedNode(record);
   const command = `baton attest ${record.validator}`;
-  if (signs.state === 'signs' || signs.state === 'open') {
-    const problem =
-      signs.state === 'signs'
-        ? `${record.validator} is still signing, so ${name} may be running`
-        : `Baton cannot tell yet whether ${name} has stopped`;
-    throw new BatonError(
-      'HolderSigns',
-      `${problem}. ${signs.sentence} ${falseAttestationWarning}`,
-      {
-        fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(getRecheckDelay(config) / 1_000)} s: ${command}`,
-      },
-    );
-  }
+  // The saved probes let a later attempt decide, so until then it counts as signing.
+  const isEarly = signs.state === 'open';
+  const ifSigning = {
+    problem: isEarly
+      ? `Baton cannot tell yet whether ${name} has stopped`
+      : `${record.validator} is still signing, so ${name} may be running`,
+    fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(getRecheckDelay(config) / 1_000)} s: ${command}`,
+  };
   // A vantage that had not responded yet might have shown signatures. Slack leaves no time to wait
   // for it, but the terminal does.
   const ranOutOfTime = probeSignal.aborted && options.probeMs <= singleProbeMs;
-  if (acknowledgesChainNotSeen(options.statement) && !ranOutOfTime) return;
-  throw new BatonError(
-    'ProbeFailed',
-    `the chain cannot confirm that ${name} has stopped. ${signs.sentence} ${falseAttestationWarning}`,
-    {
-      fix: ranOutOfTime
-        ? `Slack leaves too little time for this check. Answer at a terminal: ${command}`
-        : `Only if you have checked yourself that the node is off: ${command}, and add the words "${chainNotSeenPhrase}" to what you did.`,
-    },
-  );
+  const isVouchedFor = acknowledgesChainNotSeen(options.statement) && !ranOutOfTime;
+  const fix = ranOutOfTime
+    ? `Slack leaves too little time for this check. Answer at a terminal: ${command}`
+    : `Only if you have checked yourself that the node is off: ${command}, and add the words "${chainNotSeenPhrase}" to what you did.`;
+  requireSilent(isEarly ? { ...signs, state: 'signs' } : signs, {
+    signer: name,
+    ifSigning,
+    ifUnconfirmed: isVouchedFor ? null : fix,
+  });
 };

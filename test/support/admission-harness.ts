@@ -4,7 +4,17 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
-import { baton, client, file, hub, records, set, statement, printedJson } from './cli-harness.ts';
+import {
+  baton,
+  client,
+  file,
+  head as firstHead,
+  hub,
+  records,
+  set,
+  statement,
+  printedJson,
+} from './cli-harness.ts';
 import { hubKey, makeReport, yaml } from './core.ts';
 
 /** Commands and fakes that the tests of the admission check share. */
@@ -50,7 +60,7 @@ export const chainSignedBy = (...keys: (typeof hubKey)[]): void => {
   const heads: Record<string, number> = {};
   set({
     onProbe: async (config, vantage) => {
-      const head = (heads[vantage] ?? 100) + 1;
+      const head = (heads[vantage] ?? firstHead ?? 100) + 1;
       heads[vantage] = head;
       const signs = keys.some(({ publicKey }) => publicKey === config.chain['publicKey']);
       const observation: Observation = signs ? 'signing' : 'failing';

@@ -50,7 +50,7 @@ export let dynamo: LocalDynamo;
 export let client: DynamoDBClient;
 export let dir = '';
 let caller = robin;
-let head: number | null = 100;
+export let head: number | null = 100;
 export let answers: { token: string; answer: Record<string, unknown> }[] = [];
 export let started: string[] = [];
 export let printedJson: Record<string, unknown> = {};

@@ -47,9 +47,7 @@ export interface AdmissionRequest {
    */
   readonly purpose: 'enrol' | 'change' | 'restore' | 'export' | 'use' | 'adopt';
   readonly stored?: ValidatorConfig | undefined;
-  /**
-   * Its own nodes may be signing with the keys that it already has, so the chain cannot be silent.
-   */
+  /** From `explainsSignatures`: the keys that it already has need not be silent. */
   readonly maySignHere?: boolean;
 }
 
@@ -233,15 +231,17 @@ export const checkExistingKeys = async (
 
 /**
  * @returns false if the chain cannot confirm the silence, for example because it has halted.
- * @throws BatonError HolderSigns.
+ * @throws BatonError HolderSigns, or ProbeFailed with the advice `ifUnconfirmed`, if that is given.
  */
 export const requireSilentKeys = (
   context: Context,
   admissions: readonly Admission[],
+  ifUnconfirmed: string | null = null,
 ): Promise<boolean> =>
   requireSilence(
     context,
     admissions.flatMap(({ mustBeSilent }) => mustBeSilent ?? []),
+    ifUnconfirmed,
   );
 
 export interface ClaimedWrite<T> {

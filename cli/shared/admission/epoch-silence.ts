@@ -9,7 +9,7 @@ import type { Context } from '../context.ts';
 
 /** Time to read up to two epochs of blocks from one vantage. */
 const readMs = durationMs(300_000);
-const slotMs = durationMs(12_000);
+export const slotMs = durationMs(12_000);
 /** At the start of an epoch, the last duties of the previous one are due two slots later. */
 const maxAttempts = 4;
 const blocksPerProgressLine = 16;

@@ -1,56 +1,126 @@
-import { getDutyNumbering } from '../../../chains/registry.ts';
+import { getChain, getDutyNumbering } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import type { Evidence } from '../../../core/safety/evidence.ts';
+import type { NodeId } from '../../../core/safety/ids.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { getLastCoveredHeight } from '../../../core/safety/watermark.ts';
-import {
-  readReports,
-  idleReportTimeoutMs,
-  waitForNewReports,
-} from '../../../functions/queries/reports.ts';
+import { covers, getLastCoveredHeight, type Watermark } from '../../../core/safety/watermark.ts';
+import { getPatientWakeTimeoutMs, readLiveReports } from '../../../functions/queries/reports.ts';
+import { probeForSignatures } from '../../../functions/queries/still-signing.ts';
+import { randomHex } from '../../../adapters/os/clock.ts';
 import { readArbiter } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
-
-/** The chain cannot be silent while the validator's own nodes sign. These functions detect that. */
-
-const requestMs = durationMs(10_000);
-const readMs = durationMs(idleReportTimeoutMs + 10_000);
-
-/** Whether a guard of this validator is alive and reports that it signs. */
-export const isSigningHere = async (
-  context: Context,
-  { id, nodes: configured }: ValidatorConfig,
-): Promise<boolean> => {
-  const signal = context.clock.timeout(readMs);
-  const nodeIds = configured.map((node) => node.id);
-  const before = await readReports(context, id, nodeIds, signal);
-  const nodes = nodeIds.filter((node) => before[node]?.signing === true);
-  if (nodes.length === 0) return false;
-  const { reports, silent } = await waitForNewReports(
-    context,
-    { validator: id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
-    signal,
-  );
-  return nodes.some((node) => reports[node]?.signing === true && !silent.includes(node));
-};
+import { slotMs } from './epoch-silence.ts';
 
 /**
- * Active-active: whether the arbiter accounts for the signatures on the chain. If so, a replacement
- * member need not wait until the previous member's signatures are old enough.
+ * The chain need not be silent if its signatures are the validator's own. An open gate does not show
+ * that: the client behind it may be stopped, while the key signs somewhere else.
  */
+
+const requestMs = durationMs(10_000);
+const pollMs = durationMs(250);
+
+/** The height of the newest signature that a vantage shows now, or null. */
+const readLastSigned = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<number | null> => {
+  const { compared } = await probeForSignatures(
+    context,
+    { config, forMs: durationMs(0) },
+    context.clock.timeout(requestMs),
+  );
+  const heights = Object.values(compared)
+    .filter(({ memory }) => memory.observation === 'signing')
+    .flatMap(({ memory }) => memory.lastSigned ?? memory.head ?? []);
+  return heights.length === 0 ? null : Math.max(...heights);
+};
+
+const showsNothingAbove = async (
+  { chains, clock }: Context,
+  config: ValidatorConfig,
+  { height, lastSigned }: { readonly height: number; readonly lastSigned: number | null },
+): Promise<boolean> =>
+  lastSigned === null
+    ? (await chains.hasSignedAbove(config, height, clock.timeout(requestMs))) === false
+    : lastSigned <= height;
+
+/** Undefined if the guard does not respond, as those before 0.4.0 do not. */
+const requestLastDuty = async (
+  { lease, records, clock }: Context,
+  { id, timing }: ValidatorConfig,
+  node: NodeId,
+): Promise<Watermark | undefined> => {
+  const before = await records.readLastDuty(id, node);
+  await lease.sendWakeSignal(id, randomHex(8), clock.timeout(requestMs));
+  for (let poll = 0; poll * pollMs < getPatientWakeTimeoutMs(timing); poll += 1) {
+    await clock.sleep(pollMs);
+    const response = await records.readLastDuty(id, node);
+    if (response?.sequence !== before?.sequence) return response?.watermark;
+  }
+  return undefined;
+};
+
+/** For a guard that knows no last duty: it has seen its client run with the key, near the head. */
+const isClientSigning = async (
+  { chains, clock }: Context,
+  config: ValidatorConfig,
+  { distress, synced, height }: NodeReport,
+): Promise<boolean> => {
+  const { chain, policy } = config;
+  // That guard reports the health of the beacon node, which runs on without the client.
+  if (chain.kind === 'ethereum' && getChain(config).guardSigns(chain)) return false;
+  if (distress !== null || !synced || height === null) return false;
+  const head = await chains.getHead(config, clock.timeout(requestMs));
+  return head !== null && head - height <= policy.maxLag;
+};
+
+/** Whether the last duty of the holder, or of the arbiter, accounts for the chain's signatures. */
 export const explainsSignatures = async (
   context: Context,
   config: ValidatorConfig,
 ): Promise<boolean> => {
-  const before = await readArbiter(context, config);
-  if (!before) return false;
-  const height = getLastCoveredHeight(before.watermark, getDutyNumbering(config));
-  const signed = await context.chains.hasSignedAbove(
-    config,
-    height,
-    context.clock.timeout(requestMs),
-  );
-  if (signed === false) return true;
-  // A member claims each duty before it sends the signature.
-  if ((await readArbiter(context, config))?.writes !== before.writes) return true;
-  return signed === null && isSigningHere(context, config);
+  // Read first: a duty is recorded before its signature is sent, so a later record covers it.
+  const lastSigned = await readLastSigned(context, config);
+  const toHeight = (duty: Watermark): number =>
+    getLastCoveredHeight(duty, getDutyNumbering(config));
+  if (config.custody === 'gate') {
+    const arbiter = await readArbiter(context, config);
+    if (!arbiter) return false;
+    return showsNothingAbove(context, config, {
+      height: toHeight(arbiter.watermark),
+      lastSigned: arbiter.hasClaims ? lastSigned : null,
+    });
+  }
+  const { holder, watermark: start } = (await context.lease.read(config.id)) ?? {};
+  if (!holder || !(await context.records.readReport(config.id, holder))?.signing) return false;
+  const [report] = await readLiveReports(context, config.id, [holder]);
+  if (!report?.signing) return false;
+  const lastDuty = getChain(config).guardSigns(config.chain)
+    ? await requestLastDuty(context, config, holder)
+    : undefined;
+  if (!lastDuty) return isClientSigning(context, config, report);
+  // A signer that is still at its starting watermark has signed nothing.
+  if (start?.kind === lastDuty.kind && covers(start, lastDuty)) return false;
+  return showsNothingAbove(context, config, { height: toHeight(lastDuty), lastSigned });
+};
+
+/**
+ * Whether the chain's signatures date from before the holder was fenced. On Ethereum it would take
+ * up to two epochs to see the silence itself.
+ */
+export const precedesProof = async (
+  context: Context,
+  config: ValidatorConfig,
+  { watermark, atMs }: Evidence,
+): Promise<boolean> => {
+  const { chains, clock } = context;
+  const lastSigned = await readLastSigned(context, config);
+  const heights = watermark ? [getLastCoveredHeight(watermark, getDutyNumbering(config))] : [];
+  if (config.chain.kind === 'ethereum') {
+    const slot = await chains.getHead(config, clock.timeout(requestMs));
+    if (slot !== null) heights.push(slot - Math.floor((clock.epochMs() - atMs) / slotMs));
+  }
+  if (heights.length === 0) return false;
+  return showsNothingAbove(context, config, { height: Math.max(...heights), lastSigned });
 };

@@ -13,6 +13,7 @@ import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
 import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
+import { requireRemovable } from './handed-over.ts';
 import {
   describeKeys,
   hasKeySet,
@@ -183,6 +184,8 @@ const requireFenced = async (
   ];
   if (isDropped && (await holderHasNewKey(context, config, lease))) return readSigned;
   if (retired && isEnded(lease)) {
+    // A hand-back may have given the key to one of its nodes.
+    if (retired.carriedTo === undefined) await requireRemovable(context, config, { isGone: true });
     return async () => {
       const isPermanent =
         retired.carriedTo !== undefined ||

@@ -1,11 +1,12 @@
 import { RoundCache } from '../../../chains/round-cache.ts';
-import { dutyPeriods } from '../../../chains/still-signing.ts';
+import { dutyPeriods, getRequiredSilence } from '../../../chains/still-signing.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { BatonError } from '../../../core/errors.ts';
 import { durationMs, type DurationMs } from '../../../core/safety/time.ts';
 import {
   falseAttestationWarning,
+  requireSilent,
   type Baselines,
+  type SilenceClaim,
   type SigningCheck,
 } from '../../../core/watch/still-signing.ts';
 import { probeForSignatures } from '../../../functions/queries/still-signing.ts';
@@ -42,7 +43,8 @@ const probeSignatures = async (
       { config, compared, forMs },
       context.clock.timeout(durationMs(2 * forMs)),
     );
-  const first = await probe(durationMs(Math.min(blocksMs, haltMs(config))));
+  const requiredMs = Math.min(getRequiredSilence(config).ms + spareMs, maxProbeMs);
+  const first = await probe(durationMs(Math.max(requiredMs, Math.min(blocksMs, haltMs(config)))));
   // A signature in the newest block may be the last one before the chain halted.
   if (first.signs.state !== 'signs' || first.alive) return first.signs;
   const { signs } = await probe(haltMs(config), first.compared);
@@ -128,13 +130,26 @@ const warnIfUnconfirmed = ({ output }: SilenceContext, id: string, signs: Signin
   );
 };
 
+export interface ChainNotSeenOption {
+  /** The operator has made sure that nothing signs, and knows that the chain cannot confirm it. */
+  readonly chainNotSeen?: boolean;
+}
+
+/** `ifUnconfirmed` for a command that takes no statement. */
+export const adviseUnconfirmed = ({ chainNotSeen }: ChainNotSeenOption): string | null =>
+  chainNotSeen
+    ? null
+    : 'Check the vantages, and run this again. Only if you have checked yourself that nothing else signs with the key, add --chain-not-seen.';
+
 /**
  * @returns false, after a warning, if the chain cannot confirm the silence of every validator.
- * @throws BatonError HolderSigns if something signs with a key that is about to be given to a node.
+ * @throws BatonError HolderSigns if something signs with a key that is about to be given to a node,
+ * or ProbeFailed.
  */
 export const requireSilence = async (
   context: SilenceContext,
   enrolling: readonly ValidatorConfig[],
+  ifUnconfirmed: SilenceClaim['ifUnconfirmed'] = null,
 ): Promise<boolean> => {
   if (enrolling.length > 0) {
     context.output.progress(
@@ -146,37 +161,29 @@ export const requireSilence = async (
     id: config.id,
     signs: await checkKeys(context, config, cache),
   }));
-  for (const { id, signs } of results) warnIfUnconfirmed(context, id, signs);
   const signing = results.filter(({ signs: { state } }) => state === 'signs');
-  const [first] = signing;
-  if (!first) return results.every(({ signs: { state } }) => state === 'stopped');
-  const names = signing.map(({ id }) => id).join(', ');
-  throw new BatonError(
-    'HolderSigns',
-    `somebody signs for ${names} now; nothing was written. ${first.signs.sentence} ${falseAttestationWarning}`,
-    {
-      fix: 'Stop the old signer and take its key away, then run the same command again.',
-    },
-  );
+  const ifSigning = {
+    problem: `somebody signs for ${signing.map(({ id }) => id).join(', ')} now; nothing was written`,
+    fix: 'Stop the old signer and move its key to offline storage, then run the same command again.',
+  };
+  for (const { id, signs } of signing.length > 0 ? signing : results) {
+    requireSilent(signs, { signer: `every signer of ${id}`, ifSigning, ifUnconfirmed });
+    warnIfUnconfirmed(context, id, signs);
+  }
+  return results.every(({ signs: { state } }) => state === 'stopped');
 };
 
 /**
- * @throws BatonError HolderSigns, because a node that signs is not lost. Use a switchover for it.
+ * For a holder that is said to have stopped. It signs with all keys or none, so its latest duties
+ * decide, as in `baton attest`.
+ * @throws BatonError HolderSigns or ProbeFailed.
  */
-export const requireLost = async (
+export const requireSilentHolder = async (
   context: SilenceContext,
   config: ValidatorConfig,
-  nodes: { readonly holder: string; readonly to: string },
+  claim: SilenceClaim,
 ): Promise<void> => {
   const signs = await probeSignatures(context, config);
+  requireSilent(signs, claim);
   warnIfUnconfirmed(context, config.id, signs);
-  const { state, sentence } = signs;
-  if (state !== 'signs') return;
-  throw new BatonError(
-    'HolderSigns',
-    `${config.id} signs now, so ${nodes.holder} is not lost; nothing was started. ${sentence} ${falseAttestationWarning}`,
-    {
-      fix: `Move it while it works: baton switchover ${config.id} --to ${nodes.to}. Or stop ${nodes.holder} first, and type this again.`,
-    },
-  );
 };

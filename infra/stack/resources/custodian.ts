@@ -79,6 +79,8 @@ export const custodian = {
           'watermark',
           'version',
           'attempt',
+          // The wake-up signal, which asks the holder for its last duty.
+          'call',
         ],
       ),
       // Opens and closes the arbiter of an active-active validator.

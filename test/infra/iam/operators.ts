@@ -47,6 +47,7 @@ import { createBatch } from '../../../core/failover/batch.ts';
 import { batchId, nodeId } from '../../../core/safety/ids.ts';
 import { status } from '../../../cli/status/status.ts';
 import { plan } from '../../../cli/plan/plan.ts';
+import { explainsSignatures } from '../../../cli/shared/admission/own-signer.ts';
 import { undo } from '../../../cli/undo.ts';
 import type { Context } from '../../../cli/shared/context.ts';
 import { createStackReader, type ReaderClients } from '../../../cli/doctor/stack-reader-aws.ts';
@@ -280,6 +281,17 @@ const runEndLease = async (context: Context, world: World): Promise<void> => {
     const relinquished = { term, watermark };
     storeItem(world, pk, { ...makeReport({ node, signing: false }), relinquished });
   };
+  // A holder with an open gate is asked for its last duty.
+  let sequence = 0;
+  const report = async (): Promise<void> => {
+    sequence += 1;
+    storeItem(world, pk, makeReport({ node, sequence }));
+  };
+  await report();
+  await explainsSignatures(
+    { ...context, clock: { ...context.clock, sleep: report } },
+    world.config,
+  );
   relinquish(1);
   const table = (await context.tableCheck.identity())?.id;
   for (const { id } of world.config.nodes) {
@@ -292,7 +304,7 @@ const runEndLease = async (context: Context, world: World): Promise<void> => {
   }
   const clock = { ...context.clock, sleep: async () => relinquish(2) };
   await retire({ ...context, clock }, validator, { yes: true, stop: true });
-  await undo(context, validator, { yes: true });
+  await undo(context, validator, { yes: true, chainNotSeen: true });
 };
 
 type WriteFile = (name: string, text: string) => string;
@@ -326,12 +338,12 @@ const runSeal = async (world: World, onCall: OnCall): Promise<void> => {
     const validators = file('validators.yaml', stringify(yaml({ chain: world.config.chain })));
     // Adopt the table first, then the validators that were enrolled after the backup, and then the
     // table again.
-    await adoptTable(context, validators, { yes: true });
+    await adoptTable(context, validators, { yes: true, chainNotSeen: true });
     await apply(context, validators, {
       yes: true,
       attest: 'I removed every other copy of this key.',
     });
-    await adoptTable(context, validators, { yes: true });
+    await adoptTable(context, validators, { yes: true, chainNotSeen: true });
     await status(context, undefined);
     await doctor(context, undefined, { vault: true });
     await explainPolicy(context, validator);

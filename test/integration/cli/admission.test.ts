@@ -425,6 +425,15 @@ describe('gate add', () => {
     expect(await add('amber')).toBe('HolderSigns');
     await records().writeReport(makeReport());
     alive([amber]);
+    expect(await add('birch')).toBe('HolderSigns');
+    const arbiter = await new ArbiterStore(table()).read(hub);
+    const claimed = { signer: amber, content: 'a'.repeat(64), signature: 'c2ln', time: null };
+    await putItem(
+      table(),
+      itemKeys.arbiter(hub),
+      { ...arbiter, claimed, watermark: watermarkAt(150) },
+      null,
+    );
     expect(await add('birch')).toBe('ok');
   });
 

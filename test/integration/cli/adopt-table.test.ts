@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
+import { chainSignedBy } from '../../support/admission-harness.ts';
 import {
   baton,
   client,
@@ -21,6 +22,9 @@ import {
 import { amber, birch, makeReport, t } from '../../support/core.ts';
 
 useCli();
+beforeEach(() => {
+  chainSignedBy();
+});
 
 const readTableId = async (): Promise<string> =>
   (await new TableCheck({ client, table: 'baton' }).identity())?.id ?? '';

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
 import { endLease } from '../../../cli/shared/end-lease.ts';
 import { fenceByCommand } from '../../../cli/node/fence.ts';
@@ -6,7 +6,14 @@ import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';
 import { durationMs, monotonicMs } from '../../../core/safety/time.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
-import { enrolKey, powerOff, readLease, run, runGuard } from '../../support/admission-harness.ts';
+import {
+  chainSignedBy,
+  enrolKey,
+  powerOff,
+  readLease,
+  run,
+  runGuard,
+} from '../../support/admission-harness.ts';
 import {
   alive,
   client,
@@ -29,6 +36,9 @@ import {
 } from '../../support/core.ts';
 
 useCli();
+beforeEach(() => {
+  chainSignedBy();
+});
 
 const stop = (...more: string[]) => run('retire', 'hub-1', '--stop', '--yes', ...more);
 const destroyed = ['--attest', 'The provider destroyed the machine and its disk on Monday.'];

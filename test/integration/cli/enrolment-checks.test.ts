@@ -69,7 +69,7 @@ describe('an enrolment', () => {
       message: expect.stringMatching(
         /^somebody signs for hub-1 now; nothing was written\. The chain shows its signature at \d+, seen from east\. If the old node can still sign/,
       ) as string,
-      fix: 'Stop the old signer and take its key away, then run the same command again.',
+      fix: 'Stop the old signer and move its key to offline storage, then run the same command again.',
     });
     await expectNothingWritten();
   });

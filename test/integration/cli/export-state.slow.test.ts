@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
+import { chainSignedBy } from '../../support/admission-harness.ts';
 import {
   alive,
   baton,
@@ -13,6 +14,9 @@ import {
 import { amber, birch } from '../../support/core.ts';
 
 useCli();
+beforeEach(() => {
+  chainSignedBy();
+});
 
 test('prints the head plus a margin, in each signer format of the chain', async () => {
   await enrolled();

@@ -212,7 +212,7 @@ test('no prevote is signed twice while members are split between a table and its
   await first.moveTo('copy');
   await untilSettled(copy, amber);
   set({ head: 106 });
-  await adoptTable(copy, validators, { yes: true });
+  await adoptTable(copy, validators, { yes: true, chainNotSeen: true });
   for (const name of ['amber', 'birch']) await add(copy, name);
   for (const node of [amber, birch]) await untilSigning(copy, node);
   expect(await second.signs(107, 2)).toBe(false);
@@ -245,7 +245,7 @@ test('members stop when the table is restored under them, and sign again after a
   expect(await second.signs(104, 2)).toBe(false);
 
   set({ head: 105 });
-  await adoptTable(operator, validators, { yes: true });
+  await adoptTable(operator, validators, { yes: true, chainNotSeen: true });
   await add(operator, 'amber');
   await untilSigning(operator, amber);
   expect(await first.signs(108, 1)).toBe(true);

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
@@ -6,6 +6,7 @@ import { planRaise } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { estimateWatermark } from '../../../core/safety/watermark.ts';
+import { chainSignedBy } from '../../support/admission-harness.ts';
 import {
   baton,
   client,
@@ -26,6 +27,9 @@ import { amber, attempt, birch, makeReport } from '../../support/core.ts';
 /** Commands for an active-active validator in a restored table. */
 
 useCli();
+beforeEach(() => {
+  chainSignedBy();
+});
 
 const table = () => ({ client, table: 'baton' });
 const readArbiter = () => new ArbiterStore(table()).read(hub);
@@ -124,7 +128,7 @@ describe('adopt-table', () => {
     });
     await restore();
     for (const node of [amber, birch]) await report(node);
-    expect(await baton('adopt-table', path, '--yes')).toBe(0);
+    expect(await baton('adopt-table', path, '--yes', '--chain-not-seen')).toBe(0);
     const store = new ArbiterStore(table());
     for (const key of publicKeys) {
       expect(await store.read(hub, undefined, `${key}block`)).toMatchObject({

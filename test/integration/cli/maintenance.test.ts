@@ -6,6 +6,7 @@ import { removeFromConfig } from '../../../cli/node/remove.ts';
 import { chooseNodes, dropEntry, type NodeEntry, writeField } from '../../../cli/node/entries.ts';
 import { findHealthProblem } from '../../../cli/upgrade/actions.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import { chainSignedBy } from '../../support/admission-harness.ts';
 import {
   alive,
   baton,
@@ -92,6 +93,7 @@ test('a retired validator keeps its lease and key, cannot move, and returns only
   ]).toEqual([0, 0, []]);
   expect(await refusal('failover', 'hub-1')).toEqual([2, 'ValidatorUnknown']);
   expect(await refusal('apply', path, '--yes')).toEqual([4, 'ValidatorRetired']);
+  chainSignedBy();
   expect(await baton('export-state', 'hub-1', '--format', 'tmkms')).toBe(0);
   expect(await baton('undo', 'hub-1', '--yes')).toBe(0);
   expect([

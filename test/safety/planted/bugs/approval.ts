@@ -302,8 +302,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/require-stopped.ts',
-        'if (acknowledgesChainNotSeen(options.statement) && !ranOutOfTime)',
-        'if (!ranOutOfTime)',
+        'acknowledgesChainNotSeen(options.statement) && !ranOutOfTime',
+        '!ranOutOfTime',
       ),
     ],
     catchers: [test('functions/operators/record-decision.test.ts')],
@@ -345,8 +345,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'cli/recover/recover.ts',
-        "if (next.step === 'start') {\n    await requireLost(",
-        'if (false as boolean) {\n    await requireLost(',
+        "if (next.step === 'start') {\n    await requireSilentHolder(",
+        'if (false as boolean) {\n    await requireSilentHolder(',
       ),
     ],
     catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
