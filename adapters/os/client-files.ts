@@ -5,6 +5,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   statSync,
 } from 'node:fs';
 import { decodeText } from './text-file.ts';
@@ -13,12 +14,15 @@ import { decodeText } from './text-file.ts';
 
 const maxFileBytes = 16 * 1024 * 1024;
 
+export const isMissing = (error: unknown): boolean =>
+  ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');
+
 /** Returns null if the action's path does not exist. */
 export const unlessMissing = <T>(action: () => T): T | null => {
   try {
     return action();
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return null;
+    if (isMissing(error)) return null;
     throw error;
   }
 };
@@ -51,3 +55,7 @@ export const identifyFile = (path: string): string | null => {
 
 export const isSameFile = (first: string, second: string): boolean =>
   (identifyFile(first) ?? first) === (identifyFile(second) ?? second);
+
+/** A missing path stays as it is. */
+export const resolveLinks = (path: string): string =>
+  unlessMissing(() => realpathSync(path)) ?? path;

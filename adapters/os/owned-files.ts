@@ -13,15 +13,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import * as z from 'zod';
 import { durableDisk, syncFolder } from './durable.ts';
 
 /** Root's changes to files in the folders of the validator's user. */
 
-export interface Ownership {
-  readonly uid: number;
-  readonly gid: number;
-  readonly mode: number;
-}
+export const ownership = z.object({ uid: z.number(), gid: z.number(), mode: z.number() });
+export type Ownership = Readonly<z.infer<typeof ownership>>;
 
 /** Acts as the owner of the file's folder, so that a link there cannot redirect root. */
 export const asFolderOwner = <T>(file: string, action: () => T): T => {
