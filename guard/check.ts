@@ -49,7 +49,7 @@ export const checkKeyFile = ({ chain }: GuardConfig, file: string): void => {
     `${file} exists, so the validator could sign with it regardless of the lease`,
     {
       field: 'key-file',
-      fix: `Seal it (baton seal VALIDATOR --key-file ${file}), then remove it and every copy of it.`,
+      fix: 'Leave the file there, and install with --keep-running instead of --key-file. The hand-over moves it later.',
     },
   );
 };

@@ -1,14 +1,15 @@
 #!/bin/sh
 # Installs, upgrades or removes the guard of one validator on this node. It never starts signing: a
 # node holds no key until the lease names it.
-# A validator that runs with its own key can be left alone until --hand-over (guard/hand-over/). After
+# A validator that may have its own key is left alone until --hand-over (guard/hand-over/). After
 # that it never runs without its guard. It is stopped before the guard is, and only the new guard's
 # own read of the lease starts it again.
 set -eu
 
 usage() {
   cat <<'TEXT'
-Usage: install.sh --validator ID --config FILE --unit NAME.service [--socket PATH] [--key-file PATH]... [--sums SHA256] [--keep-running | --stop]
+Usage: install.sh --validator ID --config FILE --unit NAME.service [--socket PATH] [--key-file PATH]... [--home DIR] [--sums SHA256] [--keep-running | --stop]
+       install.sh --validator ID --unit NAME.service [--key-file PATH]... [--home DIR]
        install.sh --validator ID --unit NAME.service --hand-over [--key-file PATH]... [--state FILE] [--home DIR]
        install.sh --validator ID --unit NAME.service --hand-back [--key-file FILE] [--state FILE] [--home DIR]
        install.sh --validator ID --unit NAME.service --rollback
@@ -20,14 +21,15 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --config FILE      the guard's configuration (JSON); the new guard checks it, and this machine, before anything is written
   --unit NAME        the validator's own systemd unit
   --socket PATH      CometBFT only: the priv_validator_laddr socket; it must be the one of the configuration
-  --key-file PATH    where the validator would find a key of its own: refused while the validator's key is there; may be repeated.
-                     With --hand-over: a key file to move aside that Baton cannot find. With --hand-back: the key to restore
+  --key-file PATH    the file or folder where the validator would find a key of its own, if its unit does not show that; may be repeated.
+                     Alone, it only tells the guard. With --config: refused while the validator's key is there.
+                     With --hand-over: the key is moved aside. With --hand-back, on CometBFT: the key to restore
   --keep-running     leave a running validator alone until --hand-over. Otherwise a first installation stops it, except on CometBFT
-  --stop             stop a validator that was left running, and bind it to its guard now
+  --stop             stop a validator that was left alone, and bind it to its guard now
   --hand-over        stop the validator, move its key aside, and make it sign only through its guard
   --hand-back        make it sign with a plain key file again; refused while a lease can give the key to a node
-  --state FILE       CometBFT only: the sign state of tmkms or horcrux, or the output of baton export-state
-  --home DIR         CometBFT only: the node's home folder, if its unit does not show it
+  --state FILE       the sign state of tmkms or horcrux, an EIP-3076 export, or the output of baton export-state
+  --home DIR         the client's home or data folder, if its unit does not show it
   --sums SHA256      the checksum of SHA256SUMS, as `npm run bundle:guard` printed it
   --rollback         return to the previous release and its configuration
   --uninstall        stop and mask the validator, then remove its guard and list what remains.
@@ -62,6 +64,7 @@ while [ $# -gt 0 ]; do
     *) usage >&2; fail "unknown option $1" ;;
   esac
 done
+if [ "$act:$config" = install: ] && [ -n "$key_files$node_home" ]; then act=places; fi
 printf '%s' "$validator" | grep -Eqx '[a-z0-9][a-z0-9-]{0,39}' || fail "--validator is '$validator': expected 1-40 of a-z, 0-9 and -"
 printf '%s' "$unit" | grep -Eqx '[A-Za-z0-9@._-]{1,100}\.service' || fail "--unit is '$unit': expected NAME.service"
 # Any user could create a socket in /tmp before the node does, and request signatures. The guard's
@@ -83,7 +86,7 @@ companions_unit="baton-companions@$validator.service"
 companions_file="/usr/local/lib/systemd/system/$companions_unit"
 proxy_file="/etc/baton/$validator.proxy"
 state_dir="/var/lib/baton/$validator"
-# While this file exists the validator has its own key (guard/hand-over/marker.ts).
+# While this file exists the validator is not bound to its guard (guard/hand-over/marker.ts).
 marker="$state_dir/own-key"
 keeps_key=no
 [ ! -e "$marker" ] || keeps_key=yes
@@ -226,15 +229,24 @@ run_hand() ( # ARGUMENT...
   done
   exec "$home/current/run" --config "/etc/baton/$validator.json" --hand "$@"
 )
-if [ "$act" = over ] || [ "$act" = back ]; then
-  grep -qs -- --hand-over "$home/current/install.sh" || fail "the guard of $validator is missing or too old for this: baton upgrade $validator"
-  set -- "$act"
+with_places() { # COMMAND...
   while IFS= read -r entry; do [ -z "$entry" ] || set -- "$@" --key-file "$entry"; done <<KEYS
 $key_files
 KEYS
-  [ -z "$state" ] || set -- "$@" --state "$state"
   [ -z "$node_home" ] || set -- "$@" --home "$node_home"
-  run_hand "$@"
+  "$@"
+}
+if [ "$act" = places ]; then
+  # A mistyped path must not pass for a place without a key.
+  while IFS= read -r entry; do
+    [ -z "$entry" ] || [ -e "$entry" ] || [ -L "$entry" ] || fail "$entry does not exist. Nothing was changed" 4
+  done <<PLACES
+$key_files$node_home
+PLACES
+fi
+if [ "$act" = over ] || [ "$act" = back ] || [ "$act" = places ]; then
+  grep -qs -- "act=$act" "$home/current/install.sh" || fail "the guard of $validator is missing or too old for this: baton upgrade $validator"
+  with_places run_hand "$act" ${state:+--state "$state"}
   exit 0
 fi
 
@@ -252,11 +264,16 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
   rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file" "/etc/baton/$validator.env"
-  rm -rf "/run/baton/$validator" "$home" "$marker"
+  had_key=yes
+  ! grep -qsx unbound "$marker" || had_key=no
+  rmdir "/run/baton/$validator" 2>/dev/null || true
+  rm -rf "$home" "$marker" "$state_dir/own-setup.json" "$state_dir/key-places.json"
   systemctl daemon-reload
   log "Removed the guard of $validator."
   if [ "$is_released" = yes ]; then
     log "Warning: $unit never had the key, and has its own settings again."
+  elif [ "$had_key" = no ]; then
+    log "Warning: $unit was never handed over; it was left as it is."
   else
     log "Warning: $unit keeps its own key; it was left as it is."
   fi
@@ -310,7 +327,8 @@ if [ "$act" = uninstall ]; then
   is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
   for companion in $(list_companions); do systemctl stop --no-block "$companion" || log "Warning: $companion may still run. Stop it yourself."; done
   rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file"
-  rm -rf "/run/baton/$validator" "/run/baton-companions/$validator" "$home"
+  rmdir "/run/baton/$validator" 2>/dev/null || true
+  rm -rf "/run/baton-companions/$validator" "$home"
   systemctl daemon-reload
   log "Removed the guard of $validator. $unit is stopped and masked."
   case "$held" in
@@ -322,7 +340,9 @@ if [ "$act" = uninstall ]; then
   log "  /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
   for companion in $(list_companions); do log "  $(companion_dropin "$companion") keeps $companion from starting."; done
   [ ! -e "$file.uninstalled" ] || log "  $file.uninstalled is the unit's own file: move it back after the mask is gone."
-  [ ! -d "$state_dir/hand-over" ] || log "  $state_dir/hand-over may hold the key file that the hand-over kept."
+  for entry in hand-over set-aside replaced; do
+    [ ! -d "$state_dir/$entry" ] || log "  $state_dir/$entry may hold key files: move them to offline storage."
+  done
   log "Remove them only when no other node can sign for $validator. Never remove the watermark while the key exists."
   exit 0
 fi
@@ -377,11 +397,7 @@ else
   command="$node $home/current/guard.mjs"
   check() { "$node" "$here/guard.mjs" "$@"; }
 fi
-set -- --check-config "$config"
-while IFS= read -r entry; do [ -z "$entry" ] || set -- "$@" --key-file "$entry"; done <<KEYS
-$key_files
-KEYS
-facts=$(check "$@") || fail "the guard would not run with '$config' on this machine: ${facts:-it printed no reason}"
+facts=$(with_places check --check-config "$config") || fail "the guard would not run with '$config' on this machine: ${facts:-it printed no reason}"
 fact() { printf '%s\n' "$facts" | sed -n "s/^$1=//p" | head -n 1; }
 # The guard must use the paths that a fence wipes and reads. A fence would miss a key elsewhere, and
 # still report proof.
@@ -423,14 +439,27 @@ for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/l
   undone=$(grep -En '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$entry" | head -n 1) || continue
   [ "$kind" = cometbft ] || fail "$entry is read after baton.conf and sets '$undone', which would detach $unit from its guard. Remove the line, or rename the file to sort before baton.conf"
 done
-# A first guard may leave a running validator alone. A CometBFT guard always does, and checks for itself
-# whether the node has a key (guard/hand-over/own-key.ts).
-is_first=no
-if [ ! -L "$home/current" ] && is_down "$guard" && ! is_down "$unit"; then is_first=yes keeps_key=yes; fi
+# A first guard leaves a validator alone that runs, or that may have its own key: its driver would
+# start it. A later guard takes the inventory itself (guard/hand-over/own-key.ts).
+is_first=no keys=none
+if [ ! -L "$home/current" ] && is_down "$guard"; then
+  inventory=$(with_places check --config "$config" --hand inventory) || inventory='keys=unknown'
+  keys=$(printf '%s\n' "$inventory" | sed -n 's/^keys=//p')
+  [ "$keys" != unknown ] || printf '%s\n' "$inventory" | sed -n 's/^keysText=/Warning: /p'
+  if ! is_down "$unit"; then
+    is_first=yes keeps_key=yes
+    [ -n "$keep_running" ] || stop=yes
+  else
+    case "$keys:$kind:$keep_running" in
+      # These two guards start nothing before an enrolment, which an unknown inventory blocks.
+      none:* | unknown:cometbft:* | unknown:systemd:) ;;
+      *) is_first=yes keeps_key=yes ;;
+    esac
+  fi
+fi
 if [ "$is_first" = yes ] && [ -S "$socket" ] && awk -v path="$socket" '$6 == "03" && $8 == path { found = 1 } END { exit !found }' /proc/net/unix; then
   fail "another signer is connected to $socket, and the guard would compete with it: give the guard another socket in chain.socket"
 fi
-[ "$is_first:$keep_running" != yes: ] || stop=yes
 binds=no
 if [ "$stop" = yes ] && [ "$keeps_key" = yes ] && [ "$kind" != cometbft ]; then binds=yes keeps_key=no; fi
 
@@ -456,14 +485,7 @@ printf '#!/bin/sh\nexec %s "$@"\n' "$(printf '%s' "$command" | sed "s|/current/|
 chmod 0755 "$stage/run"
 install -m 0600 "$config" "$stage/installed/guard.json"
 printf '%s\n' "$facts" >"$stage/installed/facts"
-sees=yes
-if grep -Eq '"([^"]* )?(unix://)?/(home|root|run/user)/' "$config"; then sees=read-only; fi
-# The SSM agent of a hybrid node keeps the machine's credentials in /root/.aws.
-case "$(fact node)" in mi-*) sees=read-only ;; esac
-[ "$(fact userCommands)" != yes ] || sees=read-only
-# The guard searches the home of the client's user for copies of the key.
-[ "$kind" = systemd ] || sees=read-only
-sed -e "s|^ExecStart=.*|ExecStart=$command --config /etc/baton/%i.json|" -e "s|^ProtectHome=.*|ProtectHome=$sees|" \
+sed "s|^ExecStart=.*|ExecStart=$command --config /etc/baton/%i.json|" \
   "$stage/systemd/baton-guard@.service" >"$stage/installed/guard.service"
 # Some nodes keep their signing record or keys in files of their own user. The guard writes those
 # files and changes their owner.
@@ -536,12 +558,14 @@ if [ -n "$now" ]; then running_kind=$(read_kind "$now"); fi
 stop_for "$running_kind" || fail "$unit or $guard did not stop, so release $now stays installed" 3
 if [ "$is_first:$keeps_key" = yes:yes ] && [ ! -e "$marker" ]; then
   install -d -m 0700 "$state_dir"
-  (umask 077 && echo found >"$marker" && sync "$marker" "$state_dir")
+  if [ "$keys" = own ]; then found=found; else found=unbound; fi
+  (umask 077 && echo "$found" >"$marker" && sync "$marker" "$state_dir")
   # An earlier guard may have left its binding.
   rm -f "$dropin/baton.conf"
 fi
 switch_to "$release"
 [ "$binds" = no ] || rm -f "$marker"
+[ -z "$key_files$node_home" ] || with_places run_hand places || true
 check_effective_units "$kind" || roll_back "a drop-in or another unit file overrides the installed settings"
 [ "$standby" = yes ] || [ "$keeps_key" = yes ] || systemctl disable "$unit" >/dev/null 2>&1 || true
 start_guard || roll_back "the guard of release $release does not start"
@@ -557,5 +581,6 @@ if [ -e "$marker" ]; then
   log "The guard of $validator runs (release $release). It only reports, and leaves $unit alone until: $hand_over"
   exit 0
 fi
+[ ! -e "$state_dir/start-blocked" ] || log "Warning: $unit has its own key, so it stays stopped until: $hand_over"
 log "The guard of $validator runs (release $release) and holds no key until the lease names this node."
 log "Next: baton status $validator"

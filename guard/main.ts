@@ -11,6 +11,7 @@ import { TableCheck } from '../adapters/aws/table.ts';
 import type { Driver, DriverOptions } from '../chains/driver.ts';
 import { getHandOverRules } from '../chains/hand-overs.ts';
 import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
+import { ensureStopped } from '../chains/node.ts';
 import { invalidateTermRecord } from '../chains/term-record.ts';
 import { getChain } from '../chains/registry.ts';
 import { StateFile } from '../chains/watermark-file.ts';
@@ -41,7 +42,8 @@ import { setUpNetwork } from '../adapters/os/network.ts';
 import { Guard } from './guard.ts';
 import { runHandCommand } from './hand-over/command.ts';
 import { Observer } from './hand-over/observer.ts';
-import { followOwnKey, type OwnKeyFollower } from './hand-over/own-key.ts';
+import { followMarker, followOwnKey, type OwnKeyFollower } from './hand-over/own-key.ts';
+import { readLaunch } from './launch/read-launch.ts';
 import { runListener } from './listener.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
@@ -146,7 +148,7 @@ const createSharedParts = (
     await records.writeRest(config, { table: id, term: readHighestTerm(stateDir) }, timeout());
   };
   const unit = openUnit(config);
-  const signingUnit = isGuardSigner(config) || ownKey.atStart ? undefined : unit;
+  const signingUnit = isGuardSigner(config) || ownKey.observes ? undefined : unit;
   const reporter = new Reporter({
     config,
     clock: systemClock,
@@ -167,6 +169,7 @@ const createSharedParts = (
       await ownKey.requireNone();
       await signingUnit?.confirmStop();
     },
+    getKeyDistress: ownKey.getDistress,
     diskFreeBytes: () => diskFreeBytes(config.paths.stateDir),
     pause: (signal) => {
       onWaitingForTable(watchdog);
@@ -203,6 +206,7 @@ const createSharedParts = (
         write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
       };
       const follow = {
+        getGate: () => guard.gateState,
         isHealthy: () => reporter.health.distress === null,
         write: (found: KeyFiles) => records.writeKeyFiles(config, found, timeout()),
         onChange: restartGuard,
@@ -379,25 +383,41 @@ const createObserver = (
     reporter,
     log,
     readProgress: (signal) => getHandOverRules(config.chain).readProgress(config, run, signal),
+    address: [config.chain['rpc'], config.chain['beacon']].find((url) => typeof url === 'string'),
+    getDistress: lifecycle.ownKey.getDistress,
     onCycle: () => watchdog.feed(),
   });
   notify.send('READY=1');
   return withClientWatch(observer, () => observer.status);
 };
 
+const followInventory = (config: GuardConfig): Promise<OwnKeyFollower> => {
+  const units = openUnit(config);
+  const clock = systemClock;
+  return followOwnKey({
+    config,
+    clock,
+    log,
+    launch: () => readLaunch(config, { isSandboxed: true }),
+    property: (unit, name) => units.property(unit, name),
+    stopValidator: () =>
+      ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock }),
+  });
+};
+
 /** Creates the kind of guard that the node's state and the configured custody need. */
 const createGuard = async (
-  config: GuardConfig,
+  stored: GuardConfig,
   notify: ServiceNotify,
   restartGuard: () => void,
 ): Promise<Runnable> => {
+  const hasMachine = !isDrill(stored, process.env['BATON_ROOT']);
+  const ownKey = hasMachine ? await followInventory(stored) : followMarker(stored);
+  const { config } = ownKey;
   const chain = getChain({ id: config.validator, chain: config.chain });
-  const hasMachine = !isDrill(config, process.env['BATON_ROOT']);
-  const units = openUnit(config);
-  const ownKey = await followOwnKey({ config, clock: systemClock, units, hasMachine, log });
   const lifecycle = { restartGuard, ownKey };
   const run = hasMachine ? await createCommandRunner(config, thisMachine) : undefined;
-  if (ownKey.atStart) return createObserver(config, notify, { ...lifecycle, run });
+  if (ownKey.observes) return createObserver(config, notify, { ...lifecycle, run });
   if (config.custody === 'gate' && chain.memberDriver) {
     const createDriver = await chain.memberDriver();
     const publicKey = chain.getPublicKey(config.chain);

@@ -68,6 +68,8 @@ export interface ReporterOptions {
   readonly deleteWatermark: () => void;
   /** Rejects while something that the validator's unit launched may still sign. */
   readonly confirmStop?: (() => Promise<void>) | undefined;
+  /** What the key inventory shows. Releases depend on it, so no other distress may hide it. */
+  readonly getKeyDistress?: () => Distress | null;
   readonly diskFreeBytes: () => number | null;
   /** Waits between attempts to read the node's report at start. */
   readonly pause: (signal: AbortSignal) => Promise<void>;
@@ -357,6 +359,9 @@ export class Reporter {
   }
 
   #distress(): Distress | null {
+    const key = this.#options.getKeyDistress?.();
+    // An observer's health says the same in more detail.
+    if (key) return key.code === this.health.distress?.code ? this.health.distress : key;
     const { clock } = this.#options;
     const rival = this.#rival;
     if (rival !== null && elapsedMs(rival.atMs, clock.monotonicMs()) < rivalShownMs) {

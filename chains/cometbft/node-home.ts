@@ -1,6 +1,7 @@
-import { basename, join, resolve } from 'node:path';
-import { findFlag } from '../client-check.ts';
-import type { UnitLaunch } from '../hand-over.ts';
+import { existsSync } from 'node:fs';
+import { basename, isAbsolute, join } from 'node:path';
+import { listClientFolder, readClientFile } from '../../adapters/os/client-files.ts';
+import { listFlagValues, type Invocation } from '../launch.ts';
 
 /** Finds a CometBFT node's home folder, and reads and edits its config.toml. */
 
@@ -17,6 +18,8 @@ export interface NodeHome {
   readonly signerAddress: string;
   /** A flag or variable sets `signerAddress`, so config.toml has no effect on it. */
   readonly isOverridden: boolean;
+  /** The URL of the node's RPC. Null if it has none, or if a container may publish another port. */
+  readonly rpc: string | null;
 }
 
 /** A setting belongs to the last table above it, so the node's own come before the first one. */
@@ -60,63 +63,106 @@ export const withSignerAddress = (text: string, address: string): string => {
 const toConfigFile = (home: string): string => join(home, 'config', 'config.toml');
 
 /** `gaiad` reads GAIAD_HOME, and keeps its files in ~/.gaia or ~/.gaiad. */
-const listProgramNames = ({ args }: UnitLaunch): string[] =>
-  args.filter((arg) => /^[\w./-]+$/.test(arg) && !arg.startsWith('-')).map((arg) => basename(arg));
+const getProgramName = ({ args: [program = ''], environment }: Invocation): string =>
+  environment['DAEMON_NAME'] ?? basename(program);
 
-const findNamedHome = (launch: UnitLaunch): string | undefined => {
-  const variables = [
-    ...listProgramNames(launch).map((name) => `${name.toUpperCase()}_HOME`),
-    ...['DAEMON_HOME', 'CMTHOME', 'TMHOME'],
-  ];
-  const flag = findFlag(launch, '--home')?.replace(
-    /\$\{?(\w+)\}?/g,
-    (text, name: string) => launch.environment[name] ?? text,
-  );
-  return flag ?? variables.map((name) => launch.environment[name]).find(Boolean);
+/** A script may run other programs before the node, and a Compose project beside it. */
+export const listNodeCommands = (commands: readonly Invocation[]): readonly Invocation[] => {
+  const starts = commands.filter(({ args }) => args.includes('start') || args.includes('node'));
+  return (starts.length > 0 ? starts : commands).toReversed();
 };
 
-const guessHome = (launch: UnitLaunch): string | undefined => {
-  const { userHome, list } = launch;
-  if (userHome === null) return undefined;
-  const homes = list(userHome).filter(
-    (name) =>
-      /^\.[\w-]+$/.test(name) && list(join(userHome, name, 'config')).includes('genesis.json'),
+const guessHome = (command: Invocation): string | null => {
+  const userHome = command.userHome === null ? null : command.locate(command.userHome);
+  if (userHome === null) return null;
+  const homes = listClientFolder(userHome).filter(
+    (name) => /^\.[\w-]+$/.test(name) && existsSync(join(userHome, name, 'config/genesis.json')),
   );
-  const names = listProgramNames(launch).flatMap((name) => [name, name.replace(/d$/, '')]);
-  const named = homes.filter((home) => names.includes(home.slice(1)));
+  const program = getProgramName(command);
+  const named = homes.filter((home) =>
+    [program, program.replace(/d$/, '')].includes(home.slice(1)),
+  );
   const [only, ...others] = named.length > 0 ? named : homes;
-  return only === undefined || others.length > 0 ? undefined : join(userHome, only);
+  return only === undefined || others.length > 0 ? null : join(userHome, only);
 };
 
-const findOverride = (launch: UnitLaunch): string | undefined =>
-  findFlag(launch, `--${signerSetting}`) ??
-  Object.entries(launch.environment).find(([name]) =>
-    name.endsWith(`_${signerSetting.toUpperCase()}`),
+const findFolder = (
+  command: Invocation,
+  given: string | undefined,
+): Pick<NodeHome, 'folder' | 'isGuessed'> | null => {
+  const { environment, locate } = command;
+  const variables = [`${getProgramName(command).toUpperCase()}_HOME`, 'CMTHOME', 'TMHOME'];
+  const named =
+    listFlagValues(command, ['--home']).at(-1) ??
+    variables.map((name) => environment[name]).find(Boolean);
+  // Cosmovisor does not pass its own home to the node, but the two are usually the same.
+  const cosmovisorHome = environment['DAEMON_HOME'];
+  const candidates =
+    named === undefined
+      ? [given, cosmovisorHome && locate(cosmovisorHome)]
+      : [locate(named), given];
+  const folder = candidates.find((home) => home && existsSync(toConfigFile(home)));
+  if (folder) return { folder, isGuessed: false };
+  const guess = (named ?? given) === undefined ? guessHome(command) : null;
+  return guess === null ? null : { folder: guess, isGuessed: true };
+};
+
+const findOverride = (command: Invocation, setting: string): string | undefined =>
+  listFlagValues(command, [`--${setting}`]).at(-1) ??
+  Object.entries(command.environment).find(([name]) =>
+    name.endsWith(`_${setting.toUpperCase().replace('.', '_')}`),
   )?.[1];
 
-/**
- * @param given the folder that the operator named.
- * @returns null if the home is unknown, or its config.toml cannot be read.
- */
-export const findNodeHome = (launch: UnitLaunch, given?: string): NodeHome | null => {
-  // A container's paths are not this machine's.
-  const named = given ?? (launch.userHome === null ? undefined : findNamedHome(launch));
-  const found = named ?? guessHome(launch);
-  if (found === undefined) return null;
-  const folder = resolve(launch.workingDirectory, found);
-  const configFile = toConfigFile(folder);
-  const text = launch.read(configFile);
+const findRpc = (command: Invocation, text: string): string | null => {
+  const [, table = ''] = text.split(/^[ \t]*\[rpc\][^\n]*\n/m);
+  const address =
+    findOverride(command, 'rpc.laddr') ?? readSetting(splitAtFirstTable(table)[0], 'laddr');
+  const [, host = '', port] = /^tcp:\/\/([^,$]*):(\d+)/.exec(address ?? '') ?? [];
+  if (port === undefined || command.image !== null) return null;
+  return `http://${['', '0.0.0.0', '[::]'].includes(host) ? '127.0.0.1' : host}:${port}`;
+};
+
+const readHome = (command: Invocation, given: string | undefined): NodeHome | null => {
+  const found = findFolder(command, given);
+  if (found === null) return null;
+  const configFile = toConfigFile(found.folder);
+  const text = readClientFile(configFile);
   if (text === null) return null;
-  const readPath = (name: string, fallback: string): string =>
-    resolve(folder, readSetting(text, name) ?? fallback);
-  const override = findOverride(launch);
+  const readPath = (name: string, fallback: string): string => {
+    const path = findOverride(command, name) ?? readSetting(text, name) ?? fallback;
+    const located = isAbsolute(path) ? command.locate(path) : join(found.folder, path);
+    if (located === null) throw new Error(`${name} is ${path}, which is not on this machine`);
+    return located;
+  };
+  const override = findOverride(command, signerSetting);
   return {
-    isGuessed: named === undefined,
-    folder,
+    ...found,
     configFile,
     keyFile: readPath('priv_validator_key_file', 'config/priv_validator_key.json'),
     stateFile: readPath('priv_validator_state_file', 'data/priv_validator_state.json'),
     signerAddress: override ?? readSetting(text, signerSetting) ?? '',
     isOverridden: override !== undefined,
+    rpc: findRpc(command, text),
   };
+};
+
+/** Stands in for a unit that cannot be read, so that the operator can still name its home. */
+const unknownCommand: Invocation = {
+  args: [],
+  environment: {},
+  userHome: null,
+  image: 'unknown',
+  locate: (path) => path,
+  toCommand: (args) => [...args],
+};
+
+/**
+ * @param given the folder that the operator named. It counts if the unit itself names none.
+ * @returns null if the home is unknown.
+ */
+export const findNodeHome = (commands: readonly Invocation[], given?: string): NodeHome | null => {
+  const homes = (commands.length > 0 ? listNodeCommands(commands) : [unknownCommand]).flatMap(
+    (command) => readHome(command, given) ?? [],
+  );
+  return homes.find(({ isGuessed }) => !isGuessed) ?? homes[0] ?? null;
 };

@@ -1,8 +1,8 @@
 import type { HandOverRules } from '../hand-over.ts';
 import { parseNode } from './config.ts';
 import { parseHealth } from './driver.ts';
+import { inspectLayout } from './layout.ts';
 
-/** Baton knows neither the place nor the format of a daemon's key: the operator names the file. */
 export const systemdHandOver: HandOverRules = {
   readProgress: async ({ chain, timing }, run) => {
     const { exitCode, stdout } = await run(parseNode(chain).healthCommand, {
@@ -10,7 +10,5 @@ export const systemdHandOver: HandOverRules = {
     });
     return (exitCode === 0 ? parseHealth(stdout) : null) ?? { synced: false, height: null };
   },
-  listKeyPlaces: () => [],
-  recognize: () => 'other',
-  listMissingSteps: () => [],
+  inspectLayout,
 };

@@ -47,6 +47,11 @@ export const ownKey: Distress = {
   message: 'the validator on this node has its own key, and is not handed over to its guard.',
 };
 
+export const notHandedOver: Distress = {
+  code: 'NotHandedOver',
+  message: 'the validator on this node has no key, but is not handed over to its guard.',
+};
+
 export const signerStopped: Distress = {
   code: 'SignerStopped',
   message: 'the watermark could not be written, so nothing more is signed.',

@@ -1,114 +1,219 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { base58 } from '../../chains/base58.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { registry } from '../../chains/registry.ts';
-import { hubKey, makeKeyFromSeed } from '../../test/support/core.ts';
-import { makeGuardConfig } from '../../test/support/guard-harness.ts';
-import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import { makeUnitLaunch } from '../../test/support/unit-launch.ts';
-import { findLoadedKeys } from './key-search.ts';
+import { endClaim } from '../../core/safety/lease.ts';
+import { hubKey, makeKeyFromSeed, makeLease } from '../../test/support/core.ts';
+import { testKeys, writeClientFolders } from '../../test/support/ethereum-layouts.ts';
+import { createFakeMachine } from '../../test/support/fake-machine.ts';
+import { handBack } from './hand-back.ts';
+import { handOver } from './hand-over.ts';
+import { takeInventory } from './inventory.ts';
+import { readMarker, removeMarker, writeMarker } from './marker.ts';
+import { followOwnKey } from './own-key.ts';
+import { listKeptFiles, readRecord } from './record.ts';
 
-/** On each chain whose flags the operator changes: which file moves, and what is still missing. */
+/** The inventory, the hand-over and the way back of each client that is bound to its guard. */
 
 const spareKey = makeKeyFromSeed(Buffer.alloc(32, 1));
 const toBytes = ({ publicKey }: typeof hubKey): Buffer => Buffer.from(publicKey, 'base64');
 const toKeypair = (key: typeof hubKey): string => JSON.stringify([...key.seed, ...toBytes(key)]);
-const toKeystore = (pubkey: string): string => JSON.stringify({ crypto: {}, version: 4, pubkey });
 const nearKey = `ed25519:${base58(toBytes(hubKey))}`;
 const rpc = 'http://127.0.0.1:1';
 const hash = `0x${'ab'.repeat(32)}`;
+const signer = 'http://127.0.0.1:7450';
+const noOptions = { keyFiles: [] };
+
+type FakeNode = ReturnType<typeof createFakeMachine>;
 
 interface Case {
-  readonly chain: object;
-  /** The first holds the validator's key. */
-  readonly files: Readonly<Record<string, string>>;
-  readonly before: string;
-  readonly step: string;
-  /** The operator's change. */
-  readonly after: { readonly command?: string; readonly files?: Readonly<Record<string, string>> };
+  readonly chain: (dir: string) => object;
+  /** Writes the client's files. `edit` is the operator's change for the hand-over. */
+  readonly install: (node: FakeNode) => Promise<{ keyFiles: string[]; edit: () => void }>;
 }
 
-const cases: Readonly<Record<string, (dir: string) => Case>> = {
-  solana: (dir) => ({
-    chain: {
-      ...{ client: 'agave', command: ['agave-validator'], ledger: dir, rpc },
+const ethereum = () => ({
+  ...{ kind: 'ethereum', mode: 'signer', signerPort: 7_450, beacon: rpc },
+  ...{ genesisValidatorsRoot: hash, publicKeys: testKeys.map(({ publicKey }) => publicKey) },
+});
+
+const withFlags = (name: 'Prysm' | 'Nimbus' | 'Lodestar', flags: string): Case => ({
+  chain: ethereum,
+  install: async ({ dir, setCommand }) => {
+    const { args, keyFiles, keptFiles } = await writeClientFolders(name, join(dir, 'data'));
+    // Only the real program could export a database.
+    for (const file of keptFiles.filter((path) => /db|sqlite/.test(path.slice(dir.length))))
+      rmSync(file);
+    rmSync(join(dir, 'data/validator-db'), { recursive: true, force: true });
+    setCommand(args.join(' '));
+    const others = args.filter((arg) => !arg.startsWith('--wallet'));
+    return { keyFiles, edit: () => setCommand(`${others.join(' ')} ${flags}`) };
+  },
+});
+
+const cases = {
+  'Solana, through a link': {
+    chain: (dir) => ({
+      ...{ kind: 'solana', client: 'agave', command: ['agave-validator'], ledger: dir, rpc },
       identity: base58(toBytes(hubKey)),
       spareIdentity: base58(toBytes(spareKey)),
       spareKeypair: `${dir}/spare.json`,
+    }),
+    install: async ({ dir, write, setCommand }) => {
+      write('staked.json', toKeypair(hubKey));
+      write('spare.json', toKeypair(spareKey));
+      symlinkSync('staked.json', `${dir}/identity.json`);
+      setCommand(
+        `agave-validator --identity ${dir}/identity.json --ledger ${dir} --vote-account ${base58(Buffer.alloc(32, 7))}`,
+      );
+      const edit = (): void => {
+        rmSync(`${dir}/identity.json`);
+        symlinkSync('spare.json', `${dir}/identity.json`);
+      };
+      return { keyFiles: [`${dir}/staked.json`], edit };
     },
-    files: { 'staked.json': toKeypair(hubKey), 'spare.json': toKeypair(spareKey) },
-    before: `agave-validator --identity ${dir}/staked.json`,
-    step: `--identity ${dir}/spare.json`,
-    after: { command: `agave-validator --identity ${dir}/spare.json` },
-  }),
-  near: (dir) => ({
-    chain: { accountId: 'pool.near', publicKey: nearKey, home: dir, rpc },
-    files: {
-      'validator_key.json': JSON.stringify({
-        account_id: 'pool.near',
-        public_key: nearKey,
-        secret_key: 's',
-      }),
-      'config.json': '{"validator_key_file": "validator_key.json"}',
+  },
+  NEAR: {
+    chain: (dir) => ({ kind: 'near', accountId: 'pool.near', publicKey: nearKey, home: dir, rpc }),
+    install: async ({ dir, write, setCommand }) => {
+      write(
+        'validator_key.json',
+        JSON.stringify({ account_id: 'pool.near', public_key: nearKey, secret_key: 's' }),
+      );
+      write('config.json', '{"validator_key_file": "validator_key.json"}');
+      setCommand(`neard --home ${dir} run`);
+      const edit = () =>
+        write('config.json', `{"validator_key_file": "${dir}/keys/validator_key.json"}`);
+      return { keyFiles: [`${dir}/validator_key.json`], edit };
     },
-    before: 'neard run',
-    step: '"validator_key_file": "/run/k/validator_key.json"',
-    after: { files: { 'config.json': '{"validator_key_file": "/run/k/validator_key.json"}' } },
-  }),
-  polkadot: (dir) => ({
-    chain: {
+  },
+  Polkadot: {
+    chain: () => ({
+      kind: 'polkadot',
       mode: 'insert-key',
       stash: hash,
       babeKey: hash,
       sessionKeys: hash + 'cd'.repeat(32),
       rpc,
+    }),
+    install: async ({ dir, write, setCommand }) => {
+      const file = `chains/polkadot/keystore/62616265${'ab'.repeat(32)}`;
+      write(file, '"secret"');
+      const command = `polkadot --validator --base-path ${dir}`;
+      setCommand(command);
+      return {
+        keyFiles: [join(dir, file)],
+        edit: () => setCommand(`${command} --keystore-path ${dir}/keys`),
+      };
     },
-    files: {
-      [`chains/polkadot/keystore/62616265${'ab'.repeat(32)}`]: '"secret"',
-      [`chains/polkadot/keystore/62616265${'ef'.repeat(32)}`]: '"older"',
+  },
+  'Teku, with a configuration file': {
+    chain: ethereum,
+    install: async ({ dir, write, setCommand }) => {
+      const { keyFiles } = await writeClientFolders('Teku', join(dir, 'data'));
+      const configure = (text: string) => write('teku.yaml', `data-path: ${dir}/data\n${text}\n`);
+      configure(`validator-keys: ${dir}/data/keys:${dir}/data/passwords`);
+      setCommand(`/opt/teku/bin/teku vc -c ${dir}/teku.yaml`);
+      const edit = () =>
+        configure(
+          `validators-external-signer-url: ${signer}\nvalidators-external-signer-public-keys: external-signer`,
+        );
+      return { keyFiles, edit };
     },
-    before: `polkadot --base-path ${dir}`,
-    step: '--keystore-path /run/k',
-    after: { command: `polkadot --base-path ${dir} --keystore-path /run/k` },
-  }),
-  ethereum: (dir) => ({
-    chain: {
-      ...{ mode: 'signer', signerPort: 7_450, beacon: rpc, genesisValidatorsRoot: hash },
-      publicKeys: [`0x${'a1'.repeat(48)}`],
-    },
-    files: {
-      'validators/0xa1/voting-keystore.json': toKeystore('a1'.repeat(48)),
-      'validators/0xb2/voting-keystore.json': toKeystore('b2'.repeat(48)),
-    },
-    before: `lighthouse vc --datadir ${dir}`,
-    step: 'http://127.0.0.1:7450',
-    after: { files: { 'validators/validator_definitions.yml': 'url: http://127.0.0.1:7450' } },
-  }),
+  },
+  Prysm: withFlags(
+    'Prysm',
+    `--validators-external-signer-url=${signer} --validators-external-signer-public-keys=${signer}/api/v1/eth2/publicKeys`,
+  ),
+  Nimbus: withFlags('Nimbus', `--web3-signer-url=${signer}`),
+  Lodestar: withFlags('Lodestar', `--externalSigner.url=${signer} --externalSigner.fetch`),
+} satisfies Record<string, Case>;
+
+const startGuard = ({ machine }: FakeNode) => followOwnKey({ ...machine, log: () => undefined });
+
+const prepare = async ({ chain, install }: Case, isRunning: boolean) => {
+  const node = createFakeMachine(chain);
+  const { keyFiles, edit } = await install(node);
+  for (const file of keyFiles) chmodSync(file, 0o440);
+  if (isRunning) node.startClient();
+  const { stateDir } = node.config.paths;
+  const keys = keyFiles.map((file) => readFileSync(file, 'utf8'));
+  const expectKeysExist = (): void => {
+    const files = [...keyFiles, ...listKeptFiles(readRecord(stateDir)).map(({ kept }) => kept)];
+    const found = files.filter(existsSync).map((file) => readFileSync(file, 'utf8'));
+    expect(found).toEqual(expect.arrayContaining(keys));
+  };
+  return { ...node, stateDir, keyFiles, edit, expectKeysExist };
 };
 
-test.each(Object.entries(cases))('%s', async (kind, createCase) => {
-  const dir = tempDirForTest('hand-over-');
-  const { chain, files, before, step, after } = createCase(dir);
-  const write = (contents: Case['files']): void => {
-    for (const [name, text] of Object.entries(contents)) {
-      mkdirSync(dirname(join(dir, name)), { recursive: true });
-      writeFileSync(join(dir, name), text);
+/** Kills the command before its step with this number. */
+const killedAt = ({ machine }: FakeNode, step: number): FakeNode['machine'] => ({
+  ...machine,
+  print: (line) => {
+    if (line.startsWith(`Step ${step} `)) throw new Error('killed');
+  },
+});
+
+describe.each(Object.entries(cases))('%s', (_, setup) => {
+  test.each(['running', 'stopped'])('%s: each step can be repeated and undone', async (client) => {
+    const node = await prepare(setup, client === 'running');
+    const { machine, state, stateDir } = node;
+    const original = node.snapshot();
+    expect((await startGuard(node)).getDistress()?.code).toBe('OwnKey');
+    await expect(handOver(machine, noOptions)).rejects.toMatchObject({ code: 'GuardRefused' });
+    for (const step of [2, 3, 4, 5, 6, 7]) {
+      for (const isRepeated of [true, false]) {
+        expect(node.snapshot()).toEqual(original);
+        expect([state.running !== null, state.isEnabled]).toEqual([client === 'running', true]);
+        node.edit();
+        await startGuard(node);
+        await expect(handOver(killedAt(node, step), noOptions)).rejects.toThrow('killed');
+        node.expectKeysExist();
+        expect((await startGuard(node)).observes).toBe(step < 7);
+        if (isRepeated) {
+          await handOver(machine, noOptions);
+          expect([node.keyFiles.filter(existsSync), readMarker(stateDir)]).toEqual([[], null]);
+          await expect(handBack(killedAt(node, step - 1), noOptions)).rejects.toThrow('killed');
+          node.expectKeysExist();
+        }
+        await handBack(machine, noOptions);
+      }
     }
-  };
-  write(files);
-  const config = makeGuardConfig({ chain: { kind, ...chain } });
-  const rules = getHandOverRules(config.chain);
-  expect(rules.listMissingSteps(config, makeUnitLaunch(before))).toEqual([
-    expect.stringContaining(step),
-  ]);
-  write(after.files ?? {});
-  // The process still runs with its old arguments.
-  const launch = makeUnitLaunch(after.command ?? before);
-  const changed = { ...launch, args: [...launch.args, ...before.split(' ')] };
-  expect(rules.listMissingSteps(config, changed)).toEqual([]);
-  expect(await findLoadedKeys(config, changed)).toEqual([join(dir, Object.keys(files)[0] ?? '')]);
+    expect(node.snapshot()).toEqual(original);
+  });
+
+  test('bound with its own key, it is kept stopped until a hand-over takes the key', async () => {
+    const node = await prepare(setup, true);
+    const blocked = join(node.stateDir, 'start-blocked');
+    removeMarker(node.stateDir);
+    const guard = await startGuard(node);
+    expect([guard.observes, node.state.running, existsSync(blocked)]).toEqual([true, null, true]);
+    await expect(guard.requireNone()).rejects.toThrow('OwnKey');
+    await expect(handOver(node.machine, noOptions)).rejects.toMatchObject({ code: 'GuardRefused' });
+    node.edit();
+    await handOver(node.machine, noOptions);
+    expect([(await startGuard(node)).observes, existsSync(blocked)]).toEqual([false, false]);
+    expect(node.keyFiles.filter(existsSync)).toEqual([]);
+    node.expectKeysExist();
+  });
+
+  test('after a lease, it is not started without a sign state', async () => {
+    const node = await prepare(setup, true);
+    await startGuard(node);
+    node.edit();
+    await handOver(node.machine, noOptions);
+    const watermark =
+      setup.chain === ethereum
+        ? ({ kind: 'eip3076', slot: 900, source: 27, target: 28 } as const)
+        : ({ kind: 'slot', slot: 900 } as const);
+    node.state.lease = makeLease({ phase: 'FENCED', claim: endClaim, watermark });
+    await handBack(node.machine, noOptions);
+    expect(node.state).toMatchObject({ running: null, isEnabled: false });
+    expect(node.keyFiles.filter(existsSync)).toEqual(node.keyFiles);
+  });
 });
 
 test.each(Object.keys(registry))('%s has rules for the hand-over', (kind) => {
@@ -116,20 +221,72 @@ test.each(Object.keys(registry))('%s has rules for the hand-over', (kind) => {
 });
 
 test.each([
-  ['a Compose file that a flag names', 'docker compose -p eth -f other.yaml up', 'other.yaml'],
-  ["Compose's default file", 'docker-compose up', 'docker-compose.yml'],
-])('finds the address of the Ethereum signer in %s', (_, command, file) => {
-  const workingDirectory = tempDirForTest('hand-over-');
-  const config = makeGuardConfig({
-    chain: { kind: 'ethereum', ...cases['ethereum']?.(workingDirectory).chain },
-  });
-  const listSteps = (environment = {}): string[] =>
-    getHandOverRules(config.chain).listMissingSteps(
-      config,
-      makeUnitLaunch(command, { workingDirectory, environment }),
-    );
-  expect(listSteps()).toHaveLength(1);
-  expect(listSteps({ SIGNER_URL: 'http://127.0.0.1:7450' })).toEqual([]);
-  writeFileSync(join(workingDirectory, file), '- --web3-signer-url=http://127.0.0.1:7450');
-  expect(listSteps()).toEqual([]);
+  ['unbound', 'KeyUnknown'],
+  ['found', 'OwnKey'],
+  [null, undefined],
+] as const)(
+  'with unreadable settings and the marker %s, a guard reports %s',
+  async (marker, code) => {
+    const node = await prepare(cases.NEAR, false);
+    rmSync(join(node.dir, 'config.json'));
+    mkdirSync(join(node.dir, 'config.json'));
+    if (marker) writeMarker(node.stateDir, marker);
+    else removeMarker(node.stateDir);
+    expect((await takeInventory(node.machine)).state).toBe('unknown');
+    expect((await startGuard(node)).getDistress()?.code).toBe(code);
+    await expect(handOver(node.machine, noOptions)).rejects.toThrow('config.json');
+  },
+);
+
+test('a client is not stopped while its memory may hold the only key', async () => {
+  const node = await prepare(cases.NEAR, true);
+  await startGuard(node);
+  node.edit();
+  node.keyFiles.forEach((file) => rmSync(file));
+  await expect(handOver(node.machine, noOptions)).rejects.toThrow(node.keyFiles[0]);
+  expect(node.state.running).not.toBeNull();
+});
+
+test('keys that the settings stopped naming before the guard came must be named', async () => {
+  const node = await prepare(cases['Teku, with a configuration file'], true);
+  rmSync(join(node.dir, 'data/validator/key-manager'), { recursive: true });
+  node.edit();
+  node.state.startedUs = '1';
+  const machine = { ...node.machine, clock: systemClock };
+  await expect(handOver(machine, noOptions)).rejects.toThrow('teku.yaml');
+  await handOver(machine, { keyFiles: [join(node.dir, 'data/keys')] });
+  expect(node.keyFiles.filter(existsSync)).toEqual([]);
+});
+
+test('the way back loses neither a later edit nor another key in the same place', async () => {
+  const node = await prepare(cases.NEAR, true);
+  await startGuard(node);
+  node.edit();
+  await handOver(node.machine, noOptions);
+  const edited = `${node.read('config.json')}\n`;
+  node.write('config.json', edited);
+  node.write('validator_key.json', 'another key');
+  await handBack(node.machine, noOptions);
+  expect(node.read('config.json')).toBe(edited);
+  expect(node.read('state/replaced/validator_key.json')).toBe('another key');
+  expect(node.state.running).toBeNull();
+});
+
+test.each([
+  ['daemon --key DIR/secret', 'unknown'],
+  ['daemon --key DIR/keys/key', 'none'],
+  ['daemon --key=DIR/link', 'none'],
+  ['daemon --config DIR/daemon.conf', 'none'],
+])('the inventory of a stopped %s is %s', async (command, state) => {
+  const { dir, machine, write, setCommand } = createFakeMachine(() => ({
+    ...{ kind: 'systemd', healthCommand: ['true'], readinessCommand: ['true'] },
+    ...{ watermarkCommand: null, stateCheckCommand: null },
+  }));
+  write('secret', 'secret');
+  write('daemon.conf', `key = ${dir}/keys/key`);
+  symlinkSync(`${dir}/keys/key`, `${dir}/link`);
+  setCommand(command.replace('DIR', dir));
+  expect((await takeInventory(machine)).state).toBe(state);
+  const named = await takeInventory(machine, { keyFiles: [`${dir}/secret`] });
+  expect(named.state).toBe(state === 'unknown' ? 'own' : 'none');
 });

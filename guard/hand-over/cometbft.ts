@@ -1,49 +1,31 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
+import { readOwned, writeOwned } from '../../adapters/os/owned-files.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
-import { clientCheck } from '../../chains/cometbft/client-check.ts';
 import { parseNode } from '../../chains/cometbft/config.ts';
-import { holdsKey } from '../../chains/cometbft/hand-over.ts';
+import { hasKeyFile, holdsKey, requireHome, withOwnRpc } from '../../chains/cometbft/layout.ts';
 import {
   findNodeHome,
   signerSetting,
   withSignerAddress,
   type NodeHome,
 } from '../../chains/cometbft/node-home.ts';
-import { OwnVote } from '../../chains/cometbft/own-vote.ts';
-import { fromSignState, signStateFormats } from '../../chains/cometbft/sign-state.ts';
-import { StateFile } from '../../chains/watermark-file.ts';
-import { covers, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
+import { findVoteAbove, readNodeStatus } from '../../chains/cometbft/node-status.ts';
+import { refuse } from '../../chains/transfer.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
 import { isWithin } from '../machine-facts.ts';
-import { readOwned, writeOwned, writePrivate } from '../../adapters/os/owned-files.ts';
-import { refuse, writeDropIn, type NodeMachine } from './machine.ts';
-import { getKeptFolder, readRecord } from './record.ts';
+import type { ClientSetup, WayBackInput } from './client-setup.ts';
+import type { Inventory } from './inventory.ts';
+import { isRunning, readGuardWatermark, writeDropIn, type NodeMachine } from './machine.ts';
+import { readMarker } from './marker.ts';
+import { listKeptFiles, readRecord } from './record.ts';
+import { putFile, resolveFolders } from './replace.ts';
 
-/** The steps of the hand-over and the hand-back that edit a CometBFT node's own files. */
+/** A CometBFT node runs without its guard too. The hand-over points it at the guard's socket. */
 
-const openWatermark = ({ config }: NodeMachine): StateFile =>
-  new StateFile(join(config.paths.stateDir, 'watermark.json'));
-
-const getKeptState = ({ config }: NodeMachine): string =>
-  join(getKeptFolder(config.paths.stateDir), 'priv_validator_state.json');
-
-export const readSignState = (file: string): Watermark =>
-  fromSignState(decodeText(readFileSync(file)));
-
-export const requireHome = async (machine: NodeMachine, given?: string): Promise<NodeHome> => {
-  const home = findNodeHome(await machine.launch(), given);
-  if (home) return home;
-  throw refuse(
-    given === undefined
-      ? `${machine.config.unit} does not show where its config/config.toml is`
-      : `${given} has no config/config.toml`,
-    "Run this again with --home DIR, the node's home folder on this machine.",
-  );
-};
-
-export const hasKeyFile = ({ config }: NodeMachine, home: NodeHome): boolean =>
-  existsSync(home.keyFile) &&
-  holdsKey(decodeText(readOwned(home.keyFile).bytes), parseNode(config.chain).publicKey);
+const requestMs = durationMs(5_000);
 
 const getSocketFolder = ({ config }: NodeMachine): string =>
   dirname(parseNode(config.chain).socket.replace('unix://', ''));
@@ -62,60 +44,15 @@ const requireSocketFolder = async (machine: NodeMachine): Promise<void> => {
   );
 };
 
-/** Refuses whatever would keep the node from starting with the guard as its signer. */
-export const checkNode = async (machine: NodeMachine, home: NodeHome): Promise<void> => {
-  const { unit, chain } = machine.config;
-  const { socket } = parseNode(chain);
-  if (home.isOverridden && home.signerAddress !== socket) {
-    throw refuse(
-      `${unit} sets ${signerSetting} itself, so config.toml has no effect`,
-      `Move that setting to ${home.configFile}, and restart the node once. Then run this again.`,
-    );
-  }
-  const launch = await machine.launch();
-  const setting = clientCheck.setting?.({
-    ...launch,
-    args: [...launch.args, '--home', home.folder],
-  });
-  if (setting?.state === 'on') throw refuse(setting.sentence.replace(/\.$/, ''), setting.fix);
-  await requireSocketFolder(machine);
-  readOwned(home.configFile);
-  if (!hasKeyFile(machine, home) || home.signerAddress !== '') return;
-  try {
-    readSignState(home.stateFile);
-  } catch (cause) {
-    throw refuse(
-      `the node's sign state ${home.stateFile} cannot be read (${(cause as Error).message})`,
-      'Check priv_validator_state_file in config.toml.',
-    );
-  }
-};
-
-/**
- * Raises the guard's watermark to the last vote of the stopped signer, which the chain may never
- * show. Call it before the key is moved: a node that finds no key resets its state file.
- */
-export const carrySignState = (
-  machine: NodeMachine,
-  home: NodeHome,
-  given: string | undefined,
-): Watermark | null => {
-  let last = given === undefined ? null : readSignState(given);
-  if (hasKeyFile(machine, home) && existsSync(home.stateFile)) {
-    const { bytes } = readOwned(home.stateFile);
-    last = maxWatermark(last, fromSignState(decodeText(bytes)));
-    writePrivate(getKeptState(machine), bytes);
-  }
-  if (last === null) return null;
-  const { stateDir } = machine.config.paths;
-  const state = openWatermark(machine);
-  const stored = state.loadPossiblyStale()?.watermark;
-  if (!stored || !covers(stored, last)) new OwnVote({ stateDir, state }).adopt(last);
-  return last;
+/** A folder in /run does not survive a reboot, so systemd must create it. */
+const provideSocketFolder = (machine: NodeMachine): void => {
+  const folder = getSocketFolder(machine);
+  if (existsSync(folder) || dirname(folder) !== '/run') return;
+  writeDropIn(machine, 'baton-socket.conf', `[Service]\nRuntimeDirectory=${basename(folder)}\n`);
 };
 
 /** The node's user can edit config.toml and make links, but must not choose where root writes. */
-export const requireOwnFolders = async (machine: NodeMachine, home: NodeHome): Promise<void> => {
+const requireOwnFolders = async (machine: NodeMachine, home: NodeHome): Promise<void> => {
   const { unit, paths } = machine.config;
   const uid = await machine.findUid(await machine.property(unit, 'User'));
   if (uid === 0) return;
@@ -133,39 +70,145 @@ export const requireOwnFolders = async (machine: NodeMachine, home: NodeHome): P
 
 export const setSignerAddress = (home: NodeHome, address: string): void => {
   const { bytes, ...owner } = readOwned(home.configFile);
-  writeOwned(home.configFile, withSignerAddress(bytes.toString('utf8'), address), owner);
+  // A link stays, unless it leads to another user's file, which root must not edit for this one.
+  const isOwn = owner.uid === statSync(dirname(home.configFile)).uid;
+  const file = isOwn ? realpathSync(home.configFile) : home.configFile;
+  writeOwned(file, withSignerAddress(bytes.toString('utf8'), address), owner);
 };
 
-/** A folder in /run does not survive a reboot, so systemd must create it. */
-export const provideSocketFolder = (machine: NodeMachine): void => {
-  const folder = getSocketFolder(machine);
-  if (existsSync(folder) || dirname(folder) !== '/run') return;
-  writeDropIn(machine, 'baton-socket.conf', `[Service]\nRuntimeDirectory=${basename(folder)}\n`);
+/** Whether the node runs, and itself reports that it is no validator. */
+export const isPlainFullNode = async (
+  machine: NodeMachine,
+  { state, context }: Inventory,
+): Promise<boolean> => {
+  const home = findNodeHome(context.launch.next, context.home);
+  if (state !== 'none' || home?.signerAddress !== '' || hasKeyFile(context, home)) return false;
+  if (!(await isRunning(machine, machine.config.unit))) return false;
+  const node = withOwnRpc(context);
+  const info = (await readNodeStatus(node, machine.clock.timeout(requestMs))).validator_info;
+  return info?.voting_power === 0 && info.pub_key.value !== node.publicKey;
 };
 
-/** The guard's own last vote, or the one that it took over. */
-export const readGuardWatermark = (machine: NodeMachine): Watermark | null =>
-  openWatermark(machine).loadPossiblyStale()?.watermark ?? null;
-
-/**
- * Writes a state that covers every known vote. The file from before the hand-over is preferred,
- * because it lets the node repeat its last vote.
- */
-export const restoreSignState = (
+/** @returns null if the node returns to its remote signer. */
+const findKey = (
   machine: NodeMachine,
   home: NodeHome,
-  signed: Watermark | null,
-): Watermark | null => {
-  const current = existsSync(home.stateFile) ? readSignState(home.stateFile) : null;
-  const keptFile = getKeptState(machine);
-  const kept = existsSync(keptFile) ? readSignState(keptFile) : null;
-  const last = [kept, signed, readGuardWatermark(machine)].reduce(maxWatermark, current);
-  if (last === null || (current && covers(current, last))) return last;
-  const content =
-    kept && covers(kept, last)
-      ? readFileSync(keptFile)
-      : `${JSON.stringify(signStateFormats['cometbft']?.(last), null, 2)}\n`;
-  const { uid, gid } = statSync(dirname(home.stateFile));
-  writeOwned(home.stateFile, content, { uid, gid, mode: 0o600 });
-  return last;
+  { record, lease, options }: WayBackInput,
+): Buffer | null => {
+  const { chain, validator } = machine.config;
+  if (!lease && options.keyFiles.length > 0) {
+    throw refuse(
+      'only the key that the hand-over kept on this node can be restored',
+      'Leave out --key-file.',
+    );
+  }
+  // A key file beside a remote signer was not in use, and its sign state is old.
+  if (options.keyFiles.length === 0 && (record.signerAddress ?? '') !== '') return null;
+  const [file] = [...options.keyFiles, ...listKeptFiles(record).map(({ kept }) => kept)];
+  if (file === undefined) {
+    if (hasKeyFile(machine, home)) return readOwned(home.keyFile).bytes;
+    // The interrupted hand-over of a standby had no key to move.
+    if (!lease && record.plan?.paths.length === 0) return null;
+    throw refuse(
+      'this node has no copy of the key',
+      `Open the recovery copy (age -d -i IDENTITY ${validator}.key.age), and give it to --key-file.`,
+    );
+  }
+  const text = existsSync(file) ? decodeText(readFileSync(file)) : '';
+  if (text.includes('"priv_key"') && holdsKey(text, parseNode(chain).publicKey)) {
+    return Buffer.from(text);
+  }
+  throw refuse(`${file} is not the priv_validator_key.json of ${validator}`, 'Correct --key-file.');
+};
+
+/** The lease cannot show that its key has since been enrolled under another id. The chain can. */
+const requireNoOtherSigner = async (
+  machine: NodeMachine,
+  { inventory, lease }: WayBackInput,
+): Promise<void> => {
+  const last = maxWatermark(readGuardWatermark(machine), lease?.evidence?.watermark ?? null);
+  if (last === null || readMarker(machine.config.paths.stateDir) !== null) return;
+  const node = withOwnRpc(inventory.context);
+  const height = await findVoteAbove(node, getHeight(last), machine.clock.timeout(requestMs)).catch(
+    logAndReturn('Searching the chain for another signer', null),
+  );
+  if (height === null) return;
+  throw refuse(
+    `block ${height} has a vote of this key that this node did not sign`,
+    'Find that signer. Two signers are slashed.',
+  );
+};
+
+const returnToSigner = (machine: NodeMachine, home: NodeHome, address = ''): void => {
+  setSignerAddress(home, address);
+  if (address === '') return;
+  machine.print(`The node listens on ${address} again. Start that signer.`);
+  const last = readGuardWatermark(machine);
+  if (last) machine.print(`Its state must be at least ${formatDuty(last)}: baton export-state.`);
+};
+
+const isConnected: ClientSetup['isConnected'] = ({ config }, { context }) =>
+  requireHome(context).signerAddress === config.chain['socket'] &&
+  readMarker(config.paths.stateDir) === null;
+
+export const cometbftSetup: ClientSetup = {
+  isBound: false,
+  isConnected,
+
+  completeChain: ({ context }) => {
+    try {
+      return withOwnRpc(context);
+    } catch (error) {
+      logFailure("Reading the node's RPC address", error);
+      return context.config.chain;
+    }
+  },
+
+  plan: async (machine, inventory) => {
+    const home = requireHome(inventory.context);
+    const wasGuarded = isConnected(machine, inventory);
+    if (!wasGuarded) await requireSocketFolder(machine);
+    readOwned(home.configFile);
+    const namesGuard = home.signerAddress === machine.config.chain['socket'];
+    return { home: home.folder, signerAddress: namesGuard ? '' : home.signerAddress, wasGuarded };
+  },
+
+  connect: async (machine, { context }, { signerAddress }) => {
+    const home = requireHome(context);
+    const { socket } = parseNode(machine.config.chain);
+    provideSocketFolder(machine);
+    writeDropIn(machine, 'baton.conf', machine.readDropIn());
+    setSignerAddress(home, socket);
+    await machine.systemctl('daemon-reload');
+    machine.print(`Set ${signerSetting} = "${socket}" in ${home.configFile}.`);
+    if (!signerAddress) return;
+    machine.print(
+      `Warning: stop and disable the signer that dialled ${signerAddress}. It still has the key, and can sign for any other node.`,
+    );
+  },
+
+  planWayBack: async (machine, input) => {
+    const { unit, paths } = machine.config;
+    const { inventory, record } = input;
+    const home = requireHome(inventory.context);
+    if (home.isOverridden) {
+      throw refuse(
+        `${unit} sets ${signerSetting} itself`,
+        'Move that setting to config.toml, then run systemctl daemon-reload and restart the node.',
+      );
+    }
+    const key = findKey(machine, home, input);
+    await requireOwnFolders(machine, home);
+    await requireNoOtherSigner(machine, input);
+    if (key === null) return () => returnToSigner(machine, home, record.signerAddress);
+    return () => {
+      if (!hasKeyFile(machine, home)) {
+        const { uid, gid } = statSync(dirname(home.stateFile));
+        const owner = record.files[0] ?? { uid, gid, mode: 0o600 };
+        putFile(paths.stateDir, { ...owner, path: resolveFolders(home.keyFile) }, key);
+        machine.print(`Restored ${home.keyFile}.`);
+      }
+      setSignerAddress(home, '');
+    };
+  },
 };

@@ -1,22 +1,27 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { Table } from '../../adapters/aws/items.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { createRecords } from '../../adapters/aws/records.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
 import { ensureStopped } from '../../chains/node.ts';
+import { refuse } from '../../chains/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { connectToAws, requireRegion } from '../aws-connection.ts';
 import type { GuardConfig } from '../config.ts';
+import { readLaunch } from '../launch/read-launch.ts';
+import { findUser } from '../launch/user.ts';
 import { createValidatorUnit } from '../unit-host.ts';
 import { handBack } from './hand-back.ts';
 import { handOver, setUpStandby } from './hand-over.ts';
-import { findUser, inspectUnitLaunch } from './launch.ts';
+import { namedPlacesFile, takeInventory } from './inventory.ts';
+import { describeInventory } from './key-search.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
 import { releaseStandby } from './release-standby.ts';
 
-/** Runs the hand-over or the hand-back on this machine, for install.sh. */
+/** Runs the inventory, the hand-over or the hand-back on this machine, for install.sh. */
 
 const readMs = durationMs(15_000);
 /** Longer than systemd's default for a stop, so that the validator can save its state. */
@@ -37,7 +42,10 @@ const systemctl = async (...args: readonly string[]): Promise<void> => {
 const createMachine = (config: GuardConfig): NodeMachine => {
   const { validator, node, unit, timing } = config;
   const units = createValidatorUnit(config, { isSandboxed: false });
-  const { table } = connectToAws(config, { region: requireRegion(config), log: print });
+  let table: Table | undefined;
+  // The inventory needs no AWS.
+  const getTable = (): Table =>
+    (table ??= connectToAws(config, { region: requireRegion(config), log: print }).table);
   return {
     config,
     clock: systemClock,
@@ -46,22 +54,46 @@ const createMachine = (config: GuardConfig): NodeMachine => {
     property: (name, property) => units.property(name, property),
     stopValidator: async () => {
       await units.resolve();
-      await systemctl('stop', unit);
+      // A restart in a crash loop can cancel this job. The next line verifies the stop.
+      await systemctl('stop', unit).catch(() => undefined);
       await ensureStopped({ unit, units, stopMs: timing.stopMs, clock: systemClock });
     },
-    launch: () => inspectUnitLaunch(units, unit),
+    launch: () => readLaunch(config, { isSandboxed: false }),
+    run: runCommand,
     findUid: async (user) => (await findUser(user))?.uid ?? null,
-    readLease: () => new LeaseStore(table).read(validator, systemClock.timeout(readMs)),
-    readReport: () => createRecords(table).readReport(validator, node, systemClock.timeout(readMs)),
+    readLease: () => new LeaseStore(getTable()).read(validator, systemClock.timeout(readMs)),
+    readReport: () =>
+      createRecords(getTable()).readReport(validator, node, systemClock.timeout(readMs)),
     unitFolder: '/etc/systemd/system',
     readDropIn: () =>
       readFileSync(`/opt/baton/${validator}/current/installed/validator.conf`, 'utf8'),
   };
 };
 
+/** NAME=VALUE lines about a unit that has no guard yet. */
+const printInventory = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
+  const inventory = await takeInventory(machine, { ...options, stage: 'unbound' });
+  print(`keys=${inventory.state}\nkeysText=${describeInventory(machine.config, inventory)}`);
+};
+
+/** Stores where the operator says that the client's key would be. */
+const namePlaces = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
+  const inventory = await takeInventory(machine, options);
+  if (inventory.unknown) throw refuse(inventory.unknown.cause, inventory.unknown.fix);
+  namedPlacesFile.write(machine.config.paths.stateDir, inventory.named);
+  print(describeInventory(machine.config, inventory));
+};
+
 const actions: Readonly<
   Record<string, (machine: NodeMachine, options: HandOptions) => Promise<void>>
-> = { over: handOver, back: handBack, standby: setUpStandby, release: releaseStandby };
+> = {
+  over: handOver,
+  back: handBack,
+  standby: setUpStandby,
+  release: releaseStandby,
+  inventory: printInventory,
+  places: namePlaces,
+};
 
 /** @returns the exit code: 4 if it was refused and changed nothing, 3 if it failed halfway. */
 export const runHandCommand = async (
@@ -74,7 +106,8 @@ export const runHandCommand = async (
     if (!run) throw new Error(`--hand is ${action}: expected ${Object.keys(actions).join(', ')}`);
     const keyFiles = options.keyFiles.map((file) => resolve(file));
     const home = options.home === undefined ? undefined : resolve(options.home);
-    await run(createMachine(config), { ...options, keyFiles, home });
+    const state = options.state === undefined ? undefined : resolve(options.state);
+    await run(createMachine(config), { keyFiles, home, state });
     return 0;
   } catch (error) {
     const isKnown = error instanceof BatonError;

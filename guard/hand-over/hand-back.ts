@@ -1,40 +1,33 @@
-import { existsSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { decodeText } from '../../adapters/os/text-file.ts';
-import { parseNode } from '../../chains/cometbft/config.ts';
-import { findVoteAbove, holdsKey } from '../../chains/cometbft/hand-over.ts';
-import type { NodeHome } from '../../chains/cometbft/node-home.ts';
+import { getHandOverRules } from '../../chains/hand-overs.ts';
+import { refuse, type StateTransfer, type WayBack } from '../../chains/transfer.ts';
 import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { BatonError } from '../../core/errors.ts';
+import { pluralize } from '../../core/format.ts';
 import { isEnded, type Lease } from '../../core/safety/lease.ts';
+import { getHandover } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import {
-  formatDuty,
-  getHeight,
-  maxWatermark,
-  type Watermark,
-} from '../../core/safety/watermark.ts';
+import { formatDuty, maxWatermark } from '../../core/safety/watermark.ts';
 import { readHighestTerm } from '../term-file.ts';
-import * as cometbft from './cometbft.ts';
-import { readOwned } from '../../adapters/os/owned-files.ts';
-import { restoreKeyFile } from './files.ts';
+import { getClientSetup } from './client-setups.ts';
+import { closeRecord, restoreFiles } from './files.ts';
+import { ownSetupFile, rememberOwnSetup, takeInventory, type Inventory } from './inventory.ts';
 import {
   getGuardUnit,
-  refuse,
-  removeDropIn,
+  readGuardWatermark,
+  removeDropIns,
+  runSteps,
+  startValidator,
+  stopBoth,
+  toTransferContext,
   type HandOptions,
   type NodeMachine,
 } from './machine.ts';
 import { readMarker, removeMarker, writeMarker } from './marker.ts';
-import {
-  getKeptFolder,
-  isReversible,
-  listKeptFiles,
-  readRecord,
-  writeRecord,
-  type HandOverRecord,
-} from './record.ts';
+import { isReversible, readRecord, writeRecord, type HandOverRecord } from './record.ts';
+import { restoreSettings } from './settings.ts';
 
 /**
  * `install.sh --hand-back`: the validator on this node signs with a plain key file again.
@@ -42,12 +35,11 @@ import {
  *     check ──▶ stop ──▶ report OwnKey ──▶ read the lease again ──▶ restore ──▶ start
  *
  * The node first publishes that it has its own key, and then reads the lease. Baton does the
- * reverse: it writes the lease, and releases no key while the holder reports OwnKey. So at least one
+ * reverse: it writes the lease, and releases no key while a node reports OwnKey. So at least one
  * of them sees the other. Only the holder may hand back, and an enrolment may name no other holder
  * than the node that kept the key, so two machines cannot both do it.
  */
 
-const requestMs = durationMs(5_000);
 const pollMs = durationMs(500);
 const maxPolls = 120;
 
@@ -116,8 +108,7 @@ const leaveLease = async (machine: NodeMachine): Promise<void> => {
   const guard = getGuardUnit(config);
   const before = (await machine.readReport())?.writer;
   const hadMarker = readMarker(stateDir) !== null;
-  await machine.stopValidator();
-  await systemctl('stop', guard);
+  await stopBoth(machine);
   writeMarker(stateDir, 'handed-back');
   await systemctl('start', guard);
   await waitForOwnKeyReport(machine, before);
@@ -127,167 +118,153 @@ const leaveLease = async (machine: NodeMachine): Promise<void> => {
   if (hadMarker) throw refusal;
   removeMarker(stateDir);
   await systemctl('restart', guard);
-  if (config.chain.kind === 'cometbft') await systemctl('start', '--no-block', config.unit);
+  if (!getClientSetup(config).isBound) await startValidator(machine);
   throw refusal;
 };
 
-interface CometbftPlan {
-  readonly home: NodeHome;
-  /** Null if the node returns to its remote signer. */
-  readonly key: Buffer | null;
-  /** Covers what other nodes have signed. */
-  readonly signed: Watermark | null;
-}
-
-const findKey = (machine: NodeMachine, home: NodeHome, options: HandOptions): Buffer | null => {
-  const { chain, paths, validator } = machine.config;
-  const record = readRecord(paths.stateDir);
-  // A key file beside a remote signer was not in use, and its sign state is old.
-  if (options.keyFiles.length === 0 && (record?.signerAddress ?? '') !== '') return null;
-  const [file] = [...options.keyFiles, ...listKeptFiles(record).map(({ kept }) => kept)];
-  if (file === undefined) {
-    if (cometbft.hasKeyFile(machine, home)) return readOwned(home.keyFile).bytes;
-    throw refuse(
-      'this node has no copy of the key',
-      `Open the recovery copy (age -d -i IDENTITY ${validator}.key.age), and give it to --key-file.`,
-    );
-  }
-  const text = existsSync(file) ? decodeText(readFileSync(file)) : '';
-  if (text.includes('"priv_key"') && holdsKey(text, parseNode(chain).publicKey)) {
-    return Buffer.from(text);
-  }
-  throw refuse(`${file} is not the priv_validator_key.json of ${validator}`, 'Correct --key-file.');
+/** For a chain whose sign state Baton cannot write. */
+const withoutSignState: Pick<StateTransfer, 'checkWayBack' | 'restore'> = {
+  checkWayBack: async ({ config, stateFile }) => {
+    if (stateFile === undefined) return;
+    throw refuse(`${config.chain.kind} has no sign state that --state could name`, 'Leave it out.');
+  },
+  restore: async ({ config }, { wasEnrolled, signed }) => {
+    if (!wasEnrolled) return null;
+    const { safeStart = 'its own sign state covers every duty' } = getHandOverRules(config.chain);
+    const limit = signed ? ` It must sign nothing at or below ${formatDuty(signed)}.` : '';
+    return `Start it only when ${safeStart}.${limit}`;
+  },
 };
 
-/** The lease cannot show that its key has since been enrolled under another id. The chain can. */
-const requireNoOtherSigner = async (machine: NodeMachine, lease?: Lease): Promise<void> => {
-  const own = cometbft.readGuardWatermark(machine);
-  const last = maxWatermark(own, lease?.evidence?.watermark ?? null);
-  if (last === null || readMarker(machine.config.paths.stateDir) !== null) return;
-  const node = parseNode(machine.config.chain);
-  const height = await findVoteAbove(node, getHeight(last), machine.clock.timeout(requestMs)).catch(
-    logAndReturn('Searching the chain for another signer', null),
-  );
-  if (height === null) return;
-  throw refuse(
-    `block ${height} has a vote of this key that this node did not sign`,
-    'Find that signer. Two signers are slashed.',
-  );
+const describeWayBack = async (
+  machine: NodeMachine,
+  record: HandOverRecord,
+  lease: Lease | undefined,
+): Promise<WayBack> => {
+  // An exported file may be old, and a holder that never opened has not stored its lease's floor.
+  const known = [lease?.watermark ?? null, lease?.evidence?.watermark ?? null];
+  return {
+    planned: record.plan?.state,
+    handover: lease && getHandover(await machine.readReport(), lease),
+    wasEnrolled: lease !== undefined,
+    signed: known.reduce(maxWatermark, readGuardWatermark(machine)),
+  };
 };
 
-const planCometbft = async (
+const setEnabled = async (
+  { config, property, systemctl }: NodeMachine,
+  isEnabled: boolean,
+): Promise<void> => {
+  const state = await property(config.unit, 'UnitFileState');
+  if (isEnabled && state === 'disabled') await systemctl('enable', config.unit);
+  if (!isEnabled && state === 'enabled') await systemctl('disable', config.unit);
+};
+
+const startWithCompanions = async (machine: NodeMachine): Promise<void> => {
+  await startValidator(machine);
+  for (const companion of machine.config.companions ?? []) {
+    await machine.systemctl('start', '--no-block', companion).catch(() => {
+      machine.print(`Warning: ${companion} does not start. See: systemctl status ${companion}`);
+    });
+  }
+};
+
+/** @returns what is left for the operator, and whether the validator was started. */
+const giveKeyBack = async (
   machine: NodeMachine,
   lease: Lease | undefined,
   options: HandOptions,
-): Promise<CometbftPlan> => {
-  const { paths, validator } = machine.config;
-  const home = await cometbft.requireHome(
-    machine,
-    options.home ?? readRecord(paths.stateDir)?.home,
-  );
-  if (home.isOverridden) {
-    throw refuse(
-      `${machine.config.unit} sets priv_validator_laddr itself`,
-      'Move that setting to config.toml, then run systemctl daemon-reload and restart the node.',
-    );
-  }
-  const exported = options.state === undefined ? null : cometbft.readSignState(options.state);
-  if (exported === null && lease) {
-    throw refuse(
-      '--state is missing',
-      `Write it with baton export-state ${validator} --format cometbft, and copy it to this machine.`,
-    );
-  }
-  if (!lease && options.keyFiles.length > 0) {
-    throw refuse(
-      'only the key that the hand-over kept on this node can be restored',
-      'Leave out --key-file.',
-    );
-  }
-  const key = findKey(machine, home, options);
-  if (key !== null) await cometbft.requireOwnFolders(machine, home);
-  await requireNoOtherSigner(machine, lease);
-  // The exported file may be old, and a holder that never opened has not stored its lease's floor.
-  const known = [lease?.watermark ?? null, lease?.evidence?.watermark ?? null];
-  return { home, key, signed: known.reduce(maxWatermark, exported) };
-};
+): Promise<{ instructions: string[]; isStarted: boolean }> => {
+  const { config, systemctl, print } = machine;
+  const { stateDir } = config.paths;
+  const transfer = getHandOverRules(config.chain).transfer ?? withoutSignState;
+  const record = readRecord(stateDir) ?? { wasRunning: true, wasEnabled: true, files: [] };
+  const inspect = (): Promise<Inventory> => takeInventory(machine, { home: options.home });
+  const inventory = await inspect();
+  const wayBack = await describeWayBack(machine, record, lease);
+  await transfer.checkWayBack(toTransferContext(machine, inventory, options.state), wayBack);
+  const input = { inventory, record, lease, options };
+  const disconnect = await getClientSetup(config).planWayBack(machine, input);
+  const wasKeyless = !lease && record.plan?.paths.length === 0 && !isReversible(record);
 
-/** @returns true if the unit can start as it is. */
-const restoreFiles = ({ config, print }: NodeMachine, record: HandOverRecord): boolean => {
-  const kept = listKeptFiles(record);
-  // If a path was taken twice, its first file is the original.
-  for (const file of kept.toReversed()) restoreKeyFile(file.path, readFileSync(file.kept), file);
-  if (kept.length > 0) print(`Restored ${kept.map(({ path }) => path).join(', ')}.`);
-  return kept.length > 0 && config.chain.kind === 'systemd';
-};
-
-/** The state first, then the key, and last the setting that makes the node load them. */
-const restoreCometbft = (
-  machine: NodeMachine,
-  { home, key, signed }: CometbftPlan,
-  record: HandOverRecord,
-): void => {
-  if (key === null) {
-    restoreFiles(machine, record);
-    cometbft.setSignerAddress(home, record.signerAddress ?? '');
-    machine.print(`The node listens on ${record.signerAddress ?? ''} again. Start that signer.`);
-    const last = cometbft.readGuardWatermark(machine);
-    if (last) machine.print(`Its state must be at least ${formatDuty(last)}: baton export-state.`);
-    return;
-  }
-  const last = cometbft.restoreSignState(machine, home, signed);
-  const { uid, gid } = statSync(dirname(home.stateFile));
-  restoreKeyFile(home.keyFile, key, { uid, gid, mode: 0o600 });
-  cometbft.setSignerAddress(home, '');
-  machine.print(`Restored ${home.keyFile}${last ? `, above ${formatDuty(last)}` : ''}.`);
+  const instructions: string[] = [];
+  let isStarted = false;
+  const stop = async (): Promise<void> => {
+    writeRecord(stateDir, record);
+    await leaveLease(machine);
+    // Until its sign state is back, a reboot must not start the client.
+    if (lease && record.wasEnabled) await setEnabled(machine, false);
+  };
+  const restoreOwnSettings = async (): Promise<void> => {
+    for (const line of restoreSettings(stateDir, record.settings ?? [])) print(line);
+    await systemctl('daemon-reload');
+  };
+  const restoreState = async (): Promise<void> => {
+    const context = toTransferContext(machine, await inspect(), options.state);
+    const instruction = await transfer.restore(context, wayBack);
+    if (instruction === null) return;
+    instructions.push(instruction);
+    await setEnabled(machine, false);
+  };
+  const restoreKey = (): void => {
+    const [first, ...others] = restoreFiles(stateDir, record);
+    const more = others.length > 0 ? ` and ${pluralize(others.length, 'other file')}` : '';
+    if (first !== undefined) print(`Restored ${first}${more}.`);
+    disconnect();
+  };
+  const finish = async (): Promise<void> => {
+    if (
+      !wasKeyless &&
+      !record.hadSigner &&
+      !record.signerAddress &&
+      (await inspect()).state !== 'own'
+    ) {
+      instructions.push('Give it its key and its own settings again.');
+    }
+    const canStart = instructions.length === 0;
+    if (canStart && record.wasEnabled) await setEnabled(machine, true);
+    isStarted = canStart && (record.wasRunning || lease !== undefined);
+    if (isStarted) await startWithCompanions(machine);
+    ownSetupFile.remove(stateDir);
+    closeRecord(stateDir, record);
+    if (wasKeyless) writeMarker(stateDir, 'unbound');
+    // The operator may edit the settings for another hand-over before the guard has seen them.
+    else if (canStart) await rememberOwnSetup(machine, await inspect());
+  };
+  await runSteps(machine, [
+    [`Stopping ${config.unit}, and leaving the lease`, stop],
+    ['Restoring the settings', restoreOwnSettings],
+    ['Restoring the sign state', restoreState],
+    ['Restoring the key', restoreKey],
+    ['Disconnecting the client from its guard', () => removeDropIns(machine)],
+    ['Returning the unit to its earlier state', finish],
+  ]);
+  return { instructions, isStarted };
 };
 
 export const handBack = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
-  const { config, systemctl, print } = machine;
-  const { validator, unit, paths } = config;
-  const found = readRecord(paths.stateDir);
-  if (found === null && readMarker(paths.stateDir) !== null) {
-    print(`${unit} has its own key. There is nothing to hand back.`);
+  const { config, print } = machine;
+  const { validator, unit, paths, companions = [] } = config;
+  const record = readRecord(paths.stateDir);
+  if (record === null && readMarker(paths.stateDir) !== null) {
+    print(`${unit} is not handed over. There is nothing to hand back.`);
     return;
   }
-  if (config.custody === 'gate') {
+  // A node whose first hand-over is unfinished has never been a member, and only gets back what it had.
+  const isUnfinished = record?.plan?.isFinished === false && record.plan.isFirst;
+  if (config.custody === 'gate' && !isUnfinished) {
     throw refuse('with custody gate no lease shows who signs', 'Follow docs/operations/retire.md.');
-  }
-  const isCometbft = config.chain.kind === 'cometbft';
-  if (!isCometbft && (options.keyFiles[0] ?? options.state ?? options.home) !== undefined) {
-    throw refuse('--key-file, --state and --home are only for CometBFT', 'Leave them out.');
   }
   const lease = await machine.readLease();
   const refusal = checkLease(machine, lease);
   if (refusal) throw refusal;
   await unmask(machine);
-  const plan = isCometbft ? await planCometbft(machine, lease, options) : null;
-  const record = found ?? { wasRunning: true, wasEnabled: false, files: [] };
-  writeRecord(paths.stateDir, record);
-  await leaveLease(machine);
-  if (plan) restoreCometbft(machine, plan, record);
-  // After a lease, the daemon's own record may lack what other nodes have signed.
-  const canStart = plan !== null || (restoreFiles(machine, record) && lease === undefined);
-  removeDropIn(machine, 'baton.conf');
-  removeDropIn(machine, 'baton-socket.conf');
-  await systemctl('daemon-reload');
-  if (canStart && record.wasEnabled) await systemctl('enable', unit);
-  const starts = canStart && (record.wasRunning || lease !== undefined);
-  if (starts) await systemctl('start', '--no-block', unit);
-  const { companions = [] } = config;
-  for (const companion of starts ? companions : []) {
-    await systemctl('start', '--no-block', companion).catch(() => {
-      print(`Warning: ${companion} does not start. See: systemctl status ${companion}`);
-    });
-  }
-  // The record goes first: without it, a second run changes nothing.
-  rmSync(join(getKeptFolder(paths.stateDir), 'record.json'));
-  rmSync(getKeptFolder(paths.stateDir), { recursive: true });
-  print(`Handed back: ${unit} no longer depends on its guard${starts ? ', and is starting' : ''}.`);
-  if (!canStart) {
-    print('Give it its key and its own settings again, and a sign state that covers every duty.');
-  }
-  if (!starts) print(`Then: sudo systemctl enable --now ${unit}`);
+  const { instructions, isStarted } = await giveKeyBack(machine, lease, options);
+  print(
+    `Handed back: ${unit} no longer depends on its guard${isStarted ? ', and is starting' : ''}.`,
+  );
+  for (const instruction of instructions) print(instruction);
+  if (!isStarted) print(`Then: sudo systemctl enable --now ${unit}`);
   if (companions.length > 0) {
     print(
       `The guard no longer starts its companions: sudo systemctl enable --now ${companions.join(' ')}`,

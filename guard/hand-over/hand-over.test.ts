@@ -1,25 +1,24 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { withOwnRpc } from '../../chains/cometbft/layout.ts';
 import { findNodeHome } from '../../chains/cometbft/node-home.ts';
-import type { UnitLaunch } from '../../chains/hand-over.ts';
+import type { Invocation } from '../../chains/launch.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import type { Term } from '../../core/safety/ids.ts';
-import { endClaim, type Lease } from '../../core/safety/lease.ts';
-import { at, hubKey, makeKeyFromSeed, makeLease, makeReport } from '../../test/support/core.ts';
-import { makeGuardConfig } from '../../test/support/guard-harness.ts';
-import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import { makeUnitLaunch } from '../../test/support/unit-launch.ts';
-import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { endClaim } from '../../core/safety/lease.ts';
+import { at, hubKey, makeKeyFromSeed, makeLease } from '../../test/support/core.ts';
+import { createFakeMachine } from '../../test/support/fake-machine.ts';
+import { makeInvocation } from '../../test/support/launch.ts';
 import { persistTerm } from '../term-file.ts';
 import { handBack } from './hand-back.ts';
 import { handOver } from './hand-over.ts';
+import { takeInventory } from './inventory.ts';
 import { searchKeyFiles } from './key-search.ts';
 import type { NodeMachine } from './machine.ts';
-import { readMarker, removeMarker, writeMarker } from './marker.ts';
-import { hasOwnKey } from './own-key.ts';
+import { readMarker, removeMarker } from './marker.ts';
 
 /** A CometBFT node in a folder, with a fake systemd. The rig runs the same on a real one. */
 
@@ -29,81 +28,38 @@ const settings = 'moniker = "a"\npriv_validator_laddr = "" # none\n[rpc]\nladdr 
 const noOptions = { keyFiles: [] };
 
 const createNode = (rpc = 'http://127.0.0.1:1') => {
-  const dir = tempDirForTest('hand-over-');
-  const write = (name: string, text: string): void => {
-    mkdirSync(dirname(join(dir, name)), { recursive: true });
-    writeFileSync(join(dir, name), text);
-  };
-  const read = (name: string): string => readFileSync(join(dir, name), 'utf8');
+  const node = createFakeMachine((dir) => ({
+    ...{ kind: 'cometbft', chainId: 'hub', publicKey: hubKey.publicKey },
+    ...{ socket: `unix://${dir}/s.sock`, rpc },
+  }));
+  const { dir, write, read, state } = node;
   write('.gaia/config/config.toml', settings);
   write('.gaia/config/genesis.json', '{}');
   write('.gaia/config/priv_validator_key.json', hubKey.file);
   write('.gaia/data/priv_validator_state.json', lastVote);
-  const stateDir = join(dir, 'state');
-  const config = makeGuardConfig({
-    paths: { keyDir: join(dir, 'keys'), stateDir },
-    chain: {
-      ...{ kind: 'cometbft', chainId: 'hub', publicKey: hubKey.publicKey },
-      ...{ socket: `unix://${dir}/s.sock`, rpc },
-    },
-  });
-  writeMarker(stateDir, 'found');
-  const launch = makeUnitLaunch(`/bin/gaiad start --home ${dir}/.gaia`, { userHome: dir });
-  const state = {
-    lease: undefined as Lease | undefined,
-    guards: 0,
-    /** The command is killed at this step. */
-    stepsLeft: Infinity,
-    onGuardStart: (): void => undefined,
-  };
-  const step = (): void => {
-    state.stepsLeft -= 1;
-    if (state.stepsLeft < 0) throw new Error('killed');
-  };
+  node.setCommand(`/bin/gaiad start --home ${dir}/.gaia`);
+  node.startClient();
   /** As CometBFT does at its start. */
   const startNode = (): void => {
     if (existsSync(join(dir, '.gaia/config/priv_validator_key.json'))) return;
     write('.gaia/config/priv_validator_key.json', otherKey.file);
     write('.gaia/data/priv_validator_state.json', '{"height":"0","round":0,"step":0}');
   };
-  const properties: Record<string, string> = { LoadState: 'loaded', ActiveState: 'active' };
-  const machine: NodeMachine = {
-    config,
-    clock: new VirtualClock(),
-    print: step,
-    systemctl: async (verb, ...units) => {
-      step();
-      if (verb === 'start' && units.includes(config.unit)) startNode();
-      if (verb !== 'start' || units.includes(config.unit)) return;
-      state.guards += 1;
-      state.onGuardStart();
-    },
-    property: async (_, name) => properties[name] ?? '',
-    stopValidator: async () => step(),
-    launch: async () => launch,
-    findUid: async () => 0,
-    readLease: async () => state.lease,
-    readReport: async () =>
-      makeReport({
-        writer: String(state.guards),
-        distress: readMarker(stateDir) === null ? null : 'OwnKey: yes',
-      }),
-    unitFolder: join(dir, 'units'),
-    readDropIn: () => {
-      step();
-      return '[Unit]\n';
-    },
-  };
+  state.onClientStart = startNode;
   const readFiles = (): string[] =>
     ['config/config.toml', 'config/priv_validator_key.json', 'data/priv_validator_state.json'].map(
       (name) => read(`.gaia/${name}`),
     );
   const signsAlone = (): boolean =>
-    findNodeHome(launch)?.signerAddress === '' && readFiles()[1] === hubKey.file;
-  return { dir, config, launch, machine, state, write, readFiles, startNode, signsAlone };
+    findNodeHome([], `${dir}/.gaia`)?.signerAddress === '' && readFiles()[1] === hubKey.file;
+  return { ...node, readFiles, startNode, signsAlone };
 };
 
-const steps = Array.from({ length: 14 }, (_, step) => step);
+const hasOwnKey = async (machine: NodeMachine) => (await takeInventory(machine)).state === 'own';
+const search = async (machine: NodeMachine) =>
+  searchKeyFiles(machine.config, await takeInventory(machine));
+
+const steps = Array.from({ length: 24 }, (_, step) => step);
 
 test.each(steps)(
   'a hand-over that is killed at step %i and followed by a reboot continues',
@@ -164,20 +120,17 @@ test.each([
 ])('a bad %s is refused before anything stops', async (name, text, message) => {
   const { machine, state, write } = createNode();
   write(`.gaia/${name}`, text);
-  state.stepsLeft = 0;
   await expect(handOver(machine, noOptions)).rejects.toThrow(message);
+  expect(state.running).not.toBeNull();
 });
 
 test('a node without a marker has its own key as long as its settings load that key', async () => {
-  const { machine, config, launch, write } = createNode();
+  const { machine, write } = createNode();
   const check = (): Promise<boolean> => hasOwnKey(machine);
   await handOver(machine, noOptions);
   write('.gaia/config/priv_validator_key.json', hubKey.file);
   expect(await check()).toBe(false);
-  expect((await searchKeyFiles(config, launch)).files).toMatchObject([
-    { role: 'copy' },
-    { role: 'kept' },
-  ]);
+  expect((await search(machine)).files).toMatchObject([{ role: 'copy' }, { role: 'kept' }]);
   write('.gaia/config/config.toml', settings);
   expect(await check()).toBe(true);
 });
@@ -188,11 +141,13 @@ test('a holder that has lost its socket is not taken for one with its own key', 
     sync_info: { latest_block_height: '50', catching_up: false },
     validator_info: { pub_key: { value: hubKey.publicKey }, voting_power: '1' },
   };
-  const server = createServer((_, response) => response.end(JSON.stringify(status)));
+  const server = createServer((_, response) =>
+    response.end(state.running ? JSON.stringify(status) : ''),
+  );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  const { machine, config, write } = createNode(`http://127.0.0.1:${port}`);
+  const { machine, config, write, state } = createNode(`http://127.0.0.1:${port}`);
   await handOver(machine, noOptions);
   // Before its first term, the hand-over may have edited the wrong home.
   expect(await hasOwnKey(machine)).toBe(true);
@@ -262,12 +217,12 @@ describe('the hand-back', () => {
 });
 
 test('the search finds copies by their public key, and reports no key material', async () => {
-  const { config, launch, dir, write } = createNode();
+  const { machine, dir, write } = createNode();
   write('.gaia.bak/config/priv_validator_key.json', hubKey.file);
   write('tmkms/secrets/consensus.key', `${hubKey.seed.toString('base64')}\n`);
   write('.gaia/config/node_key.json', otherKey.file);
   write('.gaia/data/state.db/key.json', hubKey.file);
-  const found = await searchKeyFiles(config, launch);
+  const found = await search(machine);
   expect(found.files.map(({ path, role }) => `${role} ${path.replace(dir, '')}`)).toEqual([
     'copy /.gaia.bak/config/priv_validator_key.json',
     'copy /tmkms/secrets/consensus.key',
@@ -277,23 +232,65 @@ test('the search finds copies by their public key, and reports no key material',
 });
 
 describe("the node's home", () => {
-  test.each<[string, (dir: string) => Partial<UnitLaunch>, boolean | undefined]>([
+  test.each<[string, (dir: string) => Partial<Invocation>, boolean | undefined]>([
     [
       '/bin/cosmovisor run start',
       (dir) => ({ environment: { DAEMON_HOME: `${dir}/.gaia` } }),
       false,
     ],
     ['/bin/gaiad start', (dir) => ({ environment: { GAIAD_HOME: `${dir}/.gaia` } }), false],
-    ['/bin/gaiad start --home=${DIR}/.gaia', (DIR) => ({ environment: { DIR } }), false],
-    ['/bin/gaiad start --home .gaia', (dir) => ({ workingDirectory: dir }), false],
+    ['/bin/gaiad start --home=${DIR}/.gaia', () => ({}), undefined],
+    ['/bin/gaiad start --home .gaia', (dir) => ({ locate: (path) => join(dir, path) }), false],
     ['/bin/gaiad start', () => ({}), true],
     ['/bin/start.sh', () => ({}), undefined],
-    ['/bin/docker run gaiad --home /', () => ({ userHome: null }), undefined],
+    ['gaiad start --home /data', () => ({ image: 'gaia', locate: () => null }), undefined],
   ])('of %s', (command, getFields, isGuessed) => {
     const { dir, write } = createNode();
     write('.osmosisd/config/genesis.json', '{}');
-    const home = findNodeHome(makeUnitLaunch(command, { userHome: dir, ...getFields(dir) }));
+    const home = findNodeHome([makeInvocation(command, { userHome: dir, ...getFields(dir) })]);
     expect(home?.isGuessed).toBe(isGuessed);
     expect(home?.folder).toBe(isGuessed === undefined ? undefined : `${dir}/.gaia`);
+  });
+});
+
+test.each([
+  '.gaia',
+  '.gaia/config',
+  '.gaia/config/priv_validator_key.json',
+  '.gaia/config/config.toml',
+])(
+  'if %s is a link to another disk, the only key is no copy, and the way back keeps the link',
+  async (name) => {
+    const { machine, dir, snapshot, signsAlone } = createNode();
+    renameSync(join(dir, name), join(dir, 'disk'));
+    symlinkSync(join(dir, 'disk'), join(dir, name));
+    const original = snapshot();
+    expect((await search(machine)).files).toMatchObject([{ role: 'loaded' }]);
+    await handOver(machine, noOptions);
+    expect((await search(machine)).files).toMatchObject([{ role: 'kept' }]);
+    await handBack(machine, noOptions);
+    expect(signsAlone()).toBe(true);
+    expect(snapshot()).toEqual(original);
+  },
+);
+
+describe("the node's RPC port", () => {
+  const withPort = settings.replace('tcp://x', 'tcp://0.0.0.0:14957');
+
+  test.each([
+    ['', 'http://127.0.0.1:14957'],
+    ['--rpc.laddr tcp://127.0.0.2:1400', 'http://127.0.0.2:1400'],
+  ])('replaces the default, with flags "%s"', async (flags, expected) => {
+    const { machine, config, dir, write, setCommand } = createNode('http://127.0.0.1:26657');
+    write('.gaia/config/config.toml', withPort);
+    setCommand(`cosmovisor run start --home ${dir}/.gaia ${flags}`);
+    const context = { config, home: undefined, signal: AbortSignal.abort() };
+    expect(withOwnRpc({ ...context, launch: await machine.launch() }).rpc).toBe(expected);
+  });
+
+  test('is named by the refusal if chain.rpc has another', async () => {
+    const { machine, write } = createNode();
+    write('.gaia/config/config.toml', withPort);
+    await expect(handOver(machine, noOptions)).rejects.toThrow(':14957');
   });
 });

@@ -1,23 +1,29 @@
-import { existsSync, lstatSync, readdirSync, readlinkSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
-import { parseNode } from '../../chains/cometbft/config.ts';
-import { readNodeStatus } from '../../chains/cometbft/hand-over.ts';
-import { findNodeHome, signerSetting, type NodeHome } from '../../chains/cometbft/node-home.ts';
+import { lstatSync, statSync } from 'node:fs';
+import { resolveLinks } from '../../adapters/os/client-files.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
-import { getChain } from '../../chains/registry.ts';
+import type { Obstacle } from '../../chains/launch.ts';
+import { refuse } from '../../chains/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
-import { durationMs } from '../../core/safety/time.ts';
-import { formatDuty } from '../../core/safety/watermark.ts';
-import * as cometbft from './cometbft.ts';
-import { asFolderOwner, readOwned } from '../../adapters/os/owned-files.ts';
-import { keepFiles } from './files.ts';
-import { findLoadedKeys } from './key-search.ts';
+import { isGuardSigner } from '../config.ts';
+import { isWithin } from '../machine-facts.ts';
+import { getClientSetup } from './client-setups.ts';
+import { isPlainFullNode } from './cometbft.ts';
+import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';
+import {
+  listSettingsFiles,
+  namedPlacesFile,
+  ownSetupFile,
+  takeInventory,
+  type Inventory,
+} from './inventory.ts';
 import {
   getGuardUnit,
   isRunning,
-  refuse,
-  writeDropIn,
+  runSteps,
+  startValidator,
+  stopBoth,
+  toTransferContext,
   type HandOptions,
   type NodeMachine,
 } from './machine.ts';
@@ -29,17 +35,19 @@ import {
   writeRecord,
   type HandOverRecord,
 } from './record.ts';
+import { listChanges } from './settings.ts';
 
 /**
  * `install.sh --hand-over`: from now on the validator on this node signs only through its guard.
  *
- *     check ──▶ stop ──▶ carry the state ──▶ move the key ──▶ bind ──▶ remove the marker ──▶ start
+ *     check ─▶ record the plan ─▶ stop ─▶ carry the state ─▶ move the key ─▶ bind ─▶ verify ─▶ start
  *
- * Until the marker is gone, the guard opens no gate and no enrolment passes. So an interruption
- * leaves at most one signer, and the same command continues.
+ * Until the node is verified to have no key, the marker keeps the guard from opening a gate and an
+ * enrolment from passing. So an interruption leaves at most one signer. The same command continues,
+ * and `--hand-back` undoes it.
  */
 
-const requestMs = durationMs(5_000);
+type Plan = NonNullable<HandOverRecord['plan']>;
 
 const requireReady = async (machine: NodeMachine, isResuming: boolean): Promise<void> => {
   const { config, property, readLease } = machine;
@@ -55,42 +63,158 @@ const requireReady = async (machine: NodeMachine, isResuming: boolean): Promise<
   await readLease();
 };
 
-/** The first run's record stays, because a later one finds the validator stopped. */
-const beginRecord = async (machine: NodeMachine, home?: NodeHome): Promise<HandOverRecord> => {
-  const { unit, paths, chain } = machine.config;
-  const earlier = readRecord(paths.stateDir);
-  const namesGuard = home?.signerAddress === chain['socket'];
-  const address = namesGuard ? '' : home?.signerAddress;
-  const wasGuarded = namesGuard && readMarker(paths.stateDir) === null;
-  const record = earlier ?? {
-    wasRunning: await isRunning(machine, unit),
-    wasEnabled: (await machine.property(unit, 'UnitFileState')) === 'enabled',
-    files: [],
-    ...(home && { home: home.folder, signerAddress: address, wasGuarded }),
-  };
-  writeRecord(paths.stateDir, record);
-  return record;
-};
-
-const stopSigning = async (machine: NodeMachine): Promise<void> => {
-  const { config, print, systemctl } = machine;
-  print(`Stopping ${config.unit}.`);
-  await machine.stopValidator();
-  await systemctl('stop', getGuardUnit(config));
-};
-
-const start = async (machine: NodeMachine): Promise<void> => {
-  const { config, systemctl } = machine;
-  await systemctl('daemon-reload');
-  await systemctl('start', getGuardUnit(config));
-  // The other guards start their node themselves.
-  if (config.chain.kind === 'cometbft' || config.chain['mode'] === 'signer') {
-    await systemctl('start', '--no-block', config.unit);
+/** A mistyped path must not pass for a place without a key. */
+const requireNamedPaths = ({ config }: NodeMachine, { keyFiles, home }: HandOptions): void => {
+  const { stateDir } = config.paths;
+  const known = [
+    ...(namedPlacesFile.read(stateDir)?.keyFiles ?? []),
+    ...(readRecord(stateDir)?.files.map(({ path }) => path) ?? []),
+  ];
+  for (const path of home === undefined ? keyFiles : [...keyFiles, home]) {
+    if (known.includes(path) || lstatSync(path, { throwIfNoEntry: false })) continue;
+    throw refuse(`${path} does not exist`, `Correct ${path === home ? '--home' : '--key-file'}.`);
   }
 };
 
-const printResult = ({ config, print }: NodeMachine): void => {
+const requireNoObstacle = ({ config }: NodeMachine, inventory: Inventory): void => {
+  const { unknown, vanished, loaded, unused, layout } = inventory;
+  if (unknown) throw refuse(unknown.cause, unknown.fix);
+  if (vanished.length > 0 && loaded.length + unused.length === 0) {
+    throw refuse(
+      `${config.unit} runs with the key from ${vanished.join(', ')}, which is gone`,
+      'Put the file back. If the key is safe elsewhere, stop the unit yourself, and run this again.',
+    );
+  }
+  if (layout.obstacles.length === 0) return;
+  const list = (part: keyof Obstacle): string[] => [
+    ...new Set(layout.obstacles.map((obstacle) => obstacle[part])),
+  ];
+  throw refuse(
+    `${config.unit} is not ready for its guard: ${list('cause').join('; ')}`,
+    `${list('fix').join(' ')} Then run this command again, which restarts the client itself.`,
+  );
+};
+
+/** A file that the operator names moves even if Baton does not recognise it. */
+const listKeyFiles = (
+  { config }: NodeMachine,
+  inventory: Inventory,
+  options: HandOptions,
+): string[] => {
+  const guards = [config.paths.keyDir, ...(inventory.layout.guardPlaces ?? [])];
+  const named = options.keyFiles.filter(
+    (path) =>
+      statSync(path, { throwIfNoEntry: false })?.isFile() &&
+      !guards.some((place) => isWithin(resolveLinks(path), resolveLinks(place))),
+  );
+  return [...inventory.loaded, ...inventory.unused, ...named];
+};
+
+/** How the node was before its hand-over. A later run would find the validator stopped. */
+const describeOrigin = async (
+  machine: NodeMachine,
+  inventory: Inventory,
+): Promise<HandOverRecord> => {
+  const { unit, paths, chain } = machine.config;
+  const saved = ownSetupFile.read(paths.stateDir)?.settings;
+  const hasFiles = inventory.loaded.length + inventory.unused.length > 0;
+  return {
+    wasRunning: await isRunning(machine, unit),
+    wasEnabled: (await machine.property(unit, 'UnitFileState')) === 'enabled',
+    files: [],
+    settings: saved ? listChanges(saved, listSettingsFiles(inventory), unit) : [],
+    hadSigner: inventory.state === 'own' && !hasFiles && chain.kind !== 'systemd',
+  };
+};
+
+const requireKeyless = async (machine: NodeMachine): Promise<void> => {
+  const { state, loaded, unknown, layout } = await takeInventory(machine);
+  if (state === 'none') return;
+  const cause = unknown?.cause ?? layout.ownSigner ?? `it would load ${loaded.join(', ')}`;
+  throw new BatonError(
+    'SetupFailed',
+    `${machine.config.unit} may still have its own key: ${cause}`,
+    {
+      fix: `${unknown?.fix ?? 'Correct its settings.'} Then run this again, or undo it with --hand-back. The validator is stopped.`,
+    },
+  );
+};
+
+const start = async (machine: NodeMachine): Promise<void> => {
+  await machine.systemctl('start', getGuardUnit(machine.config));
+  // The other guards start their node themselves.
+  if (isGuardSigner(machine.config)) await startValidator(machine);
+};
+
+/** Checks everything, and then takes the steps, unless the node is handed over already. */
+const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
+  const { config, systemctl } = machine;
+  const { unit, chain } = config;
   const { stateDir } = config.paths;
+  const { transfer } = getHandOverRules(chain);
+  const setup = getClientSetup(config);
+  if (options.state !== undefined && !transfer) {
+    throw refuse(`${chain.kind} has no sign state that --state could name`, 'Leave it out.');
+  }
+  requireNamedPaths(machine, options);
+  await systemctl('daemon-reload');
+  const inventory = await takeInventory(machine, options);
+  requireNoObstacle(machine, inventory);
+  const wayBack = await setup.plan(machine, inventory);
+
+  const earlier = readRecord(stateDir);
+  const unfinished = earlier?.plan?.isFinished === false ? earlier.plan : undefined;
+  const found = listPathsToMove(listKeyFiles(machine, inventory, options), inventory.layout);
+  const paths = [...new Set([...listUnmovedPaths(earlier), ...found])];
+  paths.forEach(requireMovable);
+  const hasKey = inventory.state === 'own' || paths.length > 0;
+  if (!hasKey && !unfinished && setup.isConnected(machine, inventory)) {
+    namedPlacesFile.write(stateDir, inventory.named);
+    return start(machine);
+  }
+
+  const stateFile = options.state ?? unfinished?.stateFile;
+  const carrier = hasKey || stateFile !== undefined ? transfer : undefined;
+  const isFirst = unfinished?.isFirst ?? (earlier === null && readMarker(stateDir) !== null);
+  const plan: Plan = { paths, stateFile, state: earlier?.plan?.state, isFirst, isFinished: false };
+  if (carrier && (unfinished?.state === undefined || stateFile !== unfinished.stateFile)) {
+    plan.state = await carrier.plan(toTransferContext(machine, inventory, stateFile));
+  }
+  const origin = earlier ?? { ...(await describeOrigin(machine, inventory)), ...wayBack };
+  let record: HandOverRecord = { ...origin, plan };
+
+  const recordPlan = (): void => {
+    namedPlacesFile.write(stateDir, inventory.named);
+    writeRecord(stateDir, record);
+    if (readMarker(stateDir) === null) writeMarker(stateDir, hasKey ? 'found' : 'unbound');
+  };
+  const carryState = async (): Promise<void> =>
+    carrier?.carry(toTransferContext(machine, inventory, stateFile), plan.state);
+  const moveKey = (): void => {
+    record = keepFiles(stateDir, record, paths);
+  };
+  const finish = async (): Promise<void> => {
+    await requireKeyless(machine);
+    ownSetupFile.remove(stateDir);
+    writeRecord(stateDir, { ...record, plan: { ...plan, isFinished: true } });
+    removeMarker(stateDir);
+  };
+  await runSteps(machine, [
+    ['Recording the plan', recordPlan],
+    [`Stopping ${unit}`, () => stopBoth(machine)],
+    ['Carrying the sign state over', carryState],
+    ['Moving the key aside', moveKey],
+    ['Connecting the client to its guard', () => setup.connect(machine, inventory, record)],
+    ['Verifying that the client has no key', finish],
+    ['Starting the guard', () => start(machine)],
+  ]);
+};
+
+export const handOver = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
+  const { config, print } = machine;
+  const { stateDir } = config.paths;
+  await requireReady(machine, readRecord(stateDir) !== null);
+  await takeKey(machine, options);
   print(`Handed over: ${config.unit} signs only through its guard.`);
   if (listKeptFiles(readRecord(stateDir)).length === 0) return;
   print(`The key file is kept in ${getKeptFolder(stateDir)}, where no validator loads it.`);
@@ -98,168 +222,12 @@ const printResult = ({ config, print }: NodeMachine): void => {
   print(`To undo the hand-over: ${formatInstallerCommand(config, '--hand-back')}`);
 };
 
-/** A wrong home or a wrong `chain.publicKey` must not take a validator's signer away. */
-const requireNoValidator = async (machine: NodeMachine, home: NodeHome): Promise<void> => {
-  const node = parseNode(machine.config.chain);
-  // A node that is down signs nothing, and gives no status.
-  const status = await readNodeStatus(node, machine.clock.timeout(requestMs)).catch(() => null);
-  const info = status?.validator_info;
-  if (!info || (info.voting_power === 0 && info.pub_key.value !== node.publicKey)) return;
-  throw refuse(
-    `the node signs as ${info.pub_key.value}, but ${home.keyFile} does not hold the key ${node.publicKey}`,
-    "Check chain.publicKey in the guard's file, or name the node's home with --home DIR.",
-  );
-};
-
-const handOverCometbft = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
-  const { config, print } = machine;
-  const { stateDir } = config.paths;
-  const { socket } = parseNode(config.chain);
-  const home = await cometbft.requireHome(machine, options.home ?? readRecord(stateDir)?.home);
-  const hasKey = cometbft.hasKeyFile(machine, home);
-  if (readMarker(stateDir) === null && !hasKey && home.signerAddress === socket) return;
-  if (options.keyFiles.length > 0) {
-    throw refuse('--key-file is not needed for CometBFT', 'Run this again without it.');
-  }
-  await cometbft.checkNode(machine, home);
-  if (options.state !== undefined) cometbft.readSignState(options.state);
-  const hasRemoteSigner = !['', socket].includes(home.signerAddress);
-  if (!hasKey && home.signerAddress === '') await requireNoValidator(machine, home);
-  const record = await beginRecord(machine, home);
-  if (readMarker(stateDir) === null) writeMarker(stateDir, 'found');
-  await stopSigning(machine);
-  const last = cometbft.carrySignState(machine, home, options.state);
-  if (last) print(`The guard signs nothing at or below its last vote: ${formatDuty(last)}.`);
-  cometbft.provideSocketFolder(machine);
-  writeDropIn(machine, 'baton.conf', machine.readDropIn());
-  if (hasKey) keepFiles(stateDir, record, [home.keyFile]);
-  cometbft.setSignerAddress(home, socket);
-  print(`Set ${signerSetting} = "${socket}" in ${home.configFile}.`);
-  removeMarker(stateDir);
-  if (hasRemoteSigner) {
-    print(
-      `Warning: stop and disable the signer that dialled ${home.signerAddress}. It still has the key, and can sign for any other node.`,
-    );
-  }
-};
-
-const bindingProperties: Readonly<Record<string, RegExp>> = {
-  Restart: /^no$/,
-  KillMode: /^(control-group|mixed)$/,
-  SendSIGKILL: /^yes$/,
-  TimeoutStopUSec: /^2s$/,
-};
-
-/** Checks the effective values, as install.sh does, because another drop-in may override ours. */
-const bind = async (machine: NodeMachine): Promise<void> => {
-  const { config, systemctl, property } = machine;
-  const { unit } = config;
-  writeDropIn(machine, 'baton.conf', machine.readDropIn());
-  await systemctl('daemon-reload');
-  const guard = new RegExp(`(^| )${getGuardUnit(config)}( |$)`);
-  const expected = { ...bindingProperties, BindsTo: guard, After: guard };
-  for (const [name, pattern] of Object.entries(expected)) {
-    const value = await property(unit, name);
-    if (pattern.test(value)) continue;
-    throw new BatonError('SetupFailed', `${name} of ${unit} is "${value}" despite baton.conf`, {
-      fix: `Remove what overrides it (systemctl cat ${unit}), and run this again. The validator is stopped.`,
-    });
-  }
-  if (getChain({ id: config.validator, chain: config.chain }).standbyRuns !== true) {
-    await systemctl('disable', unit);
-  }
-};
-
-const isLinkTo = (path: string, target: string): boolean =>
-  lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true &&
-  readlinkSync(path) === target;
-
-const listFiles = (folder: string): string[] =>
-  existsSync(folder)
-    ? readdirSync(folder, { recursive: true, withFileTypes: true })
-        .filter((entry) => entry.isFile())
-        .map((entry) => join(entry.parentPath, entry.name))
-    : [];
-
-/** @returns the files to move. */
-const checkUnit = async (machine: NodeMachine, options: HandOptions): Promise<string[]> => {
-  const { config, property } = machine;
-  const { unit, paths } = config;
-  const launch = await machine.launch();
-  const steps = getHandOverRules(config.chain).listMissingSteps(config, launch);
-  for (const name of ['KillMode', 'SendSIGKILL']) {
-    const value = await property(unit, name);
-    if (!bindingProperties[name]?.test(value)) steps.push(`Remove ${name}=${value} from ${unit}.`);
-  }
-  const taken = readRecord(paths.stateDir)?.files.map(({ path }) => path) ?? [];
-  const named = options.keyFiles.filter(
-    (path) =>
-      !isLinkTo(path, join(paths.keyDir, 'key')) && (existsSync(path) || !taken.includes(path)),
-  );
-  const settings = [...launch.configuredArgs, ...Object.values(launch.environment)];
-  const usesKeyDir = settings.some((text) => text.includes(paths.keyDir));
-  if (config.chain.kind === 'systemd' && named.length + taken.length === 0 && !usesKeyDir) {
-    steps.push('Name the file from which the daemon loads its key: add --key-file PATH.');
-  }
-  if (steps.length > 0) {
-    throw refuse(
-      `${unit} is not ready for its guard`,
-      `${steps.join(' ')} Do not restart it: run systemctl daemon-reload, then this command again.`,
-    );
-  }
-  const wiped = getHandOverRules(config.chain).listWipedFolders?.(config) ?? [];
-  const loaded = await findLoadedKeys(config, launch);
-  const files = [...new Set([...named, ...loaded, ...wiped.flatMap(listFiles)])];
-  for (const file of files) {
-    if (!existsSync(file)) throw refuse(`${file} does not exist`, 'Correct --key-file.');
-    readOwned(file).bytes.fill(0);
-  }
-  return files;
-};
-
-const handOverUnit = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
-  const { config, print } = machine;
-  const { stateDir, keyDir } = config.paths;
-  if (readMarker(stateDir) === null) return;
-  if ((options.state ?? options.home) !== undefined) {
-    throw refuse('--state and --home are only for CometBFT', 'Run this again without them.');
-  }
-  const files = await checkUnit(machine, options);
-  const record = await beginRecord(machine);
-  await stopSigning(machine);
-  const [first, ...others] = new Set(
-    keepFiles(stateDir, record, files).files.map(({ path }) => path),
-  );
-  const target = join(keyDir, 'key');
-  if (config.chain.kind === 'systemd' && first !== undefined && others.length === 0) {
-    if (!isLinkTo(first, target)) asFolderOwner(first, () => symlinkSync(target, first));
-    print(`${first} is now a link to ${target}, where the guard puts the key.`);
-  }
-  await bind(machine);
-  removeMarker(stateDir);
-};
-
-export const handOver = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
-  const { chain, paths } = machine.config;
-  await requireReady(machine, readRecord(paths.stateDir) !== null);
-  await (chain.kind === 'cometbft' ? handOverCometbft : handOverUnit)(machine, options);
-  await start(machine);
-  printResult(machine);
-};
-
 /**
  * For the installer: points a CometBFT node at its guard if the node itself reports that it is no
  * validator. Any other node is left alone.
  */
 export const setUpStandby = async (machine: NodeMachine): Promise<void> => {
-  const { config, clock } = machine;
-  if (config.chain.kind !== 'cometbft') return;
-  const node = parseNode(config.chain);
-  const home = findNodeHome(await machine.launch());
-  if (home?.signerAddress !== '' || cometbft.hasKeyFile(machine, home)) return;
-  if (!(await isRunning(machine, config.unit))) return;
-  const info = (await readNodeStatus(node, clock.timeout(requestMs))).validator_info;
-  if (info?.voting_power !== 0 || info.pub_key.value === node.publicKey) return;
-  await handOverCometbft(machine, { keyFiles: [] });
-  await start(machine);
+  if (await isPlainFullNode(machine, await takeInventory(machine))) {
+    await takeKey(machine, { keyFiles: [] });
+  }
 };

@@ -3,12 +3,11 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import { keyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 
-/** The loops that run beside a guard or an observer, and follow the validator's own key. */
+/** The loop that publishes a node's key files, beside a guard or an observer. */
 
 /** An operator who has just deleted a copy should not wait long to see that. */
 const untidyMs = durationMs(15_000);
 const tidyMs = durationMs(600_000);
-const ownKeyMs = durationMs(2_000);
 
 interface KeyFileWatch {
   readonly clock: Pick<Clock, 'sleep'>;
@@ -38,22 +37,5 @@ export const watchKeyFiles = async (
       failures += 1;
     }
     await clock.sleep(durationMs(delayMs), signal).catch(() => undefined);
-  }
-};
-
-/** Resolves with true as soon as `hasChanged` does, or with false when the signal aborts. */
-export const waitForChange = async (
-  clock: Pick<Clock, 'sleep'>,
-  hasChanged: () => Promise<boolean>,
-  signal: AbortSignal,
-): Promise<boolean> => {
-  for (;;) {
-    await clock.sleep(ownKeyMs, signal).catch(() => undefined);
-    if (signal.aborted) return false;
-    try {
-      if (await hasChanged()) return true;
-    } catch (error) {
-      logFailure('Checking whether the validator has its own key', error);
-    }
   }
 };

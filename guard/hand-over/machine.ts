@@ -1,24 +1,25 @@
-import { chmodSync, mkdirSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceDurably } from '../../adapters/os/durable.ts';
-import type { UnitLaunch } from '../../chains/hand-over.ts';
-import { BatonError } from '../../core/errors.ts';
+import type { RunProgram } from '../../chains/node.ts';
+import type { TransferContext } from '../../chains/transfer.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import type { Clock } from '../../core/safety/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import type { GuardConfig } from '../config.ts';
+import type { Inventory, InventoryHost } from './inventory.ts';
+import { getKeptFolder } from './record.ts';
 
 /** What the hand-over and the hand-back need from their machine. Tests pass a fake. */
-export interface NodeMachine {
-  readonly config: GuardConfig;
-  readonly clock: Clock;
+export interface NodeMachine extends InventoryHost {
   readonly print: (line: string) => void;
   /** @throws BatonError SetupFailed if it fails. */
   readonly systemctl: (...args: readonly string[]) => Promise<void>;
-  readonly property: (unit: string, name: string) => Promise<string>;
   /** Stops the validator and its container. @throws unless that is verified. */
   readonly stopValidator: () => Promise<void>;
-  readonly launch: () => Promise<UnitLaunch>;
+  readonly run: RunProgram;
   readonly findUid: (user: string) => Promise<number | null>;
   /** A consistent read. */
   readonly readLease: () => Promise<Lease | undefined>;
@@ -31,7 +32,7 @@ export interface NodeMachine {
 
 export interface HandOptions {
   readonly keyFiles: readonly string[];
-  /** CometBFT: another signer's state file, and the node's home. */
+  /** Another signer's state file, and the client's home folder. */
   readonly state?: string | undefined;
   readonly home?: string | undefined;
 }
@@ -39,13 +40,59 @@ export interface HandOptions {
 export const getGuardUnit = ({ validator }: GuardConfig): string =>
   `baton-guard@${validator}.service`;
 
-export const refuse = (message: string, fix: string): BatonError =>
-  new BatonError('GuardRefused', `${message}. Nothing was changed`, { fix });
+/** Every step can be repeated, so a command that was killed starts again with the first. */
+export type Step = readonly [description: string, run: () => void | Promise<void>];
+
+export const runSteps = async ({ print }: NodeMachine, steps: readonly Step[]): Promise<void> => {
+  for (const [index, [description, run]] of steps.entries()) {
+    print(`Step ${index + 1} of ${steps.length}: ${description}.`);
+    await run();
+  }
+};
+
+const transferRequestMs = durationMs(15_000);
+
+export const toTransferContext = (
+  { config, clock, run, print }: NodeMachine,
+  { context }: Inventory,
+  stateFile: string | undefined,
+): TransferContext => ({
+  ...context,
+  signal: clock.timeout(transferRequestMs),
+  keptFolder: getKeptFolder(config.paths.stateDir),
+  stateFile,
+  run,
+  print,
+});
+
+/** A guard restarts a client that crashes, and a CometBFT node that restarts brings its guard up. */
+export const stopBoth = async ({
+  config,
+  systemctl,
+  stopValidator,
+}: NodeMachine): Promise<void> => {
+  // The second stop reports a failure.
+  await systemctl('stop', getGuardUnit(config)).catch(() => undefined);
+  await stopValidator();
+  await systemctl('stop', getGuardUnit(config));
+};
+
+export const startValidator = async ({ config, systemctl }: NodeMachine): Promise<void> => {
+  // A crash loop may have used up the start limit. This fails for a unit that systemd has unloaded.
+  await systemctl('reset-failed', config.unit).catch(() => undefined);
+  await systemctl('start', '--no-block', config.unit);
+};
+
+/** The guard's own last duty, or the one that it took over. */
+export const readGuardWatermark = ({ config }: NodeMachine): Watermark | null =>
+  new StateFile(join(config.paths.stateDir, 'watermark.json')).loadPossiblyStale()?.watermark ??
+  null;
 
 export const isRunning = async ({ property }: NodeMachine, unit: string): Promise<boolean> =>
   !['inactive', 'failed'].includes(await property(unit, 'ActiveState'));
 
-export type DropIn = 'baton.conf' | 'baton-socket.conf';
+const dropIns = ['baton.conf', 'baton-socket.conf'] as const;
+type DropIn = (typeof dropIns)[number];
 
 const getDropInFolder = ({ unitFolder, config }: NodeMachine): string =>
   join(unitFolder, `${config.unit}.d`);
@@ -57,6 +104,9 @@ export const writeDropIn = (machine: NodeMachine, name: DropIn, text: string): v
   chmodSync(file, 0o644);
 };
 
-export const removeDropIn = (machine: NodeMachine, name: DropIn): void => {
-  rmSync(join(getDropInFolder(machine), name), { force: true });
+export const removeDropIns = async (machine: NodeMachine): Promise<void> => {
+  const folder = getDropInFolder(machine);
+  for (const name of dropIns) rmSync(join(folder, name), { force: true });
+  if (existsSync(folder) && readdirSync(folder).length === 0) rmdirSync(folder);
+  await machine.systemctl('daemon-reload');
 };

@@ -1,23 +1,25 @@
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { durableDisk, replaceDurably, syncFolder } from '../../adapters/os/durable.ts';
 
 /**
- * The file `own-key` in the guard's state folder: the validator on this node has its own key, so
- * the guard must leave it alone. install.sh reads and writes it too.
+ * The file `own-key` in the guard's state folder: the validator on this node is not bound to its
+ * guard, which must leave it alone. Only the inventory says where a key is. install.sh reads and
+ * writes the file too.
  *
- * - `found`: the validator was running when its guard came. A CometBFT guard removes this marker
- *   when its node has been pointed at it by hand.
- * - `handed-back`: only another hand-over removes it.
+ * - `found`: the last inventory with a result showed the node's own key.
+ * - `unbound`: it showed none, or there has been no result yet.
+ * - `handed-back`: the node counts as having its own key until another hand-over.
  */
-export type Marker = 'found' | 'handed-back';
+export type Marker = 'found' | 'unbound' | 'handed-back';
 
 const toFile = (stateDir: string): string => join(stateDir, 'own-key');
 
 /** A marker that cannot be read counts as the stricter one. */
 export const readMarker = (stateDir: string): Marker | null => {
   try {
-    return readFileSync(toFile(stateDir), 'utf8').trim() === 'found' ? 'found' : 'handed-back';
+    const text = readFileSync(toFile(stateDir), 'utf8').trim();
+    return text === 'found' || text === 'unbound' ? text : 'handed-back';
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ENOENT' ? null : 'handed-back';
   }
@@ -32,4 +34,11 @@ export const writeMarker = (stateDir: string, marker: Marker): void => {
 export const removeMarker = (stateDir: string): void => {
   rmSync(toFile(stateDir), { force: true });
   syncFolder(stateDir, durableDisk);
+};
+
+/** While this file exists, systemd does not start a bound validator (validator-bound.conf). */
+export const setStartBlocked = (stateDir: string, isBlocked: boolean): void => {
+  const file = join(stateDir, 'start-blocked');
+  if (isBlocked) writeFileSync(file, '');
+  else rmSync(file, { force: true });
 };

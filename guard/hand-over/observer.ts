@@ -1,13 +1,13 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Progress } from '../../chains/hand-over.ts';
-import { ownKey } from '../../core/guard/distress.ts';
+import { formatAddress, ownKey, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import type { GateState } from '../companions/supervisor.ts';
 import type { GuardStatus } from '../metrics.ts';
 import { isAcknowledged, type Reporter } from '../reporter.ts';
 
 /**
- * What runs instead of the guard while the validator has its own key. It has no driver and no
+ * What runs instead of the guard until the validator is handed over. It has no driver and no
  * access to the key service, so it can neither disturb the validator nor open a gate. It only
  * reports, and never declares or relinquishes a term.
  */
@@ -20,6 +20,10 @@ export interface ObserverOptions {
   readonly clock: Clock;
   readonly reporter: Reporter;
   readonly readProgress: (signal: AbortSignal) => Promise<Progress>;
+  /** The URL that `readProgress` queries, if any. */
+  readonly address?: string | undefined;
+  /** Why it only observes. Defaults to `OwnKey`. */
+  readonly getDistress?: () => Distress | null;
   readonly log: (message: string) => void;
   /** Feeds the watchdog. */
   readonly onCycle: () => void;
@@ -45,7 +49,13 @@ export class Observer {
       logAndReturn('The health check', { synced: false, height: null }),
     );
     onCycle();
-    reporter.health = { ...progress, distress: ownKey };
+    const { code, message } = this.#options.getDistress?.() ?? ownKey;
+    const { address } = this.#options;
+    const cause =
+      address && progress.height === null
+        ? ` Its node does not respond at ${formatAddress(address)}.`
+        : '';
+    reporter.health = { ...progress, distress: { code, message: message + cause } };
     // An earlier guard may have promised to stop at its deadline. Nothing here can keep that promise.
     const changes = reporter.lastReport?.armedTerm === undefined ? {} : { armed: false };
     return isAcknowledged(reporter.write(changes), (reason) => {
@@ -56,7 +66,7 @@ export class Observer {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, reporter, log, onCycle } = this.#options;
-    log('The validator has its own key. Until the hand-over this guard only reports.');
+    log('Until the validator is handed over, this guard only reports.');
     await reporter.start(signal);
     let reportedMs = null;
     while (!signal.aborted) {

@@ -1,125 +1,178 @@
-import { existsSync } from 'node:fs';
-import { parseNode } from '../../chains/cometbft/config.ts';
-import { holdsKey, readNodeStatus } from '../../chains/cometbft/hand-over.ts';
-import { findNodeHome } from '../../chains/cometbft/node-home.ts';
-import type { UnitLaunch } from '../../chains/hand-over.ts';
-import { ownKey } from '../../core/guard/distress.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { KeyFolder } from '../../chains/key-folder.ts';
+import { formatDistress, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
-import { durationMs, type Clock } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
+import type { GateState } from '../companions/supervisor.ts';
 import type { GuardConfig } from '../config.ts';
-import { readHighestTerm } from '../term-file.ts';
-import { searchKeyFiles } from './key-search.ts';
-import { waitForChange, watchKeyFiles } from './key-watch.ts';
-import { inspectUnitLaunch } from './launch.ts';
-import { readMarker, removeMarker, writeMarker } from './marker.ts';
+import { getClientSetup } from './client-setups.ts';
+import {
+  ownSetupFile,
+  rememberOwnSetup,
+  takeInventory,
+  type Inventory,
+  type InventoryHost,
+} from './inventory.ts';
+import { searchKeyFiles, summarizeInventory } from './key-search.ts';
+import { watchKeyFiles } from './key-watch.ts';
+import { readMarker, removeMarker, setStartBlocked, writeMarker, type Marker } from './marker.ts';
+import { readRecord } from './record.ts';
 
 /**
- * Whether the validator on this node can sign without its guard. On most chains only the marker
- * tells. A CometBFT node is not bound to its guard, so its settings and its RPC are checked too.
+ * How a running guard follows its node's key inventory. While the client has its own key, or is not
+ * bound, an observer runs instead of the driver, so that nothing can touch that key.
  */
 
-const requestMs = durationMs(1_000);
+const tickMs = durationMs(3_000);
+/** For a healthy node without a key of its own. Any other is checked at each tick. */
+const settledMs = 30_000;
 
-export interface OwnKeyOptions {
-  readonly config: GuardConfig;
-  readonly clock: Pick<Clock, 'timeout'>;
-  readonly launch: () => Promise<UnitLaunch>;
-}
-
-const checkCometbft = async ({
-  config,
-  clock,
-  launch: readLaunch,
-}: OwnKeyOptions): Promise<'yes' | 'no' | 'unknown'> => {
-  const node = parseNode(config.chain);
-  const launch = await readLaunch();
-  const found = findNodeHome(launch);
-  // A wrong guess must neither stop a holder nor expose a validator.
-  const home = found?.isGuessed === false ? found : null;
-  const hasKeyFile = home !== null && holdsKey(launch.read(home.keyFile) ?? '', node.publicKey);
-  if (hasKeyFile && home.signerAddress === '') return 'yes';
-  if (existsSync(node.socket.replace('unix://', ''))) return 'no';
-  // The status also shows a remote signer's key. A holder that has only lost its socket must still
-  // fail over.
-  const { stateDir } = config.paths;
-  const isProtected = readMarker(stateDir) === null && readHighestTerm(stateDir) > 0;
-  if (isProtected && found?.signerAddress === node.socket) return 'no';
-  // A node that is down gives no status, which is an ordinary result here.
-  const status = await readNodeStatus(node, clock.timeout(requestMs)).catch(() => null);
-  const loadedKey = status?.validator_info?.pub_key.value;
-  if (loadedKey !== undefined) return loadedKey === node.publicKey ? 'yes' : 'no';
-  return home !== null && ['', node.socket].includes(home.signerAddress) ? 'no' : 'unknown';
-};
-
-export const hasOwnKey = async (options: OwnKeyOptions): Promise<boolean> => {
-  const { chain, paths } = options.config;
-  const marker = readMarker(paths.stateDir);
-  if (chain.kind !== 'cometbft' || marker === 'handed-back') return marker !== null;
-  const result = await checkCometbft(options);
-  return result === 'unknown' ? marker !== null : result === 'yes';
-};
-
-/** Like `hasOwnKey`, and keeps the result for times when the node is down. */
-export const updateMarker = async (options: OwnKeyOptions): Promise<boolean> => {
-  const { stateDir } = options.config.paths;
-  const isOwn = await hasOwnKey(options);
-  const marker = readMarker(stateDir);
-  if (isOwn && marker === null) writeMarker(stateDir, 'found');
-  if (!isOwn && marker === 'found') removeMarker(stateDir);
-  return isOwn || marker === 'handed-back';
+/** Why the guard may only observe, or null. An unknown result changes nothing on a bound node. */
+const toDistress = (marker: Marker | null, { state, unknown }: Inventory): Distress | null => {
+  if (state === 'own' || marker === 'found' || marker === 'handed-back') return ownKey;
+  if (marker === null) return null;
+  if (unknown === null) return notHandedOver;
+  return { code: 'KeyUnknown', message: `${unknown.cause}. ${unknown.fix}` };
 };
 
 interface FollowOptions {
+  readonly getGate: () => GateState;
   readonly isHealthy: () => boolean;
   readonly write: (found: KeyFiles) => Promise<void>;
-  /** The validator has gained or lost its own key, so another kind of guard must run. */
+  /** Another kind of guard must run. */
   readonly onChange: () => void;
 }
 
 export interface OwnKeyFollower {
-  readonly atStart: boolean;
+  /** With what the client's own settings add. */
+  readonly config: GuardConfig;
+  readonly observes: boolean;
+  readonly getDistress: () => Distress | null;
   /** Rejects if the validator can sign without its guard. */
   readonly requireNone: () => Promise<void>;
   /** Reports the node's key files, and watches for a change, until the signal aborts. */
   readonly run: (options: FollowOptions, signal: AbortSignal) => Promise<void>;
 }
 
-/** @param options `hasMachine` is false in a drill, which must not search its host. */
-export const followOwnKey = async (options: {
-  readonly config: GuardConfig;
-  readonly clock: Clock;
-  readonly units: Parameters<typeof inspectUnitLaunch>[0];
-  readonly hasMachine: boolean;
+interface FollowerHost extends InventoryHost {
+  readonly stopValidator: () => Promise<void>;
   readonly log: (message: string) => void;
-}): Promise<OwnKeyFollower> => {
-  const { config, clock, units, hasMachine, log } = options;
-  // Kept, because `requireNone` runs during a failover.
-  let launch: UnitLaunch | undefined;
-  const refresh = async (): Promise<UnitLaunch> => {
-    launch = await inspectUnitLaunch(units, config.unit);
-    return launch;
-  };
-  const cached = { config, clock, launch: async () => launch ?? refresh() };
-  const check = async (read: typeof hasOwnKey): Promise<boolean> =>
-    hasMachine ? read(cached) : readMarker(config.paths.stateDir) !== null;
-  const atStart = await check(updateMarker);
+}
+
+const requireNoDistress = (distress: Distress | null): void => {
+  if (distress) throw new Error(formatDistress(distress));
+};
+
+/** A drill has no machine of its own, and must not search its host. */
+export const followMarker = (config: GuardConfig): OwnKeyFollower => {
+  const getDistress = (): Distress | null => readMarker(config.paths.stateDir) && ownKey;
   return {
-    atStart,
+    config,
+    observes: getDistress() !== null,
+    getDistress,
+    requireNone: async () => requireNoDistress(getDistress()),
+    run: async () => undefined,
+  };
+};
+
+/** Keeps the result for times when there is none, and keeps a bound client with a key stopped. */
+const applyInventory = async (host: FollowerHost, inventory: Inventory): Promise<void> => {
+  const { stateDir } = host.config.paths;
+  const { state } = inventory;
+  const { isBound } = getClientSetup(host.config);
+  const marker = readMarker(stateDir);
+  const record = readRecord(stateDir);
+  const isHandUnderWay =
+    record !== null && (marker === 'handed-back' || record.plan?.isFinished === false);
+  if (marker === null && isBound) {
+    setStartBlocked(stateDir, state === 'own');
+    if (state !== 'own') return;
+    await host.stopValidator();
+    await rememberOwnSetup(host, inventory);
+  } else if (isHandUnderWay) return;
+  else if (state === 'own') {
+    if (marker === null || marker === 'unbound') writeMarker(stateDir, 'found');
+    await rememberOwnSetup(host, inventory);
+  } else if (state === 'none' && marker !== null && marker !== 'handed-back') {
+    if (!isBound) {
+      // The operator has pointed the node at its guard by hand.
+      ownSetupFile.remove(stateDir);
+      removeMarker(stateDir);
+    } else if (marker === 'found') writeMarker(stateDir, 'unbound');
+  }
+};
+
+export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> => {
+  const { config, clock, log } = host;
+  const { stateDir } = config.paths;
+  const { isBound, completeChain } = getClientSetup(config);
+  let inventory = await takeInventory(host);
+  const apply = (): Promise<void> =>
+    applyInventory(host, inventory).catch(logAndReturn('Applying the key inventory', undefined));
+  await apply();
+  let distress = toDistress(readMarker(stateDir), inventory);
+  const observes = distress !== null;
+  // systemd removes the key folder with the guard. Otherwise the driver takes care of it.
+  const keyFolder = observes ? new KeyFolder(config.paths) : null;
+  let changed = new AbortController();
+
+  const update = async ({ getGate, isHealthy, onChange }: FollowOptions): Promise<void> => {
+    const before = inventory;
+    inventory = await takeInventory(host);
+    // The guard may have imported its key while the disk was read.
+    if (inventory.state === 'own' && before.state !== 'own') inventory = await takeInventory(host);
+    // A holder keeps signing. But a CometBFT node that signs on its own has left its guard.
+    const maySwitch = observes || getGate() !== 'open' || (!isBound && !isHealthy());
+    if (maySwitch) await apply();
+    distress = toDistress(readMarker(stateDir), inventory);
+    if (
+      !isDeepStrictEqual(summarizeInventory(config, before), summarizeInventory(config, inventory))
+    ) {
+      changed.abort();
+    }
+    if (!maySwitch || observes === (distress !== null)) return;
+    log(`The validator ${observes ? 'no longer has' : 'has'} its own key. Restarting.`);
+    onChange();
+  };
+
+  const follow = async (options: FollowOptions, signal: AbortSignal): Promise<void> => {
+    let updatedMs = clock.monotonicMs();
+    for (;;) {
+      await clock.sleep(tickMs, signal).catch(() => undefined);
+      keyFolder?.preserveForeign();
+      if (signal.aborted) return;
+      const isSettled = distress === null && options.isHealthy();
+      if (isSettled && elapsedMs(updatedMs, clock.monotonicMs()) < settledMs) continue;
+      await update(options);
+      updatedMs = clock.monotonicMs();
+    }
+  };
+
+  return {
+    config: { ...config, chain: completeChain?.(inventory) ?? config.chain },
+    observes,
+    // An observer never reports that all is well, not even just before it restarts.
+    getDistress: () => distress ?? (observes ? notHandedOver : null),
     requireNone: async () => {
-      if (atStart || (await check(hasOwnKey))) throw new Error(`OwnKey: ${ownKey.message}`);
+      // This runs during a failover, so it does not ask systemd or a container runtime again.
+      const current = await takeInventory({
+        ...host,
+        launch: async () => inventory.context.launch,
+      });
+      requireNoDistress(observes ? ownKey : toDistress(readMarker(stateDir), current));
     },
-    run: async ({ isHealthy, write, onChange }, signal) => {
-      const search = async (): Promise<KeyFiles> => searchKeyFiles(config, await refresh());
-      // A CometBFT node that signs on its own does not listen for its guard, which is a distress.
-      const hasChanged = async (): Promise<boolean> =>
-        !isHealthy() && (await check(updateMarker)) !== atStart;
-      const restartOnChange = async (): Promise<void> => {
-        if (!(await waitForChange(clock, hasChanged, signal))) return;
-        log(`The validator ${atStart ? 'no longer has' : 'has'} its own key. Restarting.`);
-        onChange();
+    run: async (options, signal) => {
+      const search = (): Promise<KeyFiles> => {
+        changed = new AbortController();
+        return searchKeyFiles(config, inventory);
       };
-      if (!hasMachine) return;
-      await Promise.all([watchKeyFiles({ clock, search, write }, signal), restartOnChange()]);
+      const sleep: Clock['sleep'] = (lengthMs) =>
+        clock.sleep(lengthMs, AbortSignal.any([signal, changed.signal]));
+      await Promise.all([
+        watchKeyFiles({ clock: { sleep }, search, write: options.write }, signal),
+        follow(options, signal),
+      ]);
     },
   };
 };

@@ -1,12 +1,14 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { findNodeHome, type NodeHome } from '../../chains/cometbft/node-home.ts';
 import { getChain } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
 import { setSignerAddress } from './cometbft.ts';
+import { closeRecord } from './files.ts';
+import { takeInventory } from './inventory.ts';
 import { searchKeyFiles } from './key-search.ts';
-import { getGuardUnit, removeDropIn, type NodeMachine } from './machine.ts';
-import { getKeptFolder, readRecord, type HandOverRecord } from './record.ts';
+import { getGuardUnit, removeDropIns, type NodeMachine } from './machine.ts';
+import { isReversible, readRecord, type HandOverRecord } from './record.ts';
 
 /**
  * For `install.sh --uninstall`: a standby that never had the key goes back to what it was before its
@@ -33,15 +35,16 @@ const requireKeyless = async (
   requireNoTerm(machine);
   if (config.custody === 'gate')
     throw mayHaveKey('with custody gate no lease shows who had the key');
-  if (record && (record.files.length > 0 || (record.signerAddress ?? '') !== '')) {
+  if (record && (record.files.length > 0 || isReversible(record))) {
     throw mayHaveKey('this node had a signer of its own before its hand-over');
   }
-  const launch = await machine.launch();
-  const { files, searched, isComplete } = await searchKeyFiles(config, launch);
-  if (files.length > 0 || searched.length === 0 || !isComplete) {
+  const inventory = await takeInventory(machine);
+  const { launch, home: named } = inventory.context;
+  const { files, searched, isComplete } = await searchKeyFiles(config, inventory);
+  if (inventory.state !== 'none' || files.length > 0 || searched.length === 0 || !isComplete) {
     throw mayHaveKey('a copy of the key cannot be ruled out on this node');
   }
-  const home = config.chain.kind === 'cometbft' ? findNodeHome(launch, record?.home) : null;
+  const home = config.chain.kind === 'cometbft' ? findNodeHome(launch.next, named) : null;
   // Without a record, the installer must have changed nothing but the drop-in.
   const isKnown =
     config.chain.kind === 'cometbft'
@@ -63,10 +66,8 @@ export const releaseStandby = async (machine: NodeMachine): Promise<void> => {
   // While the drop-ins are there, so that systemd removes the socket's folder that it created.
   if (record) await systemctl('stop', unit);
   if (home && record) setSignerAddress(home, '');
-  removeDropIn(machine, 'baton.conf');
-  removeDropIn(machine, 'baton-socket.conf');
-  await systemctl('daemon-reload');
+  await removeDropIns(machine);
   if (record?.wasEnabled) await systemctl('enable', unit);
   if (record?.wasRunning) await systemctl('start', unit);
-  rmSync(getKeptFolder(paths.stateDir), { recursive: true, force: true });
+  if (record) closeRecord(paths.stateDir, record);
 };

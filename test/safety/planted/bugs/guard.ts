@@ -562,7 +562,11 @@ export const guardBugs: readonly Bug[] = [
     name: 'handed-back-with-an-old-state',
     story: 'The hand-back trusts the exported state, although the lease shows later votes.',
     edits: [
-      edit('guard/hand-over/hand-back.ts', 'known.reduce(maxWatermark, exported)', 'exported'),
+      edit(
+        'guard/hand-over/hand-back.ts',
+        'known.reduce(maxWatermark, readGuardWatermark(machine))',
+        'readGuardWatermark(machine)',
+      ),
     ],
     catchers: [test('guard/hand-over/hand-over.test.ts')],
   },

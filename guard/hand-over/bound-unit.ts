@@ -1,0 +1,93 @@
+import { basename, join } from 'node:path';
+import { readClientFile } from '../../adapters/os/client-files.ts';
+import { getChain } from '../../chains/registry.ts';
+import { refuse } from '../../chains/transfer.ts';
+import { BatonError } from '../../core/errors.ts';
+import type { ClientSetup } from './client-setup.ts';
+import { getGuardUnit, writeDropIn, type NodeMachine } from './machine.ts';
+import { readMarker } from './marker.ts';
+import type { HandOverRecord } from './record.ts';
+import { putLink } from './replace.ts';
+
+/** Every client but CometBFT runs only as long as its guard. */
+
+const killProperties = { KillMode: /^(control-group|mixed)$/, SendSIGKILL: /^yes$/ };
+
+/** @returns the first effective value that differs, as NAME=VALUE. */
+const findMismatch = async (
+  { config, property }: NodeMachine,
+  expected: Readonly<Record<string, RegExp>>,
+): Promise<string | undefined> => {
+  for (const [name, pattern] of Object.entries(expected)) {
+    const value = await property(config.unit, name);
+    if (!pattern.test(value)) return `${name}=${value}`;
+  }
+  return undefined;
+};
+
+/** A daemon keeps its settings: its one key file becomes a link to the guard's key. */
+const linkDaemonKey = (
+  { config, print }: NodeMachine,
+  { files, links = [] }: HandOverRecord,
+): void => {
+  const [file] = files;
+  if (file === undefined || files.some(({ path }) => path !== file.path)) return;
+  const target = join(config.paths.keyDir, 'key');
+  for (const place of [file, ...links]) putLink(config.paths.stateDir, place, target);
+  print(`${file.path} is now a link to ${target}, where the guard puts the key.`);
+};
+
+export const boundSetup: ClientSetup = {
+  isBound: true,
+
+  plan: async (machine, { context }) => {
+    const { unit } = machine.config;
+    const setting = await findMismatch(machine, killProperties);
+    if (setting !== undefined) {
+      throw refuse(
+        `${unit} has ${setting}, so a process could outlive its stop`,
+        'Remove that setting, run systemctl daemon-reload, and then this command again.',
+      );
+    }
+    const laterDropIns = context.launch.files.filter(
+      (file) => /service\.d\/[^/]+\.conf$/.test(file) && basename(file) > 'baton.conf',
+    );
+    for (const file of laterDropIns) {
+      const line = /^\s*(Restart\s*=(?!\s*no\s*$)|Timeout(Stop)?Sec\s*=(?!\s*2s?\s*$)).*/m.exec(
+        readClientFile(file) ?? '',
+      );
+      if (line === null) continue;
+      throw refuse(
+        `${file} sets ${line[0].trim()}, which would override baton.conf`,
+        'Remove the line, or rename the file to sort before baton.conf.',
+      );
+    }
+    return {};
+  },
+
+  isConnected: ({ config }) => readMarker(config.paths.stateDir) === null,
+
+  connect: async (machine, _, record) => {
+    const { config, systemctl } = machine;
+    const { unit } = config;
+    if (config.chain.kind === 'systemd') linkDaemonKey(machine, record);
+    writeDropIn(machine, 'baton.conf', machine.readDropIn());
+    await systemctl('daemon-reload');
+    const guard = new RegExp(`(^| )${getGuardUnit(config)}( |$)`);
+    const binding = { Restart: /^no$/, TimeoutStopUSec: /^2s$/, BindsTo: guard, After: guard };
+    const setting = await findMismatch(machine, { ...killProperties, ...binding });
+    if (setting !== undefined) {
+      throw new BatonError('SetupFailed', `${unit} has ${setting} despite baton.conf`, {
+        fix: `Remove what overrides it (systemctl cat ${unit}), and run this again. The validator is stopped.`,
+      });
+    }
+    if (getChain({ id: config.validator, chain: config.chain }).standbyRuns !== true) {
+      await systemctl('disable', unit);
+    }
+  },
+
+  planWayBack: async (_, { options }) => {
+    if (options.keyFiles.length === 0) return () => undefined;
+    throw refuse('with --hand-back, --key-file is only for CometBFT', 'Leave it out.');
+  },
+};

@@ -1,0 +1,27 @@
+import type { ChainConfig } from '../../core/config/config.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { Inventory } from './inventory.ts';
+import type { HandOptions, NodeMachine } from './machine.ts';
+import type { HandOverRecord } from './record.ts';
+
+export interface WayBackInput {
+  readonly inventory: Inventory;
+  readonly record: HandOverRecord;
+  readonly lease: Lease | undefined;
+  readonly options: HandOptions;
+}
+
+/** How the hand-over ties a client's unit to its guard. */
+export interface ClientSetup {
+  /** Whether the unit stops with its guard. */
+  readonly isBound: boolean;
+  /** Fills in what the guard's file leaves at its default, from the client's own settings. */
+  readonly completeChain?: (inventory: Inventory) => ChainConfig;
+  /** Refuses what would make `connect` fail. @returns what the way back must know. */
+  plan(machine: NodeMachine, inventory: Inventory): Promise<Partial<HandOverRecord>>;
+  isConnected(machine: NodeMachine, inventory: Inventory): boolean;
+  /** The client is stopped, and its key has moved. */
+  connect(machine: NodeMachine, inventory: Inventory, record: HandOverRecord): Promise<void>;
+  /** Refuses, or returns what undoes `connect` once the sign state and the kept files are back. */
+  planWayBack(machine: NodeMachine, input: WayBackInput): Promise<() => void>;
+}
