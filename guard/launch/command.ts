@@ -99,6 +99,7 @@ export const toGap = (error: unknown, summary: string): Obstacle => ({
   fix: 'Correct that, or start the client with a plain command in ExecStart.',
 });
 
-export const removeDuplicates = <T>(items: readonly T[]): T[] => [
-  ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
-];
+export const removeDuplicates = <T>(
+  items: readonly T[],
+  toKey = (item: T): unknown => item,
+): T[] => [...new Map(items.map((item) => [JSON.stringify(toKey(item)), item])).values()];

@@ -113,6 +113,7 @@ describe('scripts', () => {
     'cd "$(dirname "$(readlink -f "$0")")" || exit; . ./vars; client $A "$PWD"',
     'D="$(cd -- "$(dirname "${BASH_SOURCE[0]}")" &>/dev/null && pwd)"; client $D',
     '[ -f ~/none ] && . ~/none; [[ -f ~/vars && -z $A ]] && source ~/vars; inner.sh c',
+    'if [ -d ~/sbin ]; then PATH=~/sbin:$PATH; fi; case $- in *i*) client no;; esac; client a',
     'set -a; . ~/vars; set +a; B=2 bash ~/bin/inner.sh',
     'if [ "$1" = no ]; then client a; elif ! test -z "$2"; then client b; else client c; fi',
     'while [ $# -gt 0 ]; do case $1 in o*|x) A=1;; *) B=$1;; esac; shift; done; client $A $B',

@@ -36,6 +36,12 @@ const unreadUnit: Command = {
   mounts: [{ target: '/', source: '/' }],
 };
 
+/** A profile extends PATH under several conditions, which does not make several clients. */
+const withoutPath = (command: Command): Command => ({
+  ...command,
+  environment: { ...command.environment, PATH: '' },
+});
+
 const readUnitState = async (unit: string, host: LaunchHost): Promise<UnitState> => {
   const [shown, status] = await Promise.all([
     host.systemctl('show', '-p', 'Id,FragmentPath,DropInPaths,MainPID,InvocationID', unit),
@@ -76,7 +82,7 @@ const inspect = async (
     });
   }
   const next: Invocation[] = [];
-  for (const command of removeDuplicates(commands)) {
+  for (const command of removeDuplicates(commands, withoutPath)) {
     if (runtimes.test(basename(command.args[0] ?? ''))) await containers.readCall(command);
     else next.push(toInvocation(command));
   }
