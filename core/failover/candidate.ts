@@ -1,4 +1,4 @@
-import { nodeName, type ValidatorConfig } from '../config/config.ts';
+import { nodeName } from '../config/config.ts';
 import { findReleaseObstacle } from '../guard/own-key.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
