@@ -113,13 +113,19 @@ const findOverride = (command: Invocation, setting: string): string | undefined 
     name.endsWith(`_${setting.toUpperCase().replace('.', '_')}`),
   )?.[1];
 
+/** Takes a port, a URL, or a listen address such as `tcp://0.0.0.0:14957`. */
+export const toRpcUrl = (text: string): string => {
+  const [, host = '', port] = /^(?:tcp:\/\/)?(?:([^/,]*):)?(\d+)(?:,.*)?$/.exec(text) ?? [];
+  if (port === undefined) return text;
+  return `http://${['', '0.0.0.0', '[::]'].includes(host) ? '127.0.0.1' : host}:${port}`;
+};
+
 const findRpc = (command: Invocation, text: string): string | null => {
   const [, table = ''] = text.split(/^[ \t]*\[rpc\][^\n]*\n/m);
   const address =
     findOverride(command, 'rpc.laddr') ?? readSetting(splitAtFirstTable(table)[0], 'laddr');
-  const [, host = '', port] = /^tcp:\/\/([^,$]*):(\d+)/.exec(address ?? '') ?? [];
-  if (port === undefined || command.image !== null) return null;
-  return `http://${['', '0.0.0.0', '[::]'].includes(host) ? '127.0.0.1' : host}:${port}`;
+  const url = toRpcUrl(address ?? '');
+  return command.image === null && /^http:[^$]+$/.test(url) ? url : null;
 };
 
 const readHome = (command: Invocation, given: string | undefined): NodeHome | null => {

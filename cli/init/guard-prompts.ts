@@ -1,3 +1,4 @@
+import { toRpcUrl } from '../../chains/cometbft/node-home.ts';
 import { z } from 'zod';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { node as ethereum } from '../../chains/ethereum/config.ts';
@@ -13,7 +14,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { companions, feeRecipients, socket, unitAnswer, type InstallAnswers } from './answers.ts';
 import { proposeSocket, proposeUnit, type GuardSettings } from './guard-settings.ts';
 import type { LookupDeps } from './lookup.ts';
-import { findLocalRpc, toRpcUrl } from './node-rpc.ts';
+import { findLocalRpc } from './node-rpc.ts';
 import { prompt, splitList, type Question, type Terminal } from './terminal.ts';
 
 /** Asks what the guards must know about the software on the nodes. */

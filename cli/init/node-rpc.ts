@@ -4,17 +4,11 @@ import { parse as parseToml } from 'smol-toml';
 import { z } from 'zod';
 import { readClientFile } from '../../adapters/os/client-files.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
+import { toRpcUrl } from '../../chains/cometbft/node-home.ts';
 
 /** The address at which a guard reaches its own node. */
 
 const rpcSettings = z.object({ rpc: z.object({ laddr: z.string().startsWith('tcp://') }) });
-
-/** Takes a port, a URL, or a listen address such as `tcp://0.0.0.0:14957`. */
-export const toRpcUrl = (text: string): string => {
-  const [, host = '', port] = /^(?:tcp:\/\/)?(?:([^/,]*):)?(\d+)(?:,.*)?$/.exec(text) ?? [];
-  if (port === undefined) return text;
-  return `http://${['', '0.0.0.0', '[::]'].includes(host) ? '127.0.0.1' : host}:${port}`;
-};
 
 /** Reads CometBFT's config.toml, in case init runs on a node. `gaiad` has its home in ~/.gaia. */
 export const findLocalRpc = (unit: string): { file: string; url: string } | undefined => {
