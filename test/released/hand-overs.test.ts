@@ -3,8 +3,11 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { keyFiles } from '../../core/guard/key-files.ts';
+import { handBack } from '../../guard/hand-over/hand-back.ts';
+import { handOver } from '../../guard/hand-over/hand-over.ts';
 import { readMarker } from '../../guard/hand-over/marker.ts';
 import { readRecord } from '../../guard/hand-over/record.ts';
+import { openFakeMachine } from '../support/fake-machine.ts';
 import { storedHandOvers, unpackHandOver } from './hand-overs.ts';
 
 describe.each(storedHandOvers)('a hand-over of d2b13393: $chain, $stage', (stored) => {
@@ -19,6 +22,26 @@ describe.each(storedHandOvers)('a hand-over of d2b13393: $chain, $stage', (store
     });
     expect(existsSync(keyFile)).toBe(!isMoved);
     expect(readFileSync(record?.files[0]?.kept ?? keyFile, 'utf8')).toBe(key);
+  });
+
+  test.each(['finished first', 'undone at once'])('it can be %s', async (way) => {
+    const { config, root, command, keyFile, key } = unpackHandOver(stored);
+    const { machine, setCommand } = openFakeMachine(config, root);
+    // The sample's command has only the flags that its release read.
+    setCommand(stored.chain === 'solana' ? `${command} --vote-account ${'1'.repeat(32)}` : command);
+    if (way === 'finished first') {
+      // Only the stopped process knew this file.
+      const isUnrecorded = stored.stage === 'recorded' && stored.chain !== 'cometbft';
+      if (isUnrecorded) {
+        await expect(handOver(machine, { keyFiles: [] })).rejects.toMatchObject({
+          code: 'GuardRefused',
+        });
+      }
+      await handOver(machine, { keyFiles: isUnrecorded ? [keyFile] : [] });
+      expect([existsSync(keyFile), readMarker(config.paths.stateDir)]).toEqual([false, null]);
+    }
+    await handBack(machine, { keyFiles: [] });
+    expect(readFileSync(keyFile, 'utf8')).toBe(key);
   });
 
   test('its marker stays until it is finished', () => {

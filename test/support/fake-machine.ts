@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path';
 import { runCommand } from '../../adapters/os/commands.ts';
 import type { Invocation } from '../../chains/launch.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import type { GuardConfig } from '../../guard/config.ts';
 import type { NodeMachine } from '../../guard/hand-over/machine.ts';
 import { readMarker, writeMarker } from '../../guard/hand-over/marker.ts';
 import { makeReport } from './core.ts';
@@ -18,22 +19,14 @@ import { makeInvocation, makeLaunch } from './launch.ts';
 import { tempDirForTest } from './temp-dir.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** A prepared node in a folder, with a fake systemd. The rig runs the same on a real one. */
-export const createFakeMachine = (
-  getChain: (dir: string) => object,
-  dir = tempDirForTest('hand-over-'),
-) => {
+/** A node whose files are in a folder, with a fake systemd. The rig runs the same on a real one. */
+export const openFakeMachine = (config: GuardConfig, dir: string) => {
   const write = (name: string, text: string): void => {
     mkdirSync(dirname(join(dir, name)), { recursive: true });
     writeFileSync(join(dir, name), text);
   };
   const read = (name: string): string => readFileSync(join(dir, name), 'utf8');
-  const stateDir = join(dir, 'state');
-  const config = makeGuardConfig({
-    paths: { keyDir: join(dir, 'keys'), stateDir },
-    chain: getChain(dir),
-  });
-  writeMarker(stateDir, 'found');
+  const { stateDir } = config.paths;
   const unitFile = `units/${config.unit}`;
   const readCommand = (): Invocation => makeInvocation(read(unitFile), { userHome: dir });
   const state = {
@@ -122,4 +115,12 @@ export const createFakeMachine = (
   };
   const setCommand = (command: string): void => write(unitFile, command);
   return { dir, config, clock, machine, state, write, read, setCommand, startClient, snapshot };
+};
+
+/** A prepared node without any files. */
+export const createFakeMachine = (getChain: (dir: string) => object) => {
+  const dir = tempDirForTest('hand-over-');
+  const paths = { keyDir: join(dir, 'keys'), stateDir: join(dir, 'state') };
+  writeMarker(paths.stateDir, 'found');
+  return openFakeMachine(makeGuardConfig({ paths, chain: getChain(dir) }), dir);
 };

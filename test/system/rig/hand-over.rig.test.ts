@@ -298,9 +298,14 @@ describe('a daemon of kind systemd', () => {
     await sh(
       `mkdir -p $(dirname ${override}); printf '[Service]\\nRestart=always\\n' >${override}`,
     );
-    expect(await node.install(handOver)).toMatch(/Restart of daemon.service.*exit 3$/s);
+    expect(await node.install(handOver)).toMatch(/zz.conf sets Restart=always.*exit 4$/s);
+    expect(await readUnit()).toBe('active enabled');
+    // A folder in the place of Baton's drop-in fails the step that writes it.
+    const blocker = '/etc/systemd/system/daemon.service.d/baton.conf.new';
+    await sh(`rm ${override}; mkdir ${blocker}`);
+    expect(await node.install(handOver)).toMatch(/exit 3$/);
     expect(await node.install('--uninstall')).toMatch(/was interrupted.*exit 4$/s);
-    expect(await sh(`rm ${override}; cat /var/lib/baton/hub-2/own-key`)).toBe('found');
+    expect(await sh(`rmdir ${blocker}; cat /var/lib/baton/hub-2/own-key`)).toBe('found');
     expect(await node.install(handOver)).toMatch(/Handed over.*exit 0$/s);
     expect(await readUnit()).toBe('inactive disabled baton-guard@hub-2.service');
     expect(await sh('readlink /srv/daemon/key')).toBe('/run/baton/hub-2/key');
@@ -315,9 +320,12 @@ describe('a daemon of kind systemd', () => {
     expect(await sh('cat /srv/daemon/key; ls /var/lib/baton/hub-2/hand-over')).toBe('secret');
   });
 
-  test('is stopped and bound by --stop', async () => {
+  test('is stopped and bound by --stop, and cannot start while it has its own key', async () => {
     expect(await node.install('--config /files/hub-2.json --stop')).toMatch(/exit 0$/);
     expect(await readUnit()).toBe('inactive disabled baton-guard@hub-2.service');
+    await expect.poll(node.readReport, soon).toMatchObject(ownKey);
+    expect(await sh('systemctl start daemon; systemctl is-active daemon')).toBe('inactive');
+    await sh('mv /srv/daemon/key /root/key');
     await expect.poll(node.readReport, soon).toMatchObject({ distress: null });
   });
 });
@@ -334,4 +342,22 @@ test('an installation by hand stops and binds a running daemon, unless it is tol
   expect(await sh('systemctl is-active other; systemctl show -p BindsTo --value other')).toBe(
     'inactive\nbaton-guard@hub-3.service',
   );
+});
+
+test('a stopped daemon is left alone until the operator has named its key', async () => {
+  writeConfig('hub-4', 'idle.service', {
+    ...{ kind: 'systemd', readinessCommand: ['true'], healthCommand: ['true'] },
+    ...{ watermarkCommand: null, stateCheckCommand: null },
+  });
+  await sh(`printf '[Service]\\nExecStart=/bin/sleep 9999\\n' >/etc/systemd/system/idle.service
+    echo secret >/srv/idle.key; systemctl daemon-reload`);
+  const node = onNode(validatorId.parse('hub-4'), 'idle.service');
+  expect(await node.install('--config /files/hub-4.json --keep-running')).toMatch(
+    /only reports.*\nexit 0$/,
+  );
+  await expect.poll(node.readKeyFiles, soon).toMatchObject({ inventory: { state: 'unknown' } });
+  expect(await node.install('--key-file /srv/typo')).toMatch(/not exist.*exit 4$/s);
+  expect(await node.install('--key-file /srv/idle.key')).toMatch(/exit 0$/);
+  await expect.poll(node.readKeyFiles, soon).toMatchObject({ inventory: { state: 'own' } });
+  await expect.poll(node.readReport, soon).toMatchObject(ownKey);
 });
