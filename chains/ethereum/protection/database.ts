@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { asFolderOwner, writeOwned } from '../../../adapters/os/owned-files.ts';
 import type { TransferContext } from '../../transfer.ts';
 import { getBackfillRange, messagesUpTo } from '../backfill.ts';
-import { parseNode } from '../config.ts';
+import { maxKeys, parseNode } from '../config.ts';
 import { writeMessages } from '../interchange.ts';
 import { findOwnership, provideFolder, readExport, type ProtectionRecord } from './record.ts';
 
@@ -70,6 +70,7 @@ export const openDatabase = (place: DatabasePlace, context: TransferContext): Pr
   /** @returns the end of the output if the command fails, and otherwise null. */
   const run = async (action: 'export' | 'import'): Promise<string | null> => {
     mkdirSync(context.keptFolder, { recursive: true, mode: 0o700 });
+    context.print(`Running ${client}'s slashing protection ${action}.`);
     // Progress bars for many keys exceed the limit on a program's output.
     const command = ['sh', '-c', 'exec "$@" >"$0" 2>&1', log, ...commands[action]];
     const { exitCode } = await context.run(command, { timeoutMs: commandMs });
@@ -95,7 +96,8 @@ export const openDatabase = (place: DatabasePlace, context: TransferContext): Pr
       });
     },
     async raise(behind, floor) {
-      const range = getBackfillRange(publicKeys.length, slotsPerEpoch);
+      // The shortest range, because Prysm syncs each block to disk while the validator is down.
+      const range = getBackfillRange(maxKeys, slotsPerEpoch);
       const messages = new Map(
         [...behind].map(([key, history]) => [key, messagesUpTo(history, floor, range)]),
       );
