@@ -84,7 +84,7 @@ export interface Driver {
   demote(signal: AbortSignal): Promise<void>;
   /**
    * The last duty that may have been signed, or null if it is not known exactly. Called after
-   * `demote`.
+   * `demote`, or at any time if the guard is the signer.
    */
   watermark(): Promise<Watermark | null>;
   /** True if a duty was signed earlier and its record is lost. */

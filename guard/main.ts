@@ -56,6 +56,7 @@ import { loadPrivateKey } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
 import { isDrill, requireSafeMachine } from './preflight.ts';
 import { createCommandRunner } from './programs.ts';
+import type { GuardOptions } from './options.ts';
 import { Reporter } from './reporter.ts';
 import { restart } from './restart.ts';
 import { ServiceNotify } from './systemd-notify.ts';
@@ -220,8 +221,12 @@ const createSharedParts = (
   });
   const wakeWatch = (report: NodeReport): Promise<void> =>
     records.journal.sendWakeUp(report, timeout());
+  const publishLastDuty: GuardOptions['publishLastDuty'] = isGuardSigner(config)
+    ? (report, duty) => records.writeLastDuty(report, duty, timeout())
+    : undefined;
   return {
     caller,
+    publishLastDuty,
     table,
     lease,
     keys,
@@ -241,8 +246,8 @@ const createLeaseGuard = (
   notify: ServiceNotify,
   { createDriver, ...lifecycle }: Lifecycle & { createDriver: (options: DriverOptions) => Driver },
 ): Runnable => {
-  const { lease, keys, state, watchdog, reporter, wakeWatch, withClientWatch, unit, signingUnit } =
-    createSharedParts(config, notify, lifecycle);
+  const parts = createSharedParts(config, notify, lifecycle);
+  const { lease, keys, state, watchdog, reporter, withClientWatch, unit, signingUnit } = parts;
   const { peers } = config;
   const guard = new Guard({
     config,
@@ -257,7 +262,8 @@ const createLeaseGuard = (
       }),
     clock: systemClock,
     reporter,
-    wakeWatch,
+    wakeWatch: parts.wakeWatch,
+    publishLastDuty: parts.publishLastDuty,
     log,
     unit: signingUnit,
     requireNoOwnKey: lifecycle.ownKey.requireNone,

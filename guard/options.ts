@@ -3,6 +3,7 @@ import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import type { GuardConfig } from './config.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import type { Peers } from './peers/peers.ts';
@@ -24,6 +25,8 @@ export interface GuardOptions {
   readonly reporter: Reporter;
   /** Signals Watch to probe this validator now. */
   readonly wakeWatch?: (report: NodeReport) => Promise<void>;
+  /** Shows commands whether the chain's signatures are this node's. Only if the guard is the signer. */
+  readonly publishLastDuty?: ((report: NodeReport, duty: Watermark) => Promise<void>) | undefined;
   /** Records on disk that this node holds the term, before its first signature. */
   readonly persistTerm?: (term: Term) => void;
   readonly driver: (maySign: () => boolean) => Driver;

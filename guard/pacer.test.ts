@@ -126,3 +126,15 @@ describe('waking Watch', () => {
     });
   });
 });
+
+test('a holder publishes its last duty once for each wake-up signal', async () => {
+  const published: unknown[] = [];
+  const publishLastDuty = async (_: unknown, duty: unknown) => void published.push(duty);
+  await withGuard({ publishLastDuty }, async (harness) => {
+    await harness.during(40_000);
+    harness.driver.mark = { kind: 'consensus', height: 140, round: 0, step: 3 };
+    harness.lease = makeLease({ call: '0123456789abcdef' });
+    await harness.during(40_000);
+    expect(published).toEqual([harness.driver.mark]);
+  });
+});

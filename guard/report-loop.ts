@@ -19,7 +19,7 @@ const healthPollMs = 500;
 
 interface ReportedGuard {
   readonly options: GuardOptions;
-  readonly driver: Pick<Driver, 'health'>;
+  readonly driver: Pick<Driver, 'health' | 'watermark'>;
   readonly pacer: Pacer;
   isOpen(): boolean;
   isHolder(): boolean;
@@ -46,6 +46,13 @@ const updateLostTermDistress = ({ reporter, config }: GuardOptions): void => {
     const message = `this node gave up its term, because its watermark lacks some signatures. Next: baton failover ${config.validator}`;
     reporter.distress = { code, message };
   } else if (reporter.distress?.code === code) reporter.distress = null;
+};
+
+const publishLastDuty = async ({ options, driver }: ReportedGuard): Promise<void> => {
+  const report = options.reporter.lastReport;
+  if (!options.publishLastDuty || !report?.signing) return;
+  const duty = await driver.watermark();
+  if (duty) await options.publishLastDuty(report, duty);
 };
 
 export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): Promise<void> => {
@@ -78,11 +85,15 @@ export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): 
     const intervalMs = pacer.getReportIntervalMs(holds, failed);
     const isDue =
       health.wantsReport === true || elapsedMs(lastMs, clock.monotonicMs()) >= intervalMs;
-    if (pacer.takeReportRequest() || needsProof || state !== lastState || isDue) {
+    const isRequested = pacer.takeReportRequest();
+    if (isRequested || needsProof || state !== lastState || isDue) {
       lastState = state;
       lastMs = clock.monotonicMs();
       failed = !(await guard.tryReport());
       if (failed && !reporter.isAwaitingTakeover) pacer.onFailure();
+    }
+    if (isRequested) {
+      publishLastDuty(guard).catch(logAndReturn('Publishing the last duty', undefined));
     }
     // After the report, which Watch reads first. A lost signal only costs time.
     if (wakesWatch && reporter.lastReport) {

@@ -211,6 +211,7 @@ export const withGuard = async (
     peers?: GuardOptions['peers'];
     unit?: GuardOptions['unit'];
     requireNoOwnKey?: () => Promise<void>;
+    publishLastDuty?: GuardOptions['publishLastDuty'];
     lease?: Lease;
     /** A real driver, in place of `harness.driver`. */
     createDriver?: (clock: VirtualClock) => Driver;
@@ -292,6 +293,7 @@ export const withGuard = async (
     config,
     peers: options.peers,
     unit: options.unit,
+    publishLastDuty: options.publishLastDuty,
     ...(options.requireNoOwnKey && { requireNoOwnKey: options.requireNoOwnKey }),
     clock,
     reporter,
