@@ -15,4 +15,10 @@ export interface HandOverRules {
   readonly transfer?: StateTransfer;
   /** Without `transfer`: when the client may sign on its own again after a lease. */
   readonly safeStart?: string;
+  /** Each node has keys of its own, so none is searched for or moved. */
+  keepsOwnKeys?(config: DriverConfig): boolean;
+  /** Tells the driver that the client is verified to have no key. */
+  allowStart?(config: DriverConfig): void;
+  /** For the way back: what a guard that was killed or fenced has left in the stopped client. */
+  removeGuardKeys?(config: DriverConfig): void;
 }

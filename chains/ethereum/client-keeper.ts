@@ -10,6 +10,12 @@ import { UnitMonitor } from '../unit-monitor.ts';
 /** Each poll starts a process. */
 const pollMs = durationMs(2_000);
 
+/**
+ * Exists once the client is handed over, or has run under a guard. Until then it may still be
+ * configured with keys of its own, so only the operator starts it.
+ */
+export const getStartMarker = (stateDir: string): string => join(stateDir, 'client-has-run');
+
 export interface ClientKeeperOptions {
   readonly unit: string;
   readonly stateDir: string;
@@ -25,17 +31,13 @@ export class ClientKeeper {
   readonly #options: ClientKeeperOptions;
   readonly #monitor: UnitMonitor;
   readonly #backoff: CrashBackoff;
-  /**
-   * Exists once the client has run under a guard. The first start is the operator's, because until
-   * then the client may still be configured with keys of its own.
-   */
   readonly #markerFile: string;
 
   constructor(options: ClientKeeperOptions) {
     this.#options = options;
     this.#monitor = new UnitMonitor(options.systemctl, options.unit, options.clock);
     this.#backoff = new CrashBackoff(options.unit, options.clock);
-    this.#markerFile = join(options.stateDir, 'client-has-run');
+    this.#markerFile = getStartMarker(options.stateDir);
   }
 
   /** Set while the client is down after a crash, or keeps crashing. */

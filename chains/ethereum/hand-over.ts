@@ -1,6 +1,10 @@
+import { writeFileSync } from 'node:fs';
 import type { HandOverRules } from '../hand-over.ts';
+import { getStartMarker } from './client-keeper.ts';
 import { parseNode } from './config.ts';
 import { checkBeaconHealth } from './health.ts';
+import { clearImportRecord, hasImportedKeys } from './import-record.ts';
+import { KeystoreFolders } from './keymanager-folders.ts';
 import { inspectLayout } from './layout.ts';
 import { transfer } from './transfer.ts';
 
@@ -11,4 +15,11 @@ export const ethereumHandOver: HandOverRules = {
   },
   inspectLayout,
   transfer,
+  allowStart: ({ paths }) => writeFileSync(getStartMarker(paths.stateDir), ''),
+  removeGuardKeys: ({ chain, paths: { stateDir } }) => {
+    const { keymanager, publicKeys } = parseNode(chain);
+    if (!keymanager || !hasImportedKeys(stateDir)) return;
+    new KeystoreFolders({ folders: keymanager.keystoreDirs, publicKeys, stateDir }).removeKeys();
+    clearImportRecord(stateDir);
+  },
 };

@@ -12,5 +12,6 @@ export const polkadotHandOver: HandOverRules = {
     return { synced: !isSyncing, height };
   },
   inspectLayout,
+  keepsOwnKeys: ({ chain }) => parseNode(chain).mode === 'distinct-keys',
   safeStart: 'finality is 10 blocks past the present head',
 };

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { base58 } from '../../chains/base58.ts';
+import { hasImportedKeys, recordImport } from '../../chains/ethereum/import-record.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { registry } from '../../chains/registry.ts';
 import { endClaim } from '../../core/safety/lease.ts';
@@ -289,4 +290,26 @@ test.each([
   expect((await takeInventory(machine)).state).toBe(state);
   const named = await takeInventory(machine, { keyFiles: [`${dir}/secret`] });
   expect(named.state).toBe(state === 'unknown' ? 'own' : 'none');
+});
+
+test("after a fence, the keys that come back do not count as the guard's import", async () => {
+  const node = createFakeMachine((dir) => ({
+    ...ethereum(),
+    mode: 'keymanager',
+    keymanager: {
+      url: rpc,
+      tokenFile: null,
+      restartProves: true,
+      keystoreDirs: [`${dir}/validators`],
+    },
+  }));
+  const { stateDir } = node.config.paths;
+  const { args, keyFiles } = await writeClientFolders('Nimbus', node.dir);
+  const watermark = { kind: 'eip3076', slot: 900, source: 27, target: 28 } as const;
+  node.setCommand(args.join(' '));
+  removeMarker(stateDir);
+  recordImport(stateDir, watermark);
+  node.state.lease = makeLease({ phase: 'FENCED', claim: endClaim, watermark });
+  await handBack(node.machine, noOptions);
+  expect([hasImportedKeys(stateDir), keyFiles.filter(existsSync)]).toEqual([false, []]);
 });

@@ -61,6 +61,7 @@ const checkLease = ({ config }: NodeMachine, lease: Lease | undefined): BatonErr
         'Run this on the machine that did, or go back by hand: docs/operations/retire.md.',
       );
     }
+    if (record && getHandOverRules(config.chain).keepsOwnKeys?.(config)) return null;
     // With the marker, the hand-over was interrupted.
     return isReversible(record) || readMarker(paths.stateDir) !== null
       ? null
@@ -177,7 +178,8 @@ const giveKeyBack = async (
 ): Promise<{ instructions: string[]; isStarted: boolean }> => {
   const { config, systemctl, print } = machine;
   const { stateDir } = config.paths;
-  const transfer = getHandOverRules(config.chain).transfer ?? withoutSignState;
+  const rules = getHandOverRules(config.chain);
+  const transfer = rules.transfer ?? withoutSignState;
   const record = readRecord(stateDir) ?? { wasRunning: true, wasEnabled: true, files: [] };
   const inspect = (): Promise<Inventory> => takeInventory(machine, { home: options.home });
   const inventory = await inspect();
@@ -186,12 +188,15 @@ const giveKeyBack = async (
   const input = { inventory, record, lease, options };
   const disconnect = await getClientSetup(config).planWayBack(machine, input);
   const wasKeyless = !lease && record.plan?.paths.length === 0 && !isReversible(record);
+  const needsNoKeyFile =
+    wasKeyless || record.hadSigner || !!record.signerAddress || rules.keepsOwnKeys?.(config);
 
   const instructions: string[] = [];
   let isStarted = false;
   const stop = async (): Promise<void> => {
     writeRecord(stateDir, record);
     await leaveLease(machine);
+    if (lease) rules.removeGuardKeys?.(config);
     // Until its sign state is back, a reboot must not start the client.
     if (lease && record.wasEnabled) await setEnabled(machine, false);
   };
@@ -213,12 +218,7 @@ const giveKeyBack = async (
     disconnect();
   };
   const finish = async (): Promise<void> => {
-    if (
-      !wasKeyless &&
-      !record.hadSigner &&
-      !record.signerAddress &&
-      (await inspect()).state !== 'own'
-    ) {
+    if (!needsNoKeyFile && (await inspect()).state !== 'own') {
       instructions.push('Give it its key and its own settings again.');
     }
     const canStart = instructions.length === 0;

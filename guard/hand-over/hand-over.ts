@@ -195,6 +195,7 @@ const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void
   };
   const finish = async (): Promise<void> => {
     await requireKeyless(machine);
+    getHandOverRules(chain).allowStart?.(config);
     ownSetupFile.remove(stateDir);
     writeRecord(stateDir, { ...record, plan: { ...plan, isFinished: true } });
     removeMarker(stateDir);

@@ -2,6 +2,7 @@ import { basename, dirname, join } from 'node:path';
 import { identifyFile, listClientFolder } from '../../adapters/os/client-files.ts';
 import { getSetAsideFolder } from '../../adapters/os/set-aside.ts';
 import { readCarriedWatermark } from '../../chains/ethereum/carried-state.ts';
+import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { formatInstallerCommand, maxKeyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import type { GuardConfig } from '../config.ts';
@@ -101,7 +102,9 @@ export const searchKeyFiles = async (
   const homes = context.launch.next.flatMap(
     ({ userHome, locate }) => (userHome && locate(userHome)) ?? [],
   );
-  const canRecognize = isDaemon ? known.length > 0 : config.chain['mode'] !== 'distinct-keys';
+  const canRecognize = isDaemon
+    ? known.length > 0
+    : !getHandOverRules(config.chain).keepsOwnKeys?.(config);
   const nearby = canRecognize
     ? [...places.flatMap(listNearbyFolders), ...(isDaemon ? [] : homes)]
     : [];
