@@ -25,6 +25,7 @@ import {
   startingWatermark,
   useEthereumFolder,
 } from '../../test/support/ethereum.ts';
+import { createLaunchSite } from '../../test/support/launch-host.ts';
 import { makeInvocation, makeLaunch } from '../../test/support/launch.ts';
 import type { DriverConfig } from '../driver.ts';
 import type { ClientLaunch, Invocation } from '../launch.ts';
@@ -93,7 +94,7 @@ const findKeys = async (
 
 const expectOwnKeys = async (layout: ClientLayout, keyFiles: readonly string[]): Promise<void> => {
   const places = [...layout.nextPlaces, ...layout.runningPlaces].filter(
-    (place) => !layout.guardPlaces?.includes(place),
+    (place) => !layout.guardPlaces?.some((guarded) => place.startsWith(guarded)),
   );
   expect(layout).toMatchObject({ unknown: null, ownSigner: undefined });
   expect(await findKeys(layout, places)).toEqual([...keyFiles].sort());
@@ -188,6 +189,22 @@ describe.each(clientNames)('%s', (name) => {
     const client = findClient({ launch, home: undefined }, 'next');
     expect(client).toMatchObject({ name, program: ['/usr/bin/staker'], isBeaconNode: false });
     expect(walk(client?.slashingProtection.local ?? '')).toContain(keptFiles[0]);
+  });
+
+  test('is found behind a start script that is named after it', async () => {
+    const { args, keyFiles } = await writeClientFolders(name, data());
+    const site = createLaunchSite();
+    site.write({ [`run-${name}`]: `#!/bin/sh\nexec ${args.join(' ')} "$@"\n` });
+    site.writeUnit(`ExecStart=/T/run-${name}`);
+    await expectOwnKeys(await inspect(await site.read()), keyFiles);
+    site.writeUnit(`ExecStart=/T/run-${name} ${useSigner(name).join(' ')}`);
+    expect((await inspect(await site.read())).obstacles).toEqual([]);
+  });
+
+  test('a container with its own network cannot use the guard as its signer', async () => {
+    const { args } = await writeClientFolders(name, data());
+    const launch = stopped([...args, ...useSigner(name)], { hasOwnNetwork: true });
+    expect(listCauses(await inspect(launch))).toContain('network');
   });
 
   test('a standby without keys has none', async () => {
@@ -331,6 +348,7 @@ test.each<[ClientName, string, string]>([
 
 test.each([
   ['vouch --base-dir <data>', 'validator.service'],
+  ['/opt/start-prysm.py', 'validator.service'],
   ['lighthouse bn --datadir <data>', 'validator.service'],
   ['lighthouse vc --datadir <data> --http $EXTRA', '$EXTRA'],
   ['teku vc --data-path <data> --validator-keys $KEYS:/passwords', '$KEYS'],
@@ -418,4 +436,10 @@ test('a Prysm wallet of a thousand keys is only a possible key without its passw
   writeFile(data('password.txt'), 'wrong');
   const layout = await inspect(stopped(args));
   expect(await findKeys(layout, layout.nextPlaces, 'possible')).toEqual(keyFiles);
+});
+
+test('a Prysm wallet opens with a password whose accents Prysm has dropped', async () => {
+  const { args, keyFiles } = await writeClientFolders('Prysm', data());
+  writeFile(data('password.txt'), 'corréct hörse battery');
+  await expectOwnKeys(await inspect(stopped(args)), keyFiles);
 });

@@ -5,7 +5,7 @@ import { listAccessories, readPublicKeys } from './clients/contents.ts';
 import { listImportSources } from './clients/eth-docker.ts';
 import { canSign, listClients, listImportsAtStart } from './clients/find-client.ts';
 import { listObstacles } from './clients/obstacles.ts';
-import { isInside, locateAll } from './clients/paths.ts';
+import { locateAll } from './clients/paths.ts';
 import { describeSigner, isProvenOtherSigner, listOtherSigners } from './clients/signers.ts';
 import { parseNode, type EthereumNode } from './config.ts';
 import { hasImportedKeys } from './import-record.ts';
@@ -95,9 +95,7 @@ export const inspectLayout: InspectLayout = async (context) => {
     nextPlaces,
     runningPlaces,
     unusedPlaces,
-    guardPlaces: hasGuardKeys
-      ? [...loadedPlaces, ...unusedPlaces].filter((place) => isInside(importPlaces, place))
-      : [],
+    guardPlaces: hasGuardKeys ? importPlaces : [],
     ownSigner: otherSigner && `the client signs through ${describeSigner(otherSigner)}`,
     unknown:
       clients.map((client) => findOtherSource(node, client)).find(Boolean) ??

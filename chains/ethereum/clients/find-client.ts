@@ -59,6 +59,8 @@ const identify = (invocation: Invocation, { program, args }: Command): ClientRul
       rules.dataOptions.map((name) => `--${name}`),
     ).length > 0;
   const name = basename(program.at(-1) ?? '').toLowerCase();
+  // Such a script sets the options itself, so the client's defaults say nothing about it.
+  if (/\.(sh|bash|py)$/.test(name) && !args.some((arg) => arg.startsWith('-'))) return undefined;
   return (
     allRules.find(hasUniqueOption) ??
     allRules.find((rules) => hasSubcommand(rules) && hasDataFlag(rules)) ??
@@ -112,8 +114,15 @@ const toClient = (invocation: Invocation, { home }: Context, which: Start): Clie
 };
 
 /** Includes beacon nodes. */
-export const listClients = (context: Context, which: Start): Client[] =>
-  context.launch[which].flatMap((invocation) => toClient(invocation, context, which) ?? []);
+export const listClients = (context: Context, which: Start): Client[] => {
+  const { launch } = context;
+  const clients = launch[which].flatMap((invocation) => toClient(invocation, context, which) ?? []);
+  // A start script is often named after the client, but only what it runs has all the options.
+  const programs = clients.filter(
+    ({ invocation: { args, locate } }) => !launch.files.includes(locate(args[0] ?? '') ?? ''),
+  );
+  return programs.length > 0 ? programs : clients;
+};
 
 export const canSign = (client: Client): boolean =>
   !client.isBeaconNode || client.rules.signsInBeaconNode === true;

@@ -12,6 +12,12 @@ import { describeSigner, isGuard, toGuardUrl } from './signers.ts';
 
 function* checkSignerMode(node: EthereumNode, client: InspectedClient): Generator<Obstacle> {
   const url = toGuardUrl(node);
+  if (client.invocation.hasOwnNetwork) {
+    yield {
+      cause: `${client.name}'s container has its own network, and cannot reach the guard at ${url}`,
+      fix: 'Set "network_mode: host" in Compose or --network=host, or use mode keymanager.',
+    };
+  }
   const requested = new Set(
     client.signers
       .filter((signer) => isGuard(node, signer))
@@ -75,7 +81,7 @@ function* checkUnit(node: EthereumNode, context: LayoutContext): Generator<Obsta
   if (clients.some((client) => client.isBeaconNode)) {
     yield {
       cause: `${unit} runs a beacon node, which must stay up when Baton stops the validator client`,
-      fix: 'Run the validator client alone in this unit, and the beacon node in another. With Compose, use "up --no-deps SERVICE".',
+      fix: 'Run the validator client alone in this unit, and the beacon node in another. With Compose, give each a project of its own.',
     };
   } else if (new Set(clients.map((client) => client.slashingProtection.local)).size > 1) {
     yield { cause: `${unit} runs several validator clients`, fix: 'Give each a unit of its own.' };

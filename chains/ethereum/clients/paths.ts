@@ -4,16 +4,16 @@ import { isSameFile, unlessMissing } from '../../../adapters/os/client-files.ts'
 import type { Client } from './client.ts';
 
 /** Also works for a folder that the client has yet to create. */
-const resolveLinks = (path: string): string =>
+const resolveParents = (path: string): string =>
   unlessMissing(() => realpathSync.native(path)) ??
-  join(resolveLinks(dirname(path)), basename(path));
+  join(resolveParents(dirname(path)), basename(path));
 
 /** The path from `folder` down to `path`, however each is spelled. Null if it lies elsewhere. */
 export const findInnerPath = (folder: string, path: string): string | null => {
   const spelled = relative(folder, path);
   if (!spelled.startsWith('..')) return spelled;
   if (isSameFile(folder, path)) return '';
-  const resolved = relative(resolveLinks(folder), resolveLinks(path));
+  const resolved = relative(resolveParents(folder), resolveParents(path));
   return resolved.startsWith('..') ? null : resolved;
 };
 

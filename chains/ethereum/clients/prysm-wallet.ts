@@ -20,7 +20,12 @@ export const openPrysmWallet = async (
   text: string,
   password: string,
 ): Promise<{ publicKey: string; secret: Buffer }[]> => {
-  const plaintext = await decryptSecret(text, password);
+  const plaintext = await decryptSecret(text, password).catch((error: unknown) => {
+    // Unlike the standard, Prysm drops a password's accents.
+    const unaccented = password.normalize('NFKD').replace(/\p{Mn}/gu, '');
+    if (unaccented === password) throw error;
+    return decryptSecret(text, unaccented);
+  });
   const store = tryParseJson(accounts, plaintext.toString('utf8'));
   plaintext.fill(0);
   if (!store || store.private_keys.length !== store.public_keys.length) {
