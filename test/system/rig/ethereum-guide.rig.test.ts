@@ -173,21 +173,14 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
     expect(await readPid()).toBe(pid);
   });
 
-  test("step 5 seals the keystores with Prysm's own export", async () => {
+  test('step 5 seals the keystores', async () => {
     profiles = station.aws.setUpProfiles();
     signIn('robin');
-    await runStep('amber', getStep('Export the slashing protection'));
-    const exported = await station.on(
-      'amber',
-      'cat /var/lib/prysm/export/slashing_protection.json',
-    );
-    expect(exported).toContain('target_epoch');
-    writeFileSync(join(station.cwd, 'slashing_protection.json'), exported);
     for (const name of ['validator_keys', 'password.txt']) {
       cpSync(join(site.sharedFolder, name), join(station.cwd, name), { recursive: true });
     }
     // The library replaces age-keygen, which is not installed.
-    const step = getStep('Seal');
+    const step = getStep('5. Seal the keys');
     const [keygen, seal = ''] = step.commands;
     expect(keygen).toBe('age-keygen -o identity.txt');
     const identity = await generateIdentity();
@@ -195,11 +188,14 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
     compare(step, await type(seal.replace('age1…', await identityToRecipient(identity))));
   });
 
-  test('an abandoned hand-over gives Prysm its wallet back', async () => {
+  test('an abandoned hand-over gives Prysm its unit and its wallet back', async () => {
     await site.waitForVotes('amber');
+    const readSetup = (): Promise<string> =>
+      site.run('amber', `cat ${unitFile}; find /var/lib/prysm/wallet -printf '%p %u %m\\n' | sort`);
+    const before = await readSetup();
     await handOver();
-    await installUnit('amber', mode === 'signer' ? headings.start : guardedUnit);
     await runStep('amber', getStep('During the hand-over'));
+    expect(await readSetup()).toBe(before);
     await site.waitForVotes('amber');
   });
 
