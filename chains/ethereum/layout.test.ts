@@ -29,7 +29,7 @@ import { createLaunchSite } from '../../test/support/launch-host.ts';
 import { makeInvocation, makeLaunch } from '../../test/support/launch.ts';
 import type { DriverConfig } from '../driver.ts';
 import type { ClientLaunch, Invocation } from '../launch.ts';
-import type { ClientLayout } from '../layout.ts';
+import type { ClientLayout, LayoutContext } from '../layout.ts';
 import type { ClientName } from './clients/client.ts';
 import { findClient } from './clients/find-client.ts';
 import { recordImport } from './import-record.ts';
@@ -53,7 +53,7 @@ const stopped = (...command: Parameters<typeof makeInvocation>): ClientLaunch =>
 const inspect = (
   launch: ClientLaunch,
   chain: object = signerMode,
-  home?: string,
+  context: Partial<LayoutContext> = {},
 ): Promise<ClientLayout> =>
   inspectLayout({
     config: {
@@ -68,7 +68,8 @@ const inspect = (
       paths: { keyDir: folder, stateDir: folder },
     } as unknown as DriverConfig,
     launch,
-    home,
+    home: undefined,
+    ...context,
     signal: new AbortController().signal,
   });
 
@@ -219,6 +220,10 @@ describe.each(clientNames)('%s', (name) => {
     const layout = await inspect(makeLaunch({ next, running: next }), keymanagerMode(client));
     // Teku's first key lies outside the folder for imports.
     await expectOwnKeys(layout, name === 'Teku' ? client.keyFiles.slice(0, 1) : []);
+    const unbound = await inspect(makeLaunch({ next }), keymanagerMode(client), {
+      stage: 'unbound',
+    });
+    await expectOwnKeys(unbound, client.keyFiles);
   });
 
   test("keystoreDirs must lead to the client's folder, by any path", async () => {
@@ -291,7 +296,7 @@ describe.each(clientNames)('%s', (name) => {
     const { args, keyFiles } = await writeClientFolders(name, data());
     const launch = stopped(args, inContainer());
     expect((await inspect(launch)).unknown?.fix).toMatch(/--key-file PATH.*--home DIR/);
-    await expectOwnKeys(await inspect(launch, signerMode, data()), keyFiles);
+    await expectOwnKeys(await inspect(launch, signerMode, { home: data() }), keyFiles);
   });
 });
 

@@ -60,7 +60,11 @@ export const inspectLayout: InspectLayout = async (context) => {
   const { config, launch, home } = context;
   const node = parseNode(config.chain);
   const ours = new Set(node.publicKeys);
-  const hasGuardKeys = node.mode === 'keymanager' && hasImportedKeys(config.paths.stateDir);
+  // The record of an import can outlive the guard that wrote it.
+  const hasGuardKeys =
+    node.mode === 'keymanager' &&
+    context.stage !== 'unbound' &&
+    hasImportedKeys(config.paths.stateDir);
   const clients = [...listClients(context, 'next'), ...listClients(context, 'running')]
     .filter(canSign)
     .map((client) => ({ ...client, ...client.rules.findKeys(client.view, node.mode) }));
