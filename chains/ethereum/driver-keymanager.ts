@@ -137,7 +137,7 @@ export class KeymanagerDriver implements Driver {
       const keystores = await Promise.all(keys.map(sealKeystore));
       if (await systemctl.isDown(config.unit)) {
         // The client would sign at once with a key that has been put there since it stopped.
-        this.#folders.removeKeys();
+        await this.#folders.removeKeys();
         await systemctl.start(config.unit);
       }
       const loadedKeys = await this.#waitForKeyList(
@@ -147,7 +147,7 @@ export class KeymanagerDriver implements Driver {
           (isResumed === true && (await this.#monitor.check()).hasCrashed),
       );
       this.#requireNoForeignKey(loadedKeys);
-      this.#folders.removeLeftovers();
+      await this.#folders.removeLeftovers();
       const request = { publicKeys, genesisValidatorsRoot, timeoutMs: this.#settings.importMs };
       const histories = await this.#keymanager.readHistories(request);
       const lowest = raiseToCarried(floor, config.paths.stateDir);
@@ -285,7 +285,7 @@ export class KeymanagerDriver implements Driver {
     });
     const [left] = this.#folders.listKeySources();
     if (left) throw new Error(`${left.path} still has a deleted key`);
-    this.#folders.removeLeftovers();
+    await this.#folders.removeLeftovers();
     return result;
   }
 
@@ -312,7 +312,7 @@ export class KeymanagerDriver implements Driver {
    */
   async #stopAndRemoveKeys(): Promise<void> {
     await this.#stopUnit();
-    this.#folders.removeKeys();
+    await this.#folders.removeKeys();
     this.#options.state.remove();
     this.#exported = null;
     clearImportRecord(this.#options.config.paths.stateDir);

@@ -35,11 +35,17 @@ const guardRounds = 1_024;
 const maxKeystoreBytes = 64_000_000;
 /** Prysm's cipher keeps the length of its text, in which one key pair takes 108 characters. */
 const minWalletHexDigits = 2 * 108;
-/**
- * Slashing protection, Nimbus's proposer settings, and Lighthouse's cache, which opens only with
- * the passwords of all its keystores.
- */
-const unrelatedName = /\.sqlite|\.db$|^suggested_|^graffiti|^validator_key_cache\.json$/;
+const unrelatedNames = [
+  // Slashing protection. Teku keeps one file for each key.
+  /\.sqlite|\.db$|[0-9a-f]{96}\.ya?ml$/,
+  /^(api|auth)-token/,
+  // The proposer settings of Nimbus and Lodestar.
+  /^suggested_|^graffiti|^proposerConfigs$/,
+  // Lighthouse's cache opens only with the passwords of all its keystores.
+  /^validator_key_cache\.json$/,
+];
+const isUnrelated = (path: string): boolean =>
+  unrelatedNames.some((pattern) => pattern.test(basename(path)));
 
 export const normalizeKey = (key: string): string => `0x${key.toLowerCase().replace(/^0x/, '')}`;
 
@@ -84,14 +90,13 @@ const inspectTarget = (path: string, search: Search): ClientFile[] => {
   const stats = statSync(path);
   if (stats.isDirectory()) return inspectFolder(path, search);
   const isCandidate = stats.isFile() && stats.size <= maxKeystoreBytes;
-  return isCandidate && !unrelatedName.test(basename(path)) ? inspectFile(path, search) : [];
+  return isCandidate ? inspectFile(path, search) : [];
 };
 
 const inspectEntry = (path: string, search: Search): ClientFile[] => {
   const stats = lstatSync(path, { throwIfNoEntry: false });
-  if (!stats) return [];
+  if (!stats || isUnrelated(path)) return [];
   if (!stats.isSymbolicLink()) return inspectTarget(path, search);
-  if (unrelatedName.test(basename(path))) return [];
   // A link that leads nowhere for the guard may lead to a key in the client's container.
   if (!existsSync(path)) return [{ path, kind: 'wallet', isLink: true }];
   const behind = inspectTarget(path, search).map(({ kind }) => kind);

@@ -94,7 +94,7 @@ describe.each<[string, (key: string) => [keystore: string, password: string]]>([
   ])('loses only the validator’s key, which is %s', async (_name, arrange, foreign) => {
     await arrange();
     write({ ...unrelated, ...foreign });
-    folders.removeKeys();
+    await folders.removeKeys();
     expect(read(client)).toEqual(unrelated);
     expect(readAside()).toEqual(foreign);
     expect(readdirSync(client, { recursive: true }).join()).not.toContain(ours.slice(2));
@@ -111,19 +111,19 @@ describe("Prysm's wallet", () => {
     ["is erased if it holds only the guard's keys", wallet(0), {}, {}],
     ['is set aside if it held a key before', wallet(1), {}, wallet(2)],
     ['is set aside if a key was added', wallet(0), wallet(3), wallet(3)],
-  ])('%s', (_, before, after, expected) => {
+  ])('%s', async (_, before, after, expected) => {
     write(before);
     importFiles(wallet(2));
     write(after);
-    folders.removeKeys();
+    await folders.removeKeys();
     expect([read(client), readAside()]).toEqual([{}, expected]);
   });
   test.each([
     [0, wallet(0), {}],
     [1, {}, wallet(1)],
-  ])('with %i keys of the operator survives', (keys, left, aside) => {
+  ])('with %i keys of the operator survives', async (keys, left, aside) => {
     write(wallet(keys));
-    folders.removeKeys();
+    await folders.removeKeys();
     expect([read(client), readAside()]).toEqual([left, aside]);
   });
 });
@@ -136,33 +136,33 @@ describe("Lighthouse's definitions", () => {
     [name]: `---\n${entry(ours)}${others}`,
     [`${ours}/voting-keystore.json`]: keystoreOf(ours),
   });
-  test("lose only the guard's entry", () => {
+  test("lose only the guard's entry", async () => {
     importFiles(filesWith(entry(anothers)));
-    folders.removeKeys();
+    await folders.removeKeys();
     expect([read(client), readAside()]).toEqual([{ [name]: `---\n${entry(anothers)}` }, {}]);
   });
-  test("are set aside with the operator's password, and remain a list", () => {
+  test("are set aside with the operator's password, and remain a list", async () => {
     write(filesWith(''));
-    folders.removeKeys();
+    await folders.removeKeys();
     expect([parse(read(client)[name] ?? ''), readAside()]).toEqual([[], filesWith('')]);
   });
 });
 
 test.each(clientNames)('the folders that %s leaves lose no content', async (name) => {
-  const { keystoreDirs, keptFiles } = await writeClientFolders(name, client);
-  const before = Object.entries(read(client)).filter(([, text]) => text !== '');
-  const all = new KeystoreFolders({ folders: keystoreDirs, publicKeys, stateDir });
-  all.removeKeys();
+  const { keptFiles } = await writeClientFolders(name, client);
+  const before = Object.entries(read(client)).filter(([path]) => !path.endsWith('.lock'));
+  const all = new KeystoreFolders({ folders: [client], publicKeys, stateDir });
+  await all.removeKeys();
   expect(all.list().filter(({ kind }) => kind === 'keystore' || kind === 'wallet')).toEqual([]);
   expect(keptFiles.filter((file) => !existsSync(file))).toEqual([]);
   expect({ ...read(client), ...readAside() }).toMatchObject(Object.fromEntries(before));
 });
 
-test.each(['', 'key.json'])('only the link to disk/%s is removed', (target) => {
+test.each(['', 'key.json'])('only the link to disk/%s is removed', async (target) => {
   const files = { 'key.json': keystoreOf(ours) };
   write(files, join(folder, 'disk'));
   mkdirSync(client);
   symlinkSync(join(folder, 'disk', target), join(client, 'link'));
-  folders.removeKeys();
+  await folders.removeKeys();
   expect([readdirSync(client), read(join(folder, 'disk'))]).toEqual([[], files]);
 });

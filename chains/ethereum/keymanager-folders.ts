@@ -1,4 +1,5 @@
-import { lstatSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
+import { readdirSync, rmdirSync, unlinkSync } from 'node:fs';
+import { lstat } from 'node:fs/promises';
 import { hashKeyFile, readKeyFile, wipeFile } from '../../adapters/os/key-files.ts';
 import { copyAside, moveAside } from '../../adapters/os/set-aside.ts';
 import { hasImportedKeys, readImportedFiles, recordImportedFiles } from './import-record.ts';
@@ -97,24 +98,26 @@ export class KeystoreFolders {
   }
 
   /** For a stopped client. @throws if a file remains. */
-  removeKeys(): void {
+  removeKeys(): Promise<void> {
     // Keystores go late, because a repeated attempt needs them to judge the other files.
-    this.#remove(['definitions', 'accessory', 'keystore', 'wallet', 'folder']);
+    return this.#remove(['definitions', 'accessory', 'keystore', 'wallet', 'folder']);
   }
 
   /** For a running client without the keys: what a later import would overwrite, or fail on. */
-  removeLeftovers(): void {
-    this.#remove(['accessory', 'folder']);
+  removeLeftovers(): Promise<void> {
+    return this.#remove(['accessory', 'folder']);
   }
 
-  #remove(kinds: readonly ClientFile['kind'][]): void {
+  async #remove(kinds: readonly ClientFile['kind'][]): Promise<void> {
     const files = this.#judge();
     for (const kind of kinds) {
-      for (const file of files.filter((found) => found.kind === kind)) this.#removeFile(file);
+      for (const file of files.filter((found) => found.kind === kind)) await this.#removeFile(file);
     }
   }
 
-  #removeFile({ path, kind, isOwn }: JudgedFile): void {
+  async #removeFile({ path, kind, isOwn }: JudgedFile): Promise<void> {
+    // Asynchronous, so that the guard feeds its watchdog while a thousand keys are flushed to disk.
+    const { size } = await lstat(path);
     const { stateDir, publicKeys } = this.#options;
     if (kind === 'folder') {
       if (readdirSync(path).length === 0) rmdirSync(path);
@@ -124,7 +127,7 @@ export class KeystoreFolders {
       readDefinitions(path, publicKeys)?.remove();
       if (isOwn) wipeFile(copy);
     } else if (isOwn) wipeFile(path);
-    else if (lstatSync(path).size > 0) moveAside(stateDir, path);
-    else unlinkSync(path);
+    else if (size === 0 || (kind === 'accessory' && path.endsWith('.lock'))) unlinkSync(path);
+    else moveAside(stateDir, path);
   }
 }
