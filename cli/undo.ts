@@ -1,8 +1,11 @@
 import { isExported, type Retirement } from '../adapters/aws/past-configs.ts';
-import { registry } from '../chains/registry.ts';
+import { getDutyNumbering, registry } from '../chains/registry.ts';
 import { checkValidator } from '../core/config/check.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { endClaim } from '../core/safety/lease.ts';
+import { endClaim, isEnded } from '../core/safety/lease.ts';
+import { durationMs } from '../core/safety/time.ts';
+import { formatDuty, getLastCoveredHeight } from '../core/safety/watermark.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import {
   checkAdmission,
@@ -12,7 +15,7 @@ import {
   type Admission,
 } from './shared/admission/admit.ts';
 import { requireNoKeyOnNodes } from './shared/admission/handed-over.ts';
-import { raiseStartingWatermark } from './shared/admission/watermark.ts';
+import { highestWatermark, raiseStartingWatermark } from './shared/admission/watermark.ts';
 import { explainsSignatures } from './shared/admission/own-signer.ts';
 import { adviseUnconfirmed, type ChainNotSeenOption } from './shared/admission/silence.ts';
 import { type Context, parseValidator, requireYes } from './shared/context.ts';
@@ -20,6 +23,8 @@ import type { CommandResult } from './shared/output.ts';
 import { formatChange, diffValidator } from './plan/changes.ts';
 import { checkImportedState } from './plan/watermarks.ts';
 import { readStartingWatermark, writeChange } from './apply/write.ts';
+
+const headMs = durationMs(10_000);
 
 export interface UndoOptions extends ChainNotSeenOption {
   readonly yes?: boolean;
@@ -32,6 +37,26 @@ const requireNearState = async (
 ): Promise<void> => {
   const far = admission && (await checkImportedState(context, admission.config, admission.staged));
   if (far) throw new BatonError('InputInvalid', far.sentence, { fix: far.fix });
+};
+
+/** An ended lease's watermark cannot be raised, so the chain must pass what was signed without it. */
+const requireNoFutureDuty = async (
+  { records, chains, clock }: Context,
+  config: ValidatorConfig,
+): Promise<void> => {
+  for (const node of config.nodes) {
+    const duty = highestWatermark(config, [
+      (await records.readKeyFiles(config.id, node.id))?.lastDuty,
+    ]);
+    if (duty === null) continue;
+    const head = await chains.getHead(config, clock.timeout(headMs));
+    if (head !== null && head >= getLastCoveredHeight(duty, getDutyNumbering(config))) continue;
+    throw new BatonError(
+      'WatermarkUnknown',
+      `the client on ${node.name} has signed ${formatDuty(duty)}, which the chain is not seen to have passed`,
+      { fix: 'Wait for that, or enrol the key under another id: docs/operations/retire.md.' },
+    );
+  }
 };
 
 const restoreRetired = async (
@@ -75,6 +100,7 @@ const restoreRetired = async (
   );
   if (admission) {
     const isSilent = await requireSilentKeys(context, [admission], adviseUnconfirmed(options));
+    if (isEnded(lease)) await requireNoFutureDuty(context, config);
     await withClaims(context, admission, {
       prepare: (signedBefore) =>
         raiseStartingWatermark(context, admission, { signedBefore, isSilent }),

@@ -60,10 +60,18 @@ const keepReporting = async (fields: Partial<NodeReport>, lastDuty?: Watermark) 
   set({ onSleep: cycle });
 };
 
-const writeInventory = (node: NodeId, inventory: KeyFiles['inventory']) =>
+const writeInventory = (node: NodeId, inventory: KeyFiles['inventory'], more = {}) =>
   records().writeKeyFiles(
     { validator: hub, node },
-    { handOver: 'none', inventory, unit: 'a.service', files: [], searched: [], isComplete: true },
+    {
+      handOver: 'none',
+      inventory,
+      unit: 'a.service',
+      files: [],
+      searched: [],
+      isComplete: true,
+      ...more,
+    },
   );
 const unknown = { state: 'unknown', cause: 'a script hides it', fix: 'Pass --home.' } as const;
 
@@ -111,6 +119,14 @@ describe('a node with its own key', () => {
     await runGuard();
     await run('retire', 'hub-1', '--yes');
     expect([await undo(), await stop(), await undo()]).toEqual(['ok', 'ok', 'StillInUse']);
+  });
+
+  test('what it signed outside Baton blocks an undo until the chain has passed it', async () => {
+    await leave();
+    await writeInventory(amber, { state: 'none' }, { lastDuty: voteAt(90_000) });
+    expect(await undo()).toBe('WatermarkUnknown');
+    await writeInventory(amber, { state: 'none' }, { lastDuty: voteAt(50) });
+    expect(await undo()).toBe('ok');
   });
 
   test('blocks a membership of another node', async () => {
