@@ -32,6 +32,8 @@ export interface ClientLayout {
   readonly guardPlaces?: readonly string[];
   /** Other proof that the client can sign without its guard, as a clause. */
   readonly ownSigner?: string | undefined;
+  /** `ownSigner` always comes from a file, which the hand-over must find. */
+  readonly needsKeyFile?: boolean;
   /** Set if the places may be incomplete. The fix names what to pass or change. */
   readonly unknown: Obstacle | null;
   /** What must change before the hand-over, including a layout that it does not support. */

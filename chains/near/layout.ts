@@ -140,6 +140,7 @@ export const inspectLayout: InspectLayout = async (context) => {
       .map((folder) => join(folder, keyName))
       .filter((file) => !used.some((place) => isSameFile(place, file))),
     guardPlaces: used.filter((file) => isSameFile(file, join(config.paths.keyDir, keyName))),
+    needsKeyFile: true,
     ownSigner: isValidator ? `neard runs with the key ${node.publicKey}` : undefined,
     unknown: isNamed && !missing ? null : search.unknown,
     obstacles: [

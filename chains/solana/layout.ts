@@ -124,6 +124,7 @@ export const inspectLayout: InspectLayout = async (context) => {
     nextPlaces: [...listPlaces(next), ...sources],
     runningPlaces,
     unusedPlaces: separateVoters,
+    needsKeyFile: true,
     ownSigner: runsAs === node.identity ? `the validator runs as ${node.identity}` : undefined,
     obstacles: [
       ...listSpareObstacles(context, node, next),

@@ -85,6 +85,12 @@ const requireNoObstacle = ({ config }: NodeMachine, inventory: Inventory): void 
       'Put the file back. If the key is safe elsewhere, stop the unit yourself, and run this again.',
     );
   }
+  if (layout.ownSigner && layout.needsKeyFile && loaded.length + unused.length === 0) {
+    throw refuse(
+      `${layout.ownSigner}, but its key file was not found`,
+      'Name it with --key-file PATH.',
+    );
+  }
   if (layout.obstacles.length === 0) return;
   const list = (part: keyof Obstacle): string[] => [
     ...new Set(layout.obstacles.map((obstacle) => obstacle[part])),
