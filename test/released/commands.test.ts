@@ -1,11 +1,12 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { validatorId } from '../../core/safety/ids.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import { chainSignedBy } from '../support/admission-harness.ts';
 import { client, file, records, set, statement, useCli } from '../support/cli-harness.ts';
 import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample, sampleFile } from './stored.ts';
-import { releases, type Release } from './tree.ts';
+import { laterReleases, releases, type Release } from './tree.ts';
 
 /** The current commands work on what a release stored. */
 
@@ -39,10 +40,9 @@ test.each(releases)(
 
 test.each([
   ['37763fa', 'hub'],
-  ['0f1f427', 'hub'],
-  ['0f1f427', 'changed'],
-  ['0f1f427', 'retired'],
-  ['0f1f427', 'carried'],
+  ...laterReleases.flatMap((release) =>
+    ['hub', 'changed', 'retired', 'carried'].map((name) => [release, name] as const),
+  ),
 ] as const)(
   'the key that %s stored for %s cannot be enrolled under a second id',
   async (release, name) => {
@@ -61,8 +61,7 @@ test.each([
   },
 );
 
-describe('what 0f1f427 added', () => {
-  const release = '0f1f427';
+describe.each(laterReleases)('what 0f1f427 added, as %s stored it', (release) => {
   const carried = validatorId.parse('carried');
 
   test('undo restores the configuration before the last change', async () => {
@@ -78,7 +77,13 @@ describe('what 0f1f427 added', () => {
   });
 
   test('undo brings a retired validator back', async () => {
-    const { baton } = await openStack(release);
+    const { baton, context } = await openStack(release);
+    // On Solana, silence takes time and also covers the recent slots.
+    let nowMs: number = context.clock.epochMs();
+    const time = vi.spyOn(context.clock, 'epochMs');
+    time.mockImplementation(() => epochMs((nowMs += 1_000)));
+    onTestFinished(() => time.mockRestore());
+    vi.spyOn(context.chains, 'hasSignedAbove').mockResolvedValue(false);
     chainSignedBy();
     expect(await baton('undo', 'retired', '--yes')).toEqual(succeeded);
     expect(await records().readFleet()).toContain('retired');
@@ -117,4 +122,16 @@ describe('what 0f1f427 added', () => {
     const key = sealed && (await context.keys.open({ sealed, validator: carried }));
     expect(key?.toString('base64')).toBe(plain[carried]);
   });
+});
+
+test('a validator that d2b13393 prepared and handed over enrols with the key that it sealed', async () => {
+  const { baton, context } = await openStack('d2b13393');
+  const id = validatorId.parse('prepared');
+  const validators = [await records().monitored.readPrepared(id)];
+  const path = file('validators.yaml', stringify({ version: 1, validators }));
+  chainSignedBy();
+  expect(await baton('apply', path, '--yes', '--attest', statement)).toEqual(succeeded);
+  const sealed = (await context.lease.read(id))?.sealed;
+  const key = sealed && (await context.keys.open({ sealed, validator: id }));
+  expect(key?.toString('base64')).toBe(sample<StoredKeys>('d2b13393', 'keys.json').plain[id]);
 });

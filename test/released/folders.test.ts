@@ -20,7 +20,7 @@ import { WriterFile } from '../../guard/writer-file.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { tempDirForTest } from '../support/temp-dir.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
-import { releases } from './tree.ts';
+import { laterReleases, releases } from './tree.ts';
 
 /**
  * `/var/lib/baton/VALIDATOR` as a release's guards left it. A current guard that continues from it
@@ -155,8 +155,8 @@ describe.each(releases)('%s', (release) => {
   });
 });
 
-describe('the files that 0f1f427 added', () => {
-  const folders = sample<Record<string, StoredFolder>>('0f1f427', 'folders.json');
+describe.each(laterReleases)('the files that 0f1f427 added, as %s wrote them', (release) => {
+  const folders = sample<Record<string, StoredFolder>>(release, 'folders.json');
   const restore = (name: string): string => {
     const stateDir = tempDirForTest('released-');
     restoreFolder(stateDir, folders[name] ?? {});

@@ -3,7 +3,7 @@ import { userInfo } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { tempDirForTest } from '../support/temp-dir.ts';
-import { restoreFolder } from './stored.ts';
+import { restoreFolder, sampleFile } from './stored.ts';
 
 /** Nodes as the hand-over of d2b13393 left them. hand-overs.mjs made the samples. */
 
@@ -39,7 +39,7 @@ export const unpackHandOver = ({
 }: (typeof storedHandOvers)[number]): StoredHandOver => {
   const root = tempDirForTest('released-');
   const { uid, gid } = userInfo();
-  const json = readFileSync(join(import.meta.dirname, 'd2b13393', 'hand-overs.json'), 'utf8');
+  const json = readFileSync(sampleFile('d2b13393', 'hand-overs.json'), 'utf8');
   const samples = JSON.parse(json.replaceAll('/SAMPLE', root)) as Record<string, Sample>;
   const { files, ...node } = samples[`${chain} ${stage}`] as Sample;
   for (const [name, { mode, text }] of Object.entries(files)) {

@@ -1,12 +1,14 @@
 import { DynamoDBClient, type AttributeValue } from '@aws-sdk/client-dynamodb';
 import { KMSClient } from '@aws-sdk/client-kms';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { inflateRawSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { AlertTests } from '../../adapters/aws/alert-test.ts';
 import { Approvals } from '../../adapters/aws/approvals.ts';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
 import type { Table } from '../../adapters/aws/items.ts';
+import { KeyClaims } from '../../adapters/aws/key-claims.ts';
 import { Keys } from '../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { MemberStore } from '../../adapters/aws/members.ts';
@@ -14,7 +16,16 @@ import { createRecords, type Records } from '../../adapters/aws/records.ts';
 import { RelayLog } from '../../adapters/aws/relay-log.ts';
 import { SlackThreads } from '../../adapters/aws/slack-threads.ts';
 import { TableCheck } from '../../adapters/aws/table.ts';
-import { nodeId, term, validatorId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
+import { listKeys } from '../../cli/shared/admission/keys.ts';
+import { hashJson } from '../../core/canonical.ts';
+import {
+  batchId,
+  nodeId,
+  term,
+  validatorId,
+  type NodeId,
+  type ValidatorId,
+} from '../../core/safety/ids.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
@@ -87,7 +98,7 @@ const firstReaders: Readonly<Record<string, Read>> = {
 };
 
 /** With the kinds that 0f1f427 added. */
-const readers: Readonly<Record<string, Read>> = {
+const secondReaders: Readonly<Record<string, Read>> = {
   ...firstReaders,
   'node table': async ([validator, node]) =>
     (await records().readPlaced(v(validator), n(node)))?.rest,
@@ -117,6 +128,49 @@ const readers: Readonly<Record<string, Read>> = {
   table: () => new TableCheck(table).adoption(),
 };
 
+/** A claim is stored under a hash, which the current code must derive from its validator's key. */
+const readKeyClaim: Read = async ([, , hash], whole) => {
+  const id = v(String(whole['validator']));
+  const stored = (await records().readConfig(id)) ?? (await records().past.retirement(id));
+  const key = stored && listKeys(stored.config).find(({ name }) => hashJson(name) === hash);
+  return key && new KeyClaims(table).read(key.name);
+};
+
+/** With the kinds that d2b13393 added. */
+const readers: Readonly<Record<string, Read>> = {
+  ...secondReaders,
+  batch: ([id]) => records().batches.read(batchId.parse(id)),
+  'config drains': () => records().drains.read(),
+  'config key': readKeyClaim,
+  'config monitored': async ([validator]) =>
+    validator === ''
+      ? { validators: await records().monitored.list() }
+      : records().monitored.read(v(validator)),
+  'config neighbours': async ([validator], { version }) => ({
+    version,
+    validators: await records().machines.readNeighbours(v(validator)),
+  }),
+  'config sealed': async ([validator], whole) =>
+    (await records().monitored.hasSealNote(v(validator))) && whole,
+  'fence progress': ([validator, termText]) =>
+    records().machines.readProgress(v(validator), term.parse(Number(termText))),
+  'node keys': async ([validator, node]) => ({
+    client: await records().readKeyFiles(v(validator), n(node)),
+  }),
+  'quarantine notes': ([validator, node]) => records().readQuarantineNotes(v(validator), n(node)),
+  'vault details': ([validator]) => records().vaults.read(v(validator)),
+  'watch health': ([validator]) => records().health.read(v(validator)),
+  'watch roster': async () => ({ validators: await records().health.readRoster() }),
+};
+
+const readersByRelease = { '37763fa': firstReaders, '0f1f427': secondReaders, d2b13393: readers };
+
+/** Duty health is stored compressed. */
+const inflate = (stored: Record<string, unknown>): object =>
+  stored['deflated'] instanceof Uint8Array
+    ? (JSON.parse(inflateRawSync(stored['deflated']).toString()) as object)
+    : stored;
+
 const getKind = (item: Item): string => {
   const [prefix = '', , ...rest] = getKey(item).split('#');
   const variants = [...rest, ...('retired' in item ? ['retired'] : [])];
@@ -141,16 +195,16 @@ describe.each(releases)('%s', (release) => {
   });
 
   test('there is an item of every kind', () => {
-    expect(new Set(items.map(getKind))).toEqual(
-      new Set(Object.keys(release === '37763fa' ? firstReaders : readers)),
-    );
+    expect(new Set(items.map(getKind))).toEqual(new Set(Object.keys(readersByRelease[release])));
   });
 
   describe('an item of the release keeps its meaning', () => {
     test.each(items.map((item) => [getKey(item), item] as const))('%s', async (pk, item) => {
       const { pk: _, ...stored } = unmarshall(item);
       const [, first = '', second = '', third = ''] = pk.split('#');
-      expect(await readers[getKind(item)]?.([first, second, third], stored)).toMatchObject(stored);
+      expect(await readers[getKind(item)]?.([first, second, third], stored)).toMatchObject(
+        inflate(stored),
+      );
     });
   });
 

@@ -2,7 +2,7 @@ import { KMSClient } from '@aws-sdk/client-kms';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { load } from './load.mjs';
+import { load, withOldNames } from './load.mjs';
 
 /** The part of leaves.mjs for what 0f1f427 began to store. */
 
@@ -97,6 +97,7 @@ const storeValidators = async (sampling) => {
   await apply(custodian, config, { yes: true, attest });
   await apply(custodian, writeConfig(['changed'], { maxPerDay: 7 }), { yes: true });
   for (const id of ['retired', 'carried']) await retire(custodian, id, { yes: true });
+  await sampling.third?.endLease(sampling, 'carried');
   return {
     otherStack: await exportToOtherStack(sampling, 'carried'),
     plain: { changed: changed.seed, retired: keyFiles.retired, carried: carried.seed },
@@ -112,6 +113,7 @@ const storeAdoption = async ({ world, custodian }) => {
     confirm: async () => true,
     tableCheck: {
       identity: async () => facts,
+      safety: (signal) => tableCheck.safety(signal),
       adoption: (signal) => tableCheck.adoption(signal),
       adopt: (next, before) => tableCheck.adopt(next, before),
     },
@@ -130,8 +132,10 @@ export const storeItems = async (sampling) => {
   const { cloud, birch } = sampling.world;
   const { records } = sampling.custodian;
   const report = await records.readReport('drill', birch.id);
-  await records.journal.ring(report);
-  await records.journal.noteSilence(report, 'home');
+  const journal = withOldNames(records.journal);
+  await journal.ring(report);
+  const { validator, node, sequence } = report;
+  await journal.noteSilence({ validator, node, sequence }, 'home');
   await records.writeClient(report, { release: { name: 'cometbft', version: '0.38.17' } });
   const survey = cloud.deployment.functions.find(({ logicalId }) => logicalId === 'SurveyFunction');
   console.error(await cloud.lambda.invoke(survey.name, {}));
@@ -144,9 +148,14 @@ export const storeFiles = async ({ dir, clock }) => {
   const { OwnVote } = await load('chains/cometbft/own-vote.ts');
   const { Unnamed } = await load('chains/polkadot/unnamed.ts');
   const { StateFile } = await load('chains/watermark-file.ts');
-  new ArbiterMemory({ stateDir: join(dir, 'cometbft-gate'), clock }).goesOn('', 12);
-  new Unnamed({ stateDir: join(dir, 'polkadot'), clock }).note(true);
+  withOldNames(new ArbiterMemory({ stateDir: join(dir, 'cometbft-gate'), clock })).goesOn('', 12);
+  withOldNames(new Unnamed({ stateDir: join(dir, 'polkadot'), clock })).note(true);
   const stateDir = join(dir, 'cometbft');
   const state = new StateFile(join(stateDir, 'watermark.json'));
-  new OwnVote({ stateDir, state }).before({ kind: 'consensus', height: 9, round: 0, step: 3 });
+  withOldNames(new OwnVote({ stateDir, state })).before({
+    kind: 'consensus',
+    height: 9,
+    round: 0,
+    step: 3,
+  });
 };

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { stringify } from 'yaml';
-import { load } from './load.mjs';
+import { load, withOldNames } from './load.mjs';
 
 /** Runs inside the tree of a release: every import is of its code, and what it writes is what it wrote in the field. Keys and accounts are made up. */
 
@@ -67,7 +67,10 @@ const file = (name, text) => {
 };
 const place = '0f0e0d0c-0000-4000-8000-000000000001 net:[4026531840]';
 /** Nothing of the machine that this ran on. */
-const textOf = (file) => readFileSync(file, 'utf8').replace(/[0-9a-f-]{36} net:\[\d+\]/, place);
+const textOf = (file) =>
+  readFileSync(file, 'utf8')
+    .replace(/[0-9a-f-]{36} net:\[\d+\]/, place)
+    .replaceAll(process.execPath, '/usr/bin/node');
 const filesIn = (folder) =>
   Object.fromEntries(
     readdirSync(folder, { withFileTypes: true }).map((entry) => [
@@ -77,6 +80,7 @@ const filesIn = (folder) =>
   );
 /** What the first release did not store. */
 const later = basename(out) === '37763fa' ? null : await import('./leaves-0f1f427.mjs');
+const third = basename(out) === 'd2b13393' ? await import('./leaves-d2b13393.mjs') : null;
 
 /** A whole failover with two questions to people, and after it a command of each kind. */
 const scenario = scenarios.attested;
@@ -93,7 +97,7 @@ const world = await makeWorld({
   progress: console.error,
   onClose: () => undefined,
 });
-const { cloud, amber, birch, chain, contextOf } = world;
+const { cloud, amber, birch, chain, contextOf } = withOldNames(world);
 const dynamo = new DynamoDB({
   endpoint: cloud.endpoints.AWS_ENDPOINT_URL_DYNAMODB,
   region: 'us-east-1',
@@ -141,7 +145,7 @@ try {
   writeFileSync(join(out, 'bundle.jsonl.gz'), gzipSync(readFileSync(bundleFile)));
   keep('bundle.last', `${made.json.last}\n`);
 
-  await pause(requester, validator, { reason: 'Kernel upgrade.', for: '2h' });
+  await pause(requester, third ? [validator] : validator, { reason: 'Kernel upgrade.', for: '2h' });
   await failover(requester, validator, {
     kind: 'switchover',
     to: 'birch',
@@ -162,7 +166,7 @@ try {
   // Validators of custody gate are set up without a chain: its head is given.
   const custodian = {
     ...contextOf('custodian'),
-    chains: { ...contextOf('custodian').chains, headOf: async () => 100 },
+    chains: { ...contextOf('custodian').chains, headOf: async () => 100, getHead: async () => 100 },
   };
   const seed = randomBytes(32);
   const { privateKeyOf, rawPublicKeyOf } = await load('runtime/ed25519.ts');
@@ -208,14 +212,18 @@ try {
   await seal(custodian, 'hub', file('hub-key', JSON.stringify(keyFile)), { replace: false });
   await seal(custodian, 'beacon', file('keystore.json', JSON.stringify(scryptKeystore)), {
     replace: false,
-    passwords: file('password', vector.password),
+    [third ? 'passwordFile' : 'passwords']: file('password', vector.password),
   });
   const yaml = stringify({ version: 1, validators });
   await apply(custodian, file('validators.yaml', yaml), {
     yes: true,
     attest: 'These keys were made for a sample; there is no other copy.',
   });
-  await gate(custodian, { verb: 'add', validator: 'hub', node: 'birch' }, { yes: true });
+  await gate(
+    custodian,
+    { [third ? 'subcommand' : 'verb']: 'add', validator: 'hub', node: 'birch' },
+    { yes: true },
+  );
 
   const table = { client: dynamo, table: cloud.deployment.table };
   const { SlackThreads } = await load('aws/slack-threads.ts');
@@ -251,7 +259,9 @@ try {
     }
   };
   const master = drawn.find(opens);
-  const more = await later?.storeItems({ world, custodian, master, out, file, nodes, vantages });
+  const sampling = { world, custodian, master, out, file, nodes, vantages, third };
+  const more = await later?.storeItems(sampling);
+  const prepared = await third?.storeItems(sampling);
   await look();
   keep('keys.json', {
     keyId: cloud.deployment.custodyKey,
@@ -264,6 +274,7 @@ try {
         hub: seed,
         beacon: `${vector.secret}\n`,
         ...more?.plain,
+        ...prepared,
       }).map(([name, key]) => [name, Buffer.from(key).toString('base64')]),
     ),
   });

@@ -8,8 +8,13 @@ import type { Release } from './tree.ts';
 
 export const sampleFile = (release: Release, name: string): string =>
   join(import.meta.dirname, release, name);
+
+/** JSON holds a binary attribute of an item as an object of numbers. */
+const reviveBytes = (key: string, value: unknown): unknown =>
+  key === 'B' ? Uint8Array.from(Object.values(value as Record<string, number>)) : value;
+
 export const sample = <T>(release: Release, name: string): T =>
-  JSON.parse(readFileSync(sampleFile(release, name), 'utf8')) as T;
+  JSON.parse(readFileSync(sampleFile(release, name), 'utf8'), reviveBytes) as T;
 
 /** Writes the release's items into the table `baton`. */
 export const restoreItems = async (client: DynamoDBClient, release: Release): Promise<void> => {
