@@ -125,7 +125,7 @@ const registerExport = (program: Program, run: Run): void => {
     )
     .requiredOption(
       '--format <name>',
-      'cometbft, tmkms, horcrux or eip3076, depending on the chain',
+      'cometbft, tmkms, horcrux (threshold mode), horcrux-single or eip3076, depending on the chain',
     )
     .option(...chainNotSeen)
     .action(

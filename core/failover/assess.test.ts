@@ -499,6 +499,7 @@ describe("a standby's readiness", () => {
       'its guard reports: DiskFull: no space.',
     );
     expect(reason({ synced: false })).toBe('it is not synced');
+    expect(reason({ synced: false, height: null })).toContain('/etc/baton/hub-1.json');
     expect(reason({ height: null })).toBe('it reports no height');
     expect(reason({ height: 99 })).toBe('it is 6 behind the head, at most 5 allowed');
     expect(reason({ diskFreeBytes: 999_999_999 })).toBe(

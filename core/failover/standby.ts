@@ -78,6 +78,10 @@ export const checkStandby = ({
     differences.length === 0 ? null : describeDifferentSettings(config.id, differences);
   // If the head is unknown, no node counts as behind.
   const behind = height === null ? null : (head ?? height) - height;
+  const unsynced =
+    height === null
+      ? `its guard gets no height from it: check the node, and its address in /etc/baton/${config.id}.json`
+      : 'it is not synced';
   const diskFull = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
   return [
     { gate: 'reported', seen: `report ${report.sequence}`, required: 'a report', why: null },
@@ -97,7 +101,7 @@ export const checkStandby = ({
       gate: 'synced',
       seen: String(synced),
       required: 'true',
-      why: synced ? null : 'it is not synced',
+      why: synced ? null : unsynced,
     },
     {
       gate: 'height',
