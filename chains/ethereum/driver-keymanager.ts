@@ -137,7 +137,7 @@ export class KeymanagerDriver implements Driver {
       const keystores = await Promise.all(keys.map(sealKeystore));
       if (await systemctl.isDown(config.unit)) {
         // The client would sign at once with a key that has been put there since it stopped.
-        await this.#folders.removeKeys();
+        await this.#folders.removeKeysAsync();
         await systemctl.start(config.unit);
       }
       const loadedKeys = await this.#waitForKeyList(
@@ -312,7 +312,7 @@ export class KeymanagerDriver implements Driver {
    */
   async #stopAndRemoveKeys(): Promise<void> {
     await this.#stopUnit();
-    await this.#folders.removeKeys();
+    await this.#folders.removeKeysAsync();
     this.#options.state.remove();
     this.#exported = null;
     clearImportRecord(this.#options.config.paths.stateDir);

@@ -94,7 +94,7 @@ describe.each<[string, (key: string) => [keystore: string, password: string]]>([
   ])('loses only the validator’s key, which is %s', async (_name, arrange, foreign) => {
     await arrange();
     write({ ...unrelated, ...foreign });
-    await folders.removeKeys();
+    folders.removeKeys();
     expect(read(client)).toEqual(unrelated);
     expect(readAside()).toEqual(foreign);
     expect(readdirSync(client, { recursive: true }).join()).not.toContain(ours.slice(2));
@@ -115,7 +115,7 @@ describe("Prysm's wallet", () => {
     write(before);
     importFiles(wallet(2));
     write(after);
-    await folders.removeKeys();
+    folders.removeKeys();
     expect([read(client), readAside()]).toEqual([{}, expected]);
   });
   test.each([
@@ -123,7 +123,7 @@ describe("Prysm's wallet", () => {
     [1, {}, wallet(1)],
   ])('with %i keys of the operator survives', async (keys, left, aside) => {
     write(wallet(keys));
-    await folders.removeKeys();
+    folders.removeKeys();
     expect([read(client), readAside()]).toEqual([left, aside]);
   });
 });
@@ -138,12 +138,12 @@ describe("Lighthouse's definitions", () => {
   });
   test("lose only the guard's entry", async () => {
     importFiles(filesWith(entry(anothers)));
-    await folders.removeKeys();
+    folders.removeKeys();
     expect([read(client), readAside()]).toEqual([{ [name]: `---\n${entry(anothers)}` }, {}]);
   });
   test("are set aside with the operator's password, and remain a list", async () => {
     write(filesWith(''));
-    await folders.removeKeys();
+    folders.removeKeys();
     expect([parse(read(client)[name] ?? ''), readAside()]).toEqual([[], filesWith('')]);
   });
 });
@@ -152,7 +152,7 @@ test.each(clientNames)('the folders that %s leaves lose no content', async (name
   const { keptFiles } = await writeClientFolders(name, client);
   const before = Object.entries(read(client)).filter(([path]) => !path.endsWith('.lock'));
   const all = new KeystoreFolders({ folders: [client], publicKeys, stateDir });
-  await all.removeKeys();
+  all.removeKeys();
   expect(all.list().filter(({ kind }) => kind === 'keystore' || kind === 'wallet')).toEqual([]);
   expect(keptFiles.filter((file) => !existsSync(file))).toEqual([]);
   expect({ ...read(client), ...readAside() }).toMatchObject(Object.fromEntries(before));
@@ -163,6 +163,6 @@ test.each(['', 'key.json'])('only the link to disk/%s is removed', async (target
   write(files, join(folder, 'disk'));
   mkdirSync(client);
   symlinkSync(join(folder, 'disk', target), join(client, 'link'));
-  await folders.removeKeys();
+  folders.removeKeys();
   expect([readdirSync(client), read(join(folder, 'disk'))]).toEqual([[], files]);
 });

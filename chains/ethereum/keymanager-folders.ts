@@ -1,4 +1,4 @@
-import { readdirSync, rmdirSync, unlinkSync } from 'node:fs';
+import { lstatSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
 import { lstat } from 'node:fs/promises';
 import { hashKeyFile, readKeyFile, wipeFile } from '../../adapters/os/key-files.ts';
 import { copyAside, moveAside } from '../../adapters/os/set-aside.ts';
@@ -21,6 +21,11 @@ type JudgedFile = ClientFile & {
   /** The guard's import created it. Of definitions: all entries of the validator's keys. */
   readonly isOwn: boolean;
 };
+
+type Kinds = readonly ClientFile['kind'][];
+
+/** Keystores go late, because a repeated attempt needs them to judge the other files. */
+const removalOrder: Kinds = ['definitions', 'accessory', 'keystore', 'wallet', 'folder'];
 
 const isPlainFile = ({ kind, isLink }: ClientFile): boolean =>
   kind !== 'folder' && kind !== 'definitions' && isLink !== true;
@@ -98,9 +103,14 @@ export class KeystoreFolders {
   }
 
   /** For a stopped client. @throws if a file remains. */
-  removeKeys(): Promise<void> {
-    // Keystores go late, because a repeated attempt needs them to judge the other files.
-    return this.#remove(['definitions', 'accessory', 'keystore', 'wallet', 'folder']);
+  removeKeys(): void {
+    for (const file of this.#select(removalOrder))
+      this.#removeFile(file, lstatSync(file.path).size);
+  }
+
+  /** The same for a guard, which must feed its watchdog while a thousand keys are flushed to disk. */
+  removeKeysAsync(): Promise<void> {
+    return this.#remove(removalOrder);
   }
 
   /** For a running client without the keys: what a later import would overwrite, or fail on. */
@@ -108,16 +118,16 @@ export class KeystoreFolders {
     return this.#remove(['accessory', 'folder']);
   }
 
-  async #remove(kinds: readonly ClientFile['kind'][]): Promise<void> {
+  #select(kinds: Kinds): JudgedFile[] {
     const files = this.#judge();
-    for (const kind of kinds) {
-      for (const file of files.filter((found) => found.kind === kind)) await this.#removeFile(file);
-    }
+    return kinds.flatMap((kind) => files.filter((file) => file.kind === kind));
   }
 
-  async #removeFile({ path, kind, isOwn }: JudgedFile): Promise<void> {
-    // Asynchronous, so that the guard feeds its watchdog while a thousand keys are flushed to disk.
-    const { size } = await lstat(path);
+  async #remove(kinds: Kinds): Promise<void> {
+    for (const file of this.#select(kinds)) this.#removeFile(file, (await lstat(file.path)).size);
+  }
+
+  #removeFile({ path, kind, isOwn }: JudgedFile, size: number): void {
     const { stateDir, publicKeys } = this.#options;
     if (kind === 'folder') {
       if (readdirSync(path).length === 0) rmdirSync(path);
