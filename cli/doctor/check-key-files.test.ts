@@ -21,7 +21,7 @@ test.each<[KeyFiles['inventory'], string, boolean, object]>([
   [{ state: 'own' }, 'birch', true, { state: 'fail' }],
   [{ state: 'own' }, 'amber', false, { state: 'fail' }],
   [unknown, 'amber', true, { state: 'unknown', next: `On amber: ${unknown.fix}` }],
-  [unknown, 'birch', false, { state: 'unknown' }],
+  [unknown, 'birch', false, { state: 'warn' }],
   [undefined, 'amber', false, { state: 'unchecked' }],
 ])('the inventory %j on %s, prepared: %s', (inventory, name, isPrepared, expected) => {
   const found = new Map(diagnose(name, isPrepared, { inventory }));

@@ -49,7 +49,8 @@ const describeInventory = (
   }
   if (inventory.state === 'unknown') {
     const message = `It is unknown whether its validator has its own key (${inventory.cause}).`;
-    return diagnose('unknown', message, `On ${name}: ${inventory.fix}`);
+    // It blocks an enrolment, but no failover.
+    return diagnose(isPrepared ? 'unknown' : 'warn', message, `On ${name}: ${inventory.fix}`);
   }
   if (inventory.state === 'none') return ok('Its validator has no key of its own.');
   const loaded = listPaths(found, 'loaded');
