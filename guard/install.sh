@@ -239,7 +239,8 @@ KEYS
 if [ "$act" = places ]; then
   # A mistyped path must not pass for a place without a key.
   while IFS= read -r entry; do
-    [ -z "$entry" ] || [ -e "$entry" ] || [ -L "$entry" ] || fail "$entry does not exist. Nothing was changed" 4
+    case "$entry" in '' | "/run/baton/$validator/key") continue ;; esac
+    [ -e "$entry" ] || [ -L "$entry" ] || fail "$entry does not exist. Nothing was changed" 4
   done <<PLACES
 $key_files$node_home
 PLACES

@@ -76,7 +76,7 @@ export const toTransientUnit = (argv: readonly string[], settings: readonly stri
 };
 
 /**
- * @param options `isSandboxed`: the guard's own unit hides home folders and forbids what podman
+ * @param options `isSandboxed`: the guard's own unit hides /tmp and forbids what podman
  * does, so systemd runs these commands in a transient unit.
  */
 const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): UnitHost => {

@@ -35,7 +35,7 @@ export const inspectLayout: InspectLayout = async ({ config, launch, stage }) =>
     launch.files.some((file) => leadsTo(keyDir, file));
   const unknown = {
     cause: `${config.unit} does not show from which file it loads its key`,
-    fix: `Name that file: add --key-file PATH. On a node without the key, first make PATH a link to ${join(keyDir, 'key')}.`,
+    fix: `Name that file: add --key-file PATH. On a node without the key, point the daemon at ${join(keyDir, 'key')}, and name that path.`,
   };
   return {
     nextPlaces: [],

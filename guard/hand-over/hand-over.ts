@@ -1,4 +1,5 @@
 import { lstatSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { resolveLinks } from '../../adapters/os/client-files.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
 import type { Obstacle } from '../../chains/launch.ts';
@@ -65,8 +66,9 @@ const requireReady = async (machine: NodeMachine, isResuming: boolean): Promise<
 
 /** A mistyped path must not pass for a place without a key. */
 const requireNamedPaths = ({ config }: NodeMachine, { keyFiles, home }: HandOptions): void => {
-  const { stateDir } = config.paths;
+  const { stateDir, keyDir } = config.paths;
   const known = [
+    join(keyDir, 'key'),
     ...(namedPlacesFile.read(stateDir)?.keyFiles ?? []),
     ...(readRecord(stateDir)?.files.map(({ path }) => path) ?? []),
   ];

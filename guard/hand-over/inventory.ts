@@ -147,7 +147,9 @@ const inspect = async (
     },
   });
   const next = await walk.find([...layout.nextPlaces, ...(layout.unknown ? named.keyFiles : [])]);
-  const found = [...next, ...(await walk.find([...layout.runningPlaces, ...stillLoaded]))];
+  const runsUnbound = context.stage === 'unbound' && context.launch.running.length > 0;
+  const running = [...layout.runningPlaces, ...stillLoaded, ...(runsUnbound ? named.keyFiles : [])];
+  const found = [...next, ...(await walk.find(running))];
   const doubtful = found.find(({ match }) => match === 'possible');
   let unknown = named.keyFiles.length > 0 ? null : layout.unknown;
   if (walk.failure !== null) unknown ??= toUnreadable(walk.failure);
@@ -164,7 +166,7 @@ const inspect = async (
   const isOwn = loaded.length + vanished.length > 0 || layout.ownSigner !== undefined;
   if (context.stage === 'unbound' && !isOwn && named.keyFiles.length === 0) {
     unknown ??= findUnrecordedKey(paths.stateDir);
-    if (context.launch.running.length > 0) unknown ??= await findUnseenEdit(host, layout);
+    if (runsUnbound) unknown ??= await findUnseenEdit(host, layout);
   }
   const otherwise = unknown ? 'unknown' : 'none';
   // A wallet that was open to the earlier settings may be closed to these.
