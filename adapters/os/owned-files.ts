@@ -12,7 +12,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { durableDisk, syncFolder } from './durable.ts';
 
@@ -21,21 +21,30 @@ import { durableDisk, syncFolder } from './durable.ts';
 export const ownership = z.object({ uid: z.number(), gid: z.number(), mode: z.number() });
 export type Ownership = Readonly<z.infer<typeof ownership>>;
 
-/** Acts as the owner of the file's folder, so that a link there cannot redirect root. */
-export const asFolderOwner = <T>(file: string, action: () => T): T => {
-  const { uid } = statSync(dirname(file));
-  if (process.geteuid?.() !== 0 || uid === 0) return action();
-  process.seteuid?.(uid);
+/**
+ * Acts as the owner of the file's folder, so that a link there cannot redirect root. `action` gets a
+ * path through the open folder, because the owner of a container's volume may not enter its parents.
+ */
+export const asFolderOwner = <T>(file: string, action: (path: string) => T): T => {
+  if (process.geteuid?.() !== 0) return action(file);
+  const fd = openSync(dirname(file), constants.O_DIRECTORY);
+  const folder = `/proc/self/fd/${fd}`;
   try {
-    return action();
+    const { uid } = fstatSync(fd);
+    if (uid !== 0) process.seteuid?.(uid);
+    return action(join(folder, basename(file)));
+  } catch (error) {
+    if (error instanceof Error) error.message = error.message.replaceAll(folder, dirname(file));
+    throw error;
   } finally {
-    process.seteuid?.(0);
+    if (process.geteuid() !== 0) process.seteuid?.(0);
+    closeSync(fd);
   }
 };
 
 export const readOwned = (file: string): Ownership & { readonly bytes: Buffer } => {
   const flags = constants.O_RDONLY | constants.O_NONBLOCK;
-  const fd = asFolderOwner(file, () => openSync(file, flags));
+  const fd = asFolderOwner(file, (path) => openSync(path, flags));
   try {
     const facts = fstatSync(fd);
     if (!facts.isFile()) throw new Error(`${file} is not a regular file`);
@@ -47,8 +56,8 @@ export const readOwned = (file: string): Ownership & { readonly bytes: Buffer } 
 
 /** Replaces the file atomically and durably. */
 export const writeOwned = (file: string, content: Buffer | string, owner: Ownership): void => {
-  const temporary = `${file}.baton-new`;
-  const fd = asFolderOwner(file, () => {
+  const suffix = '.baton-new';
+  const fd = asFolderOwner(file + suffix, (temporary) => {
     rmSync(temporary, { force: true });
     return openSync(temporary, 'wx', 0o600);
   });
@@ -60,12 +69,12 @@ export const writeOwned = (file: string, content: Buffer | string, owner: Owners
   } finally {
     closeSync(fd);
   }
-  asFolderOwner(file, () => renameSync(temporary, file));
+  asFolderOwner(file, (path) => renameSync(path + suffix, path));
   syncFolder(dirname(file), durableDisk);
 };
 
 export const removeOwned = (file: string): void => {
-  asFolderOwner(file, () => rmSync(file, { force: true }));
+  asFolderOwner(file, (path) => rmSync(path, { force: true }));
   syncFolder(dirname(file), durableDisk);
 };
 

@@ -132,7 +132,7 @@ export const keepFiles = (
   for (const path of paths.toSorted((a, b) => b.length - a.length)) {
     if (!isPresent(path)) continue;
     if (!lstatSync(path).isDirectory()) removeOwned(path);
-    else if (readdirSync(path).length === 0) asFolderOwner(path, () => rmdirSync(path));
+    else if (readdirSync(path).length === 0) asFolderOwner(path, rmdirSync);
   }
   return next;
 };
@@ -144,7 +144,7 @@ const provideFolder = (path: string, record: HandOverRecord, content: Ownership)
   const owner = recorded ?? { ...content, mode: 0o700 };
   provideFolder(dirname(path), record, owner);
   requireSameFolder(path, owner);
-  if (!existsSync(path)) asFolderOwner(path, () => mkdirSync(path, 0o700));
+  if (!existsSync(path)) asFolderOwner(path, (folder) => mkdirSync(folder, 0o700));
   const fd = openSync(path, constants.O_DIRECTORY | constants.O_NOFOLLOW);
   try {
     fchownSync(fd, owner.uid, owner.gid);

@@ -80,7 +80,7 @@ export const putLink = (stateDir: string, place: Place, target: string): void =>
   requireSameFolder(path, place);
   if (readLink(path) !== target) {
     vacate(stateDir, path);
-    asFolderOwner(path, () => symlinkSync(target, path));
+    asFolderOwner(path, (link) => symlinkSync(target, link));
   }
   lchownSync(path, uid, gid);
 };

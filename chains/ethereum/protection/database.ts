@@ -28,7 +28,7 @@ export const getExchangeFile = (database: string): string =>
 
 export const removeExchangeFolder = (database: string): void => {
   const folder = dirname(getExchangeFile(database));
-  if (existsSync(folder)) asFolderOwner(folder, () => rmSync(folder, { recursive: true }));
+  if (existsSync(folder)) asFolderOwner(folder, (path) => rmSync(path, { recursive: true }));
 };
 
 const withExchangeFile = async <T>(
@@ -46,7 +46,7 @@ const withExchangeFile = async <T>(
       if (!existsSync(path)) writeOwned(path, '', owner);
       // It opens the first validator.db anywhere below --datadir, which could be a backup.
       const link = join(dirname(file), basename(path));
-      asFolderOwner(link, () => symlinkSync(join('..', basename(path)), link));
+      asFolderOwner(link, (entry) => symlinkSync(join('..', basename(path)), entry));
     }
     return await action(file);
   } finally {

@@ -34,6 +34,6 @@ export const findOwnership = (path: string): Ownership => {
 export const provideFolder = (folder: string, owner: Ownership): void => {
   if (existsSync(folder)) return;
   provideFolder(dirname(folder), owner);
-  asFolderOwner(folder, () => mkdirSync(folder, 0o700));
+  asFolderOwner(folder, (path) => mkdirSync(path, 0o700));
   lchownSync(folder, owner.uid, owner.gid);
 };
