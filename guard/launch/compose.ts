@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { parse } from 'yaml';
+import { parseDocument } from 'yaml';
 import * as z from 'zod';
 import { readClientFile } from '../../adapters/os/client-files.ts';
 import { anyOf } from '../../adapters/os/workload.ts';
@@ -11,6 +11,7 @@ import {
   type Command,
   type Findings,
   type Mount,
+  type Variables,
 } from './command.ts';
 import { parseOptions, type ParsedOptions } from './options.ts';
 import type { ContainerLaunch, Runtime, StartedContainers } from './runtime.ts';
@@ -60,6 +61,30 @@ const project = z.object({
   volumes: z.record(z.string(), z.object({ name: text.optional() }).nullable()).default({}),
 });
 
+const envFile = z.union([z.string(), z.object({ path: z.string() }).transform(({ path }) => path)]);
+const sourceFile = z.object({
+  services: z.record(z.string(), z.object({ env_file: envFile.or(z.array(envFile)).default([]) })),
+});
+
+/** The parser's own errors quote a line, which could hold a secret. */
+const parseYaml = <T>(schema: z.ZodType<T>, source: string | null): T | undefined => {
+  const document = parseDocument(source ?? '', { merge: true });
+  return document.errors.length === 0 ? schema.safeParse(document.toJS()).data : undefined;
+};
+
+const listEnvFiles = (file: string): string[] =>
+  Object.values(parseYaml(sourceFile, readClientFile(file))?.services ?? {}).flatMap(
+    (settings) => settings.env_file,
+  );
+
+const interpolate = (value: string, variables: Variables): string =>
+  value
+    .replaceAll(/\$\{\w+:\+([^$}]*)(\$\{\w+\})?\}/g, '$1$2')
+    .replaceAll(
+      /\$\{(\w+)(?::?-([^}]*))?[^}]*\}/g,
+      (_, name: string, fallback?: string) => variables[name] || (fallback ?? ''),
+    );
+
 /** `compose config` does not tell which files it has read. */
 const findProjectFiles = (
   { list, last }: ParsedOptions,
@@ -75,13 +100,13 @@ const findProjectFiles = (
     ...parseEnvironmentFile(variableFiles.map(readClientFile).join('\n')),
     ...caller.environment,
   };
-  const listed = variables['COMPOSE_FILE']
-    ?.replaceAll(/\$\{\w+:\+([^$}]*)(\$\{\w+\})?\}/g, '$1$2')
-    .replaceAll(/\$\{(\w+)[^}]*\}/g, (_, name: string) => variables[name] ?? '')
-    .match(/[^:]+/g);
+  const listed = interpolate(variables['COMPOSE_FILE'] ?? '', variables).match(/[^:]+/g);
   const implied = (listed ?? defaultFiles).map((file) => resolve(folder, file));
-  const files = [...variableFiles, ...(named.length > 0 ? named : implied)];
-  return { folder, files: files.filter(existsSync) };
+  const sources = named.length > 0 ? named : implied;
+  const envFiles = sources
+    .flatMap(listEnvFiles)
+    .map((file) => resolve(folder, interpolate(file, variables)));
+  return { folder, files: [...variableFiles, ...sources, ...envFiles].filter(existsSync) };
 };
 
 /** @param call `program` is `docker compose` or the like, and `args` is what follows it. */
@@ -104,10 +129,7 @@ export const readCompose = async (
   const output =
     (await runtime.run([...compose, 'config', ...wanted])) ??
     (await runtime.run([...compose, 'config']));
-  // Without `prettyErrors`, an error quotes no line, which could hold a secret.
-  const model = project.safeParse(
-    parse(output ?? '', { prettyErrors: false, logLevel: 'error' }),
-  ).data;
+  const model = parseYaml(project, output);
   if (model === undefined) throw new Error(`"${compose.join(' ')} config" fails in ${folder}`);
   const projectName =
     options.last('-p', '--project-name') ?? model.name ?? basename(folder).toLowerCase();

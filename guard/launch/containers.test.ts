@@ -113,6 +113,36 @@ test("eth-docker's files are those that its .env selects", async () => {
   ]);
 });
 
+test.each([
+  'services: { vc: { env_file: 1.env } }',
+  'services: { vc: { env_file: [missing.env, "${A}.env"], ports: !reset [] } }',
+  'services: { vc: { env_file: [{ path: "${UNSET:-1.env}", required: false }] } }',
+  'x-base: &base { env_file: ./1.env }\nservices: { vc: { <<: *base } }',
+])("a service's variables are among the files: %s", async (text) => {
+  const site = createSite('/T/p/ethd up', { 'docker compose config': project });
+  site.write({ 'p/b.yml': text, 'p/1.env': '' });
+  expect((await site.read()).files).toContain(site.expand('/T/p/1.env'));
+});
+
+test('a runtime that hangs is not asked again after the deadline', async () => {
+  const deadline = new AbortController();
+  const cancelled: unknown[] = [];
+  const site = createLaunchSite(
+    {
+      run: async (argv, signal) => {
+        if (argv.includes('config')) return { exitCode: 0, stdout: project };
+        deadline.abort();
+        cancelled.push(signal?.aborted);
+        return { exitCode: 1, stdout: '' };
+      },
+    },
+    deadline.signal,
+  );
+  site.writeUnit('ExecStart=docker compose up');
+  expect((await site.read()).gaps).toHaveLength(1);
+  expect(cancelled).toEqual([true]);
+});
+
 test('a running container keeps the arguments and volumes that it started with', async () => {
   const { next, running } = await createSite('docker run --name vc img edited', {
     ...existing(70),

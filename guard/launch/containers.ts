@@ -35,8 +35,14 @@ export class ContainerReader {
   readonly #host: LaunchHost;
   readonly #findings: Findings;
 
-  constructor(host: LaunchHost, findings: Findings) {
-    this.#host = host;
+  /** @param deadline is for all queries together, because a project may have many services. */
+  constructor(host: LaunchHost, findings: Findings, deadline: AbortSignal) {
+    const run: LaunchHost['run'] = async (argv) => {
+      const reply = await host.run(argv, deadline);
+      if (deadline.aborted) throw new Error('it does not respond in time');
+      return reply;
+    };
+    this.#host = { ...host, run };
     this.#findings = findings;
   }
 

@@ -8,7 +8,7 @@ export interface LaunchHost {
   /** Returns the output, which is empty if systemd does not respond. */
   readonly systemctl: (...args: string[]) => Promise<string>;
   /** Runs a command as root, outside the guard's sandbox. */
-  readonly run: (argv: readonly string[]) => Promise<CommandResult>;
+  readonly run: (argv: readonly string[], signal?: AbortSignal) => Promise<CommandResult>;
   readonly findUser: typeof findUser;
   /** Where systemd looks for units. An earlier folder takes precedence. */
   readonly unitFolders: readonly string[];
@@ -18,18 +18,18 @@ const timeoutSeconds = 10;
 const limits = { timeoutMs: timeoutSeconds * 1_000, maxOutputBytes: 16 * 1024 * 1024 };
 
 /** The command goes through standard input, because systemd logs arguments, and they hold secrets. */
-const runOutsideSandbox: LaunchHost['run'] = (argv) =>
+const runOutsideSandbox: LaunchHost['run'] = (argv, signal) =>
   runCommand(
     toTransientUnit(
       ['xargs', '--null', '--exit', 'timeout', '--signal=KILL', String(timeoutSeconds)],
       [`RuntimeMaxSec=${timeoutSeconds}`],
     ),
-    { ...limits, input: Buffer.from(argv.map((arg) => `${arg}\0`).join('')) },
+    { ...limits, signal, input: Buffer.from(argv.map((arg) => `${arg}\0`).join('')) },
   );
 
 export const createLaunchHost = ({ isSandboxed }: { isSandboxed: boolean }): LaunchHost => ({
   systemctl: async (...args) => (await runCommand(['systemctl', ...args], limits)).stdout,
-  run: isSandboxed ? runOutsideSandbox : (argv) => runCommand(argv, limits),
+  run: isSandboxed ? runOutsideSandbox : (argv, signal) => runCommand(argv, { ...limits, signal }),
   findUser,
   unitFolders: ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map(
     (prefix) => `${prefix}/systemd/system`,

@@ -4,7 +4,7 @@ import { unlessMissing } from '../../adapters/os/client-files.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { parseProperties, type CommandResult } from '../../adapters/os/commands.ts';
 import type { ClientLaunch, Invocation } from '../../chains/launch.ts';
-import type { Clock } from '../../core/safety/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';
 import { removeDuplicates, toGap, toInvocation, type Command, type Findings } from './command.ts';
 import { ContainerReader } from './containers.ts';
@@ -26,6 +26,9 @@ interface UnitState {
 
 /** Bounds how late a change is seen that shows in neither the unit nor its files. */
 const maxReplyAgeMs = 120_000;
+/** How long the container runtime gets for one reading. The guard's start waits for its first. */
+const runtimeMs = durationMs(30_000);
+const runtimeAtStartMs = durationMs(5_000);
 
 const unreadUnit: Command = {
   args: [],
@@ -56,11 +59,11 @@ const readUnitState = async (unit: string, host: LaunchHost): Promise<UnitState>
 const inspect = async (
   config: LaunchConfig,
   { properties, processes }: UnitState,
-  host: LaunchHost,
+  host: LaunchHost & { readonly deadline: AbortSignal },
 ): Promise<ClientLaunch> => {
   const unit = properties.get('Id') ?? config.unit;
   const findings: Findings = { files: new Set(), gaps: [] };
-  const containers = new ContainerReader(host, findings);
+  const containers = new ContainerReader(host, findings, host.deadline);
   const commands: Command[] = [];
   let base = unreadUnit;
   try {
@@ -105,8 +108,10 @@ const inspect = async (
  */
 export const createLaunchReader = (
   host: LaunchHost,
-  clock: Pick<Clock, 'monotonicMs'>,
+  clock: Pick<Clock, 'monotonicMs' | 'timeout'>,
+  firstLimitMs = runtimeMs,
 ): ((config: LaunchConfig) => Promise<ClientLaunch>) => {
+  let limitMs = firstLimitMs;
   let files: readonly string[] = [];
   let cache = { key: '', replies: new Map<string, CommandResult>() };
   return async (config) => {
@@ -120,13 +125,15 @@ export const createLaunchReader = (
       ]);
       if (key !== cache.key) cache = { key, replies: new Map() };
       const { replies } = cache;
-      const run: LaunchHost['run'] = async (argv) => {
+      const run: LaunchHost['run'] = async (argv, signal) => {
         const query = argv.join('\0');
-        const reply = replies.get(query) ?? (await host.run(argv));
+        const reply = replies.get(query) ?? (await host.run(argv, signal));
         if (reply.exitCode === 0) replies.set(query, reply);
         return reply;
       };
-      const launch = await inspect(config, state, { ...host, run });
+      const deadline = clock.timeout(limitMs);
+      limitMs = runtimeMs;
+      const launch = await inspect(config, state, { ...host, run, deadline });
       files = launch.files;
       return launch;
     } catch (error) {
@@ -138,7 +145,11 @@ export const createLaunchReader = (
   };
 };
 
-const readInSandbox = createLaunchReader(createLaunchHost({ isSandboxed: true }), systemClock);
+const readInSandbox = createLaunchReader(
+  createLaunchHost({ isSandboxed: true }),
+  systemClock,
+  runtimeAtStartMs,
+);
 
 /** The installer, which has no sandbox, acts on the result, so it never gets an earlier reply. */
 export const readLaunch = (

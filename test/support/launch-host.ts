@@ -12,7 +12,10 @@ export type Files = Readonly<Record<string, string>>;
  * A folder with the stopped unit `node.service`, which is also the home of the user `sol`. In every
  * text, `/T` stands for that folder.
  */
-export const createLaunchSite = (overrides: Partial<LaunchHost> = {}) => {
+export const createLaunchSite = (
+  overrides: Partial<LaunchHost> = {},
+  deadline = new AbortController().signal,
+) => {
   const dir = tempDirForTest('launch-');
   const expand = (text: string): string => text.replaceAll(/\/T\b/g, dir);
   const write = (files: Files): void => {
@@ -33,7 +36,7 @@ export const createLaunchSite = (overrides: Partial<LaunchHost> = {}) => {
       unitFolders: [join(dir, 'etc'), join(dir, 'lib')],
       ...overrides,
     },
-    { monotonicMs: () => monotonicMs(0) },
+    { monotonicMs: () => monotonicMs(0), timeout: () => deadline },
   );
   return {
     dir,
