@@ -1,131 +1,52 @@
-import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { connect, createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { itemKeys, toItem, type Table } from '../../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { getScript } from '../../../local/aws/ssm.ts';
-import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
-import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { formatFacts } from '../../../local/node/facts.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import type { Launches } from '../../../adapters/os/workload.ts';
 import {
   loadSsmDocument,
   makeEnvironment,
   toScriptResult,
 } from '../../integration/documents/document.ts';
-import { createTestClient } from '../../integration/dynamodb/harness.ts';
 import { amber, fencing } from '../../support/core.ts';
 import { chainRoot, publicKeys } from '../../support/ethereum.ts';
-import { RigMachine } from './machine.ts';
-import { removeGroup } from './node.ts';
-import { findMissingRequirement, rootfs } from './rootfs.ts';
+import {
+  boot,
+  limitMs,
+  machine,
+  root,
+  setUp,
+  sh,
+  table,
+  tearDown,
+  write,
+} from './container-machine.ts';
 
 /**
  * The installed guard and the fence against real systemd, podman and docker. Each validator is a
  * container that ignores SIGTERM and appends a signature to a file ten times a second.
  */
 
-const packages = `systemd systemd-sysv dbus procps podman containernetworking-plugins netavark runc
-  busybox-static docker.io docker-compose podman-compose uidmap`.split(/\s+/);
-const limitMs = 180_000;
 const waiting = { timeout: 90_000, interval: 50 };
 vi.setConfig({ testTimeout: limitMs });
-
-const group = `baton-containers-${process.pid}`;
-const dir = mkdtempSync(join(tmpdir(), 'containers-'));
-const root = join(dir, 'root');
-let machine: RigMachine;
-let dynamo: LocalDynamo;
-let table: Table;
-let relay: Server;
-
-const write = (path: string, text: string, mode = 0o644) => {
-  mkdirSync(dirname(join(root, path)), { recursive: true });
-  writeFileSync(join(root, path), text, { mode });
-};
-const sh = async (script: string) => {
-  const { exitCode, stdout, stderr } = await machine.run(`set -e; ${script}`, {}, limitMs);
-  expect(exitCode, `${script}\n${stdout}${stderr}`).toBe(0);
-  return stdout.trim();
-};
-const boot = async () => {
-  machine = await RigMachine.boot({
-    rootfs: root,
-    name: 'baton-containers',
-    clock: systemClock,
-    binds: [`${join(dir, 'share')}:/share`, `${process.execPath}:/usr/bin/node`],
-    containersIn: group,
-  });
-};
-
-/** The machine has no network, so its guards reach the table through a unix socket. */
-const serveTable = async () => {
-  dynamo = await startDynamo('baton');
-  table = { client: createTestClient(dynamo.endpoint), table: 'baton' };
-  relay = createServer((inner) => {
-    const outer = connect(Number(new URL(dynamo.endpoint).port), '127.0.0.1');
-    inner.on('error', () => outer.destroy()).pipe(outer);
-    outer.on('error', () => inner.destroy()).pipe(inner);
-  }).listen(join(dir, 'share/table.sock'));
-  await once(relay, 'listening');
-  write('etc/systemd/system/table.socket', '[Socket]\nListenStream=127.0.0.1:8000\n');
-  write(
-    'etc/systemd/system/table.service',
-    '[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd /share/table.sock\n',
-  );
-  write(
-    'etc/systemd/system/baton-guard@.service.d/aws.conf',
-    `[Service]\nEnvironment=AWS_ENDPOINT_URL=http://127.0.0.1:8000 AWS_EC2_METADATA_DISABLED=true
-Environment=AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none\n`,
-  );
-};
 
 const asStaker = 'systemd-run --quiet --wait --pipe -p User=staker -p KillMode=process';
 
 beforeAll(async () => {
-  const missing = findMissingRequirement();
-  if (missing !== null) throw new Error(`The rig cannot run here: ${missing}`);
-  const base = rootfs(packages);
-  for (const name of ['root', 'disk', 'share']) mkdirSync(join(dir, name));
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', join(dir, 'disk')]);
-  for (const name of ['upper', 'work']) mkdirSync(join(dir, 'disk', name));
-  const layers = `lowerdir=${base},upperdir=${dir}/disk/upper,workdir=${dir}/disk/work`;
-  execFileSync('mount', ['-t', 'overlay', 'overlay', '-o', layers, root]);
-  await bundleGuard({ outdir: join(dir, 'share/guard') });
-  await serveTable();
-  const storage = '[storage]\ndriver="vfs"\n';
-  write(
-    'etc/containers/storage.conf',
-    `${storage}runroot="/run/containers/storage"\ngraphroot="/var/lib/containers/storage"\n`,
-  );
-  write('etc/skel/.config/containers/storage.conf', storage);
-  write(
-    'etc/containers/containers.conf',
-    '[containers]\npids_limit=0\ndefault_sysctls=[]\ndefault_ulimits=[]\n[engine]\nruntime="runc"\n',
-  );
+  await setUp();
   write('image/sign', '#!/bin/sh\nwhile :; do echo >>"/signed/$1"; sleep 0.1; done\n', 0o755);
-  await boot();
-  await sh(`systemctl start table.socket; useradd -m staker; mkdir -m 1777 /signed
+  await sh(`useradd -m staker; mkdir -m 1777 /signed
     mkdir /image/bin; cp /bin/busybox /image/bin; for name in sh sleep wget; do ln -s busybox /image/bin/$name; done
     tar -C /image -cf /image.tar .
     for runtime in docker podman '${asStaker} podman'; do $runtime import /image.tar localhost/signer; done`);
 }, 900_000);
 
-afterAll(async () => {
-  await machine.powerOff();
-  relay.close();
-  await dynamo.close();
-  execFileSync('umount', [root, join(dir, 'disk')]);
-  rmSync(dir, { recursive: true, force: true });
-  removeGroup(group);
-});
+afterAll(tearDown);
 
 interface Scenario {
   /** Lines of `[Service]`. Here and in `script`, NAME stands for the validator. */
@@ -202,7 +123,9 @@ const daemonChain = {
 
 const define = async (name: string, scenario: Scenario, chain: object = daemonChain) => {
   const expand = (text: string) => text.replaceAll('NAME', name);
-  write(`etc/systemd/system/${name}.service`, `[Service]\n${expand(scenario.unit)}\n`);
+  // The installer binds a daemon only if its settings name the guard's key.
+  const unit = `[Service]\nEnvironment=KEY_FILE=/run/baton/NAME/key\n${scenario.unit}\n`;
+  write(`etc/systemd/system/${name}.service`, expand(unit));
   write(`home/staker/${name}/start.sh`, `#!/bin/sh\n${expand(scenario.script ?? '')}\n`, 0o755);
   const vc = {
     image: 'localhost/signer',
@@ -347,7 +270,7 @@ test("an Ethereum signer finds the user of its client's container", async () => 
     ...{ kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: chainRoot },
     ...{ beacon: 'http://127.0.0.1:5052', signerPort: 7_450 },
   });
-  await installer(name);
+  await installer(name, `--config /root/${name}.json --home /signed`);
   const distress = async () => (await readReport(name))?.distress;
   await expect.poll(distress, waiting).toMatch(/^ValidatorDown: .* is inactive/);
   await start(name, scenario);
