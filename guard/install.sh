@@ -268,7 +268,7 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   had_key=yes
   ! grep -qsx unbound "$marker" || had_key=no
   rmdir "/run/baton/$validator" 2>/dev/null || true
-  rm -rf "$home" "$marker" "$state_dir/own-setup.json" "$state_dir/key-places.json"
+  rm -rf "$home" "$marker" "$state_dir/own-setup.json" "$state_dir/key-places.json" "$state_dir/start-blocked"
   systemctl daemon-reload
   log "Removed the guard of $validator."
   if [ "$is_released" = yes ]; then

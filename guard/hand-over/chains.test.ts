@@ -313,3 +313,13 @@ test("after a fence, the keys that come back do not count as the guard's import"
   await handBack(node.machine, noOptions);
   expect([hasImportedKeys(stateDir), keyFiles.filter(existsSync)]).toEqual([false, []]);
 });
+
+test('a bound client that had its own key stays blocked while its settings are unreadable', async () => {
+  const node = await prepare(cases.NEAR, false);
+  removeMarker(node.stateDir);
+  await startGuard(node);
+  rmSync(join(node.dir, 'config.json'));
+  mkdirSync(join(node.dir, 'config.json'));
+  expect((await startGuard(node)).getDistress()?.code).toBe('OwnKey');
+  expect(existsSync(join(node.stateDir, 'start-blocked'))).toBe(true);
+});

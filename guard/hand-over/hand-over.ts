@@ -28,7 +28,7 @@ import {
   type HandOptions,
   type NodeMachine,
 } from './machine.ts';
-import { readMarker, removeMarker, writeMarker } from './marker.ts';
+import { readMarker, removeMarker, setStartBlocked, writeMarker } from './marker.ts';
 import {
   getKeptFolder,
   listKeptFiles,
@@ -204,6 +204,7 @@ const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void
   const finish = async (): Promise<void> => {
     await requireKeyless(machine);
     getHandOverRules(chain).allowStart?.(config);
+    setStartBlocked(stateDir, false);
     ownSetupFile.remove(stateDir);
     writeRecord(stateDir, { ...record, plan: { ...plan, isFinished: true } });
     removeMarker(stateDir);

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { durableDisk, replaceDurably, syncFolder } from '../../adapters/os/durable.ts';
 
@@ -37,8 +37,12 @@ export const removeMarker = (stateDir: string): void => {
 };
 
 /** While this file exists, systemd does not start a bound validator (validator-bound.conf). */
+const toBlockFile = (stateDir: string): string => join(stateDir, 'start-blocked');
+
+export const isStartBlocked = (stateDir: string): boolean => existsSync(toBlockFile(stateDir));
+
 export const setStartBlocked = (stateDir: string, isBlocked: boolean): void => {
-  const file = join(stateDir, 'start-blocked');
+  const file = toBlockFile(stateDir);
   if (isBlocked) writeFileSync(file, '');
   else rmSync(file, { force: true });
 };

@@ -16,7 +16,13 @@ import {
 } from './inventory.ts';
 import { searchKeyFiles, summarizeInventory } from './key-search.ts';
 import { watchKeyFiles } from './key-watch.ts';
-import { readMarker, removeMarker, setStartBlocked, writeMarker, type Marker } from './marker.ts';
+import {
+  isStartBlocked,
+  readMarker,
+  removeMarker,
+  setStartBlocked,
+  writeMarker,
+} from './marker.ts';
 import { readRecord } from './record.ts';
 
 /**
@@ -29,9 +35,10 @@ const tickMs = durationMs(3_000);
 const settledMs = 30_000;
 
 /** Why the guard may only observe, or null. An unknown result changes nothing on a bound node. */
-const toDistress = (marker: Marker | null, { state, unknown }: Inventory): Distress | null => {
+const toDistress = (stateDir: string, { state, unknown }: Inventory): Distress | null => {
+  const marker = readMarker(stateDir);
   if (state === 'own' || marker === 'found' || marker === 'handed-back') return ownKey;
-  if (marker === null) return null;
+  if (marker === null) return isStartBlocked(stateDir) ? ownKey : null;
   if (unknown === null) return notHandedOver;
   return { code: 'KeyUnknown', message: `${unknown.cause}. ${unknown.fix}` };
 };
@@ -86,7 +93,7 @@ const applyInventory = async (host: FollowerHost, inventory: Inventory): Promise
   const isHandUnderWay =
     record !== null && (marker === 'handed-back' || record.plan?.isFinished === false);
   if (marker === null && isBound) {
-    setStartBlocked(stateDir, state === 'own');
+    if (state !== 'unknown') setStartBlocked(stateDir, state === 'own');
     if (state !== 'own') return;
     await host.stopValidator();
     await rememberOwnSetup(host, inventory);
@@ -111,7 +118,7 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
   const apply = (): Promise<void> =>
     applyInventory(host, inventory).catch(logAndReturn('Applying the key inventory', undefined));
   await apply();
-  let distress = toDistress(readMarker(stateDir), inventory);
+  let distress = toDistress(stateDir, inventory);
   const observes = distress !== null;
   // systemd removes the key folder with the guard. Otherwise the driver takes care of it.
   const keyFolder = observes ? new KeyFolder(config.paths) : null;
@@ -125,7 +132,7 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
     // A holder keeps signing. But a CometBFT node that signs on its own has left its guard.
     const maySwitch = observes || getGate() !== 'open' || (!isBound && !isHealthy());
     if (maySwitch) await apply();
-    distress = toDistress(readMarker(stateDir), inventory);
+    distress = toDistress(stateDir, inventory);
     if (
       !isDeepStrictEqual(summarizeInventory(config, before), summarizeInventory(config, inventory))
     ) {
@@ -137,13 +144,15 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
   };
 
   const follow = async (options: FollowOptions, signal: AbortSignal): Promise<void> => {
-    let updatedMs = clock.monotonicMs();
+    // At boot, a container runtime may have been too slow for the first inventory.
+    let updatedMs = inventory.state === 'unknown' ? null : clock.monotonicMs();
     for (;;) {
       await clock.sleep(tickMs, signal).catch(() => undefined);
       keyFolder?.preserveForeign();
       if (signal.aborted) return;
       const isSettled = distress === null && options.isHealthy();
-      if (isSettled && elapsedMs(updatedMs, clock.monotonicMs()) < settledMs) continue;
+      const isFresh = updatedMs !== null && elapsedMs(updatedMs, clock.monotonicMs()) < settledMs;
+      if (isSettled && isFresh) continue;
       await update(options);
       updatedMs = clock.monotonicMs();
     }
@@ -160,7 +169,7 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
         ...host,
         launch: async () => inventory.context.launch,
       });
-      requireNoDistress(observes ? ownKey : toDistress(readMarker(stateDir), current));
+      requireNoDistress(observes ? ownKey : toDistress(stateDir, current));
     },
     run: async (options, signal) => {
       const search = (): Promise<KeyFiles> => {
