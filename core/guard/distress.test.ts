@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { formatDistress, validatorDown } from './distress.ts';
 
 test('a node that does not respond is reported with the start of the error', () => {
-  expect(formatDistress(validatorDown(new Error('x'.repeat(201))))).toBe(
-    `ValidatorDown: ${'x'.repeat(200)}`,
+  expect(formatDistress(validatorDown('http://node:8899', new Error('x'.repeat(201))))).toBe(
+    `ValidatorDown: the request to http://node:8899 (chain.rpc) failed: ${'x'.repeat(200)}`,
   );
 });
 
