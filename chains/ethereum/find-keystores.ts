@@ -130,13 +130,22 @@ export const findKeystores = (
   };
   const found: KeystoreFile[] = [];
   const skipped: string[] = [];
-  const add = (file: string): void => {
+  const add = (file: string, isWanted = (key: string | null) => !isDisabled(key)): void => {
     const keystore = readKeystore(file);
-    if (keystore && !isDisabled(keystore.publicKey)) found.push(keystore);
+    if (keystore && isWanted(keystore.publicKey)) found.push(keystore);
     else skipped.push(file);
   };
-  for (const file of files) {
-    if (/\.json$/i.test(file) || (file === root && !isDefinitions(file))) add(file);
+  const candidates = files.filter(
+    (file) => /\.json$/i.test(file) || (file === root && !isDefinitions(file)),
+  );
+  const isNear = (file: string): boolean => relative(root, file).split('/').length <= 2;
+  for (const file of candidates.filter(isNear)) add(file);
+  // Far below a folder of keystores there is an archive, unless Teku has imported them there.
+  const isKeyFolder = found.length > 0;
+  const isLacking = (key: string | null): boolean =>
+    configured.includes(key ?? '') && !found.some(({ publicKey }) => publicKey === key);
+  for (const file of candidates.filter((path) => !isNear(path))) {
+    add(file, isKeyFolder && !file.includes('/key-manager/local/') ? isLacking : undefined);
   }
   for (const { voting_public_key: key, voting_keystore_path: file } of definitions) {
     if (!file || isDisabled(key) || found.some(({ publicKey }) => publicKey === key)) continue;

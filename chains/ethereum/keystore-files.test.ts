@@ -131,7 +131,11 @@ describe('folders after months of use', () => {
       'netkey.json': JSON.stringify({ crypto, version: 1, pubkey: '08021221' }),
     };
     for (const [name, text] of Object.entries(files)) put(`${folder}/${name}`, text);
-    await expectBothKeys(folder, folder);
+    // As in earlier releases, a key far below the others is sealed only on request.
+    expect((await decrypt(folder, folder)).publicKeys).toEqual([first.publicKey]);
+    const configured = sorted.map(({ publicKey }) => publicKey);
+    const paths = { keystores: join(root, folder), passwords: join(root, folder), configured };
+    expect((await decryptKeystores(paths)).publicKeys).toEqual(configured);
   });
 
   test('links, a loop, and keys that are there twice, once under an old password', async () => {
