@@ -105,7 +105,7 @@ const rejoin = (machine: Machine, parameters: Parameters, done: Done): void => {
   machine.startGuard();
   machine.options.scheduler.after(200, `${machine.name} agent`, () => {
     agent.deliver(() => {
-      machine.startNode();
+      machine.enableNode();
       const ok = machine.guard !== null;
       done(
         ok ? 0 : 1,

@@ -18,6 +18,7 @@ import type { ConnectionOptions } from '../../../chains/cometbft/privval/connect
 import type { CometbftMemberOptions } from '../../../chains/cometbft/member-driver.ts';
 import type { Member } from '../../../core/guard/member.ts';
 import { Guard } from '../../../guard/guard.ts';
+import { Observer } from '../../../guard/hand-over/observer.ts';
 import { identifyHomeTable } from '../../../guard/table-file.ts';
 import { WriterFile } from '../../../guard/writer-file.ts';
 import { refusalCodes } from '../../../chains/cometbft/privval/write.ts';
@@ -28,6 +29,7 @@ import { persistTerm, readHighestTerm } from '../../../guard/term-file.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { createClients, type Clients, type Services } from './clients.ts';
 import { createMemberGuard, createMemberTable } from './member-guard.ts';
+import type { OwnKey } from './own-key.ts';
 import { Proc } from './proc.ts';
 import type { Caller, Wire, connected } from './network.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
@@ -59,6 +61,8 @@ export interface MachineOptions {
   readonly keyId: string;
   /** A real folder of its own, for code that uses real files. */
   readonly folder?: string;
+  /** Guards before 0.4.0 do not. */
+  readonly publishesLastDuty?: boolean;
   readonly rate: number;
   readonly aheadMs: number;
   readonly scheduler: Scheduler;
@@ -97,6 +101,7 @@ interface GuardHost {
   readonly options: MachineOptions;
   readonly disk: SimDisk;
   readonly daemon: Daemon | null;
+  readonly ownKey: OwnKey | null;
   readonly name: string;
   readonly label: string;
   readonly place: string;
@@ -325,6 +330,13 @@ export class GuardRun {
         /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(message)?.[1] ?? this.unproven;
       this.#machine.options.log(`Guard of ${this.#machine.name}: ${message}`);
     };
+    if (this.#machine.ownKey) {
+      const readProgress = async () => {
+        const { nodeUp, synced, options } = this.#machine;
+        return { synced, height: nodeUp ? options.head() : null };
+      };
+      return new Observer({ clock, reporter, log, readProgress, onCycle: () => undefined });
+    }
     if (memberTable) {
       const { folder } = this.#machine.options;
       if (folder === undefined) throw new TypeError('a member needs a real folder');
@@ -337,6 +349,11 @@ export class GuardRun {
       reporter,
       wakeWatch: (report) =>
         records.journal.sendWakeUp(report, clock.timeout(config.timing.readTimeoutMs)),
+      publishLastDuty:
+        this.#machine.options.publishesLastDuty && !unit
+          ? (report, duty) =>
+              records.writeLastDuty(report, duty, clock.timeout(config.timing.readTimeoutMs))
+          : undefined,
       deadlineTickMs,
       log,
       persistTerm: (term) => {

@@ -9,6 +9,7 @@ import {
 } from './guard-run.ts';
 import { Host, type Power } from './host.ts';
 import type { NodeAtUpgrade } from './node-at-upgrade.ts';
+import type { OwnKey } from './own-key.ts';
 import { Proc } from './proc.ts';
 import { connected } from './network.ts';
 import type { CredentialSource } from './sts.ts';
@@ -29,12 +30,16 @@ export class Machine {
   readonly disk: SimDisk;
   guard: GuardRun | null = null;
   daemon: Daemon | null = null;
+  /** With a key file the validator needs no guard. A guard that starts beside it only observes. */
+  ownKey: OwnKey | null = null;
   /** It never boots again. */
   destroyed = false;
   nodeUp = false;
   synced = false;
   guardMasked = false;
   nodeMasked = false;
+  /** An operator has stopped the validator, and neither a boot nor a repair starts it. */
+  nodeDisabled = false;
   /**
    * The machine's owner has patched the fence to report a false stop. Only when that assumption is
    * broken on purpose.
@@ -131,6 +136,8 @@ export class Machine {
 
   /** Whether a signature would leave if the node requested one now. */
   canSign(): boolean {
+    if (this.nodeDisabled) return false;
+    if (this.ownKey) return this.nodeUp;
     if (this.daemon) return this.daemon.publicKey !== null;
     return this.up && this.guard !== null && !this.guard.proc.dead && this.guard.canSign();
   }
@@ -157,7 +164,7 @@ export class Machine {
   }
 
   startNode(): void {
-    if (!this.up || this.nodeMasked || this.nodeUp) return;
+    if (!this.up || this.nodeMasked || this.nodeDisabled || this.nodeUp) return;
     // The old binary exits when it replays the upgrade's block.
     if (this.upgrade?.stage === 'refused') return;
     this.nodeUp = true;
@@ -165,6 +172,17 @@ export class Machine {
     this.#after(catchUpMs, () => {
       this.synced = this.nodeUp && !this.chainCut;
     });
+  }
+
+  disableNode(): void {
+    this.nodeDisabled = true;
+    this.nodeUp = false;
+    this.synced = false;
+  }
+
+  enableNode(): void {
+    this.nodeDisabled = false;
+    this.startNode();
   }
 
   startGuard(): void {
@@ -317,6 +335,10 @@ export class Machine {
           this.requestSignature(duty);
         });
       }
+      return;
+    }
+    if (this.ownKey) {
+      if (this.ownKey.sign(duty)) this.options.onSigned(duty, '', this.ownKey.publicKey);
       return;
     }
     if (this.daemon) {

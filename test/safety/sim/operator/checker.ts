@@ -10,7 +10,8 @@ import { keyName } from './keys.ts';
 const maxViolations = 5;
 
 /** Cheap, and may name a key that the guard would refuse to sign with. */
-const loadedKey = ({ daemon, guard }: Machine): string | null => {
+const loadedKey = ({ ownKey, daemon, guard }: Machine): string | null => {
+  if (ownKey) return ownKey.publicKey;
   if (daemon) return daemon.publicKey;
   return guard?.maySign() === true ? guard.publicKey : null;
 };

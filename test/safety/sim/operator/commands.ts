@@ -67,7 +67,7 @@ export interface Command {
 }
 
 const reason = 'Planned work.';
-const secondCustodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
+export const secondCustodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
 const yes = { yes: true };
 
 const readArbiterPhase = ({ stack, id }: Target): unknown =>
@@ -81,7 +81,7 @@ const lacksMember = ({ stack, id }: Target): boolean =>
   stack.config(id)?.nodes.some((node) => !stack.read(itemKeys.member(id, node.id))?.['sealed']) ===
   true;
 const mayRetire = (target: Target): boolean => isEnrolled(target) && !hasOpenArbiter(target);
-const isRetired = ({ stack, id }: Target): boolean =>
+export const isRetired = ({ stack, id }: Target): boolean =>
   stack.read(itemKeys.config(id))?.['retired'] !== undefined;
 const isMovable = (target: Target): boolean =>
   target.custody === 'release' && isEnrolled(target) && !target.stack.states.running;
@@ -104,7 +104,7 @@ const changesKey = ({ stack, id }: Target, key: Key | undefined): boolean => {
 const exportFile = ({ folder, id }: Target, to: Stack): string =>
   join(folder, `${id}.for-${to.name}.json`);
 
-const writeNewFile = ({ folder, random }: Target, text: string): string => {
+export const writeNewFile = ({ folder, random }: Target, text: string): string => {
   const file = join(folder, random.hex(6));
   writeFileSync(file, text);
   return file;

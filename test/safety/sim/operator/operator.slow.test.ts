@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { commands } from './commands.ts';
+import { steps } from './excursion-steps.ts';
 import { addCounts, type CommandCounts } from './operator.ts';
-import { runOperator } from './run.ts';
+import { isExcursion, runOperator } from './run.ts';
 
 describe('operator runs', () => {
   test('replay exactly, also with real files and containers', async () => {
@@ -32,4 +33,16 @@ describe('operator runs', () => {
     }
     expect(neverAccepted()).toEqual([]);
   }, 300_000);
+
+  test('take every step out of Baton and back, with one signer at most', async () => {
+    let neverTaken = steps.map(({ name }) => `Step: ${name}.`);
+    for (let seed = 1; seed <= 150 && neverTaken.length > 0; seed += 1) {
+      if (!isExcursion(seed)) continue;
+      const { violations, liveness, lines } = await runOperator(seed);
+      expect(violations, `seed ${seed}`).toEqual([]);
+      expect(liveness).toMatchObject([{ result: 'recovered' }]);
+      neverTaken = neverTaken.filter((step) => !lines.some((line) => line.endsWith(step)));
+    }
+    expect(neverTaken).toEqual([]);
+  }, 120_000);
 });

@@ -70,16 +70,19 @@ export class Operator {
     const { random } = this.#shared;
     const running: Promise<void>[] = [];
     for (let step = 0; step < steps; step += 1) {
-      await this.#sleep(random.between(0, random.chance(0.7) ? 2_000 : 10_000));
+      await this.sleep(random.between(0, random.chance(0.7) ? 2_000 : 10_000));
       const { command, target } = this.#draw();
       const targets = [target];
       if (command === applyCommand && random.chance(chances.twoApplies)) {
         targets.push(random.pick(this.#targets.filter(({ stack }) => stack === target.stack)));
       }
       const disruption = this.#drawDisruption();
-      const started = targets.map((each, index) =>
-        this.type(command.name, each, command.prepare(each), index === 0 ? disruption : null),
-      );
+      const started = targets.map(async (each, index) => {
+        const invocation = command.prepare(each);
+        this.#react(
+          await this.type(command.name, each, invocation, index === 0 ? disruption : null),
+        );
+      });
       running.push(...started);
       const movesOn = disruption?.kind === 'suspended' || random.chance(chances.overlap);
       if (!movesOn) await Promise.all(started);
@@ -87,7 +90,14 @@ export class Operator {
     await Promise.all(running);
   }
 
-  #sleep(lengthMs: number): Promise<void> {
+  /** The error says to stop the signer. The operator only switches its machine off for a while. */
+  #react(result: string): void {
+    if (!result.includes('HolderSigns') || !this.#shared.random.chance(chances.shutDown)) return;
+    shutDownSigners(this.#shared);
+    this.#refusals.clear();
+  }
+
+  sleep(lengthMs: number): Promise<void> {
     return new Promise((resolve) => {
       this.#shared.scheduler.after(lengthMs, 'operator', resolve);
     });
@@ -118,13 +128,13 @@ export class Operator {
     return this.#shared.random.weighted(choices);
   }
 
-  /** Runs one command until it ends or is interrupted. */
+  /** Runs one command. Resolves with `accepted`, `interrupted` or the refusal. */
   async type(
     name: string,
     target: Target,
     { detail = '', variant = name, by = jo, run }: Invocation,
     disruption: Disruption | null = null,
-  ): Promise<void> {
+  ): Promise<string> {
     const { scheduler, random, log, checker } = this.#shared;
     const { stack, id } = target;
     const counts = (this.counts[variant] ??= { drawn: 0, accepted: 0, refused: 0 });
@@ -137,7 +147,7 @@ export class Operator {
       if (disruption === null) return;
       delayWrite(context, disruption.nth, () => {
         log(`${line}: ${disruption.kind} before write ${disruption.nth}.`);
-        if (disruption.kind === 'suspended') return this.#sleep(random.between(0, maxSuspendedMs));
+        if (disruption.kind === 'suspended') return this.sleep(random.between(0, maxSuspendedMs));
         resolve(null);
         return new Promise(() => undefined);
       });
@@ -153,16 +163,12 @@ export class Operator {
     const result = await Promise.race([finished, interrupted]);
     scheduler.fileUsers -= 1;
     proc.kill();
-    if (result === null) return;
+    if (result === null) return 'interrupted';
     counts[result === 'accepted' ? 'accepted' : 'refused'] += 1;
     const isRefused = result !== 'accepted' && !transientErrors.test(result);
     const refusals = isRefused ? this.#countRefusals(name, target) + 1 : 0;
     this.#refusals.set(`${name} ${stack.name} ${id}`, refusals);
     log(`${line}: ${result}.`);
-    // The error says to stop the signer. The operator only switches its machine off for a while.
-    if (result.includes('HolderSigns') && random.chance(chances.shutDown)) {
-      shutDownSigners(this.#shared);
-      this.#refusals.clear();
-    }
+    return result;
   }
 }

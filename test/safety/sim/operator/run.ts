@@ -8,6 +8,8 @@ import { Scheduler } from '../scheduler.ts';
 import { Wire } from '../network.ts';
 import { Checker } from './checker.ts';
 import { prepareApply, prepareGate, prepareSeal, type Target } from './commands.ts';
+import { Excursion } from './excursion.ts';
+import { comeBack, wander } from './excursion-steps.ts';
 import { firstKey } from './keys.ts';
 import { Operator, type CommandCounts } from './operator.ts';
 import { drawOutages } from './outages.ts';
@@ -19,6 +21,7 @@ import { firstId, secondId, watchedKey, type Policy } from './validators.ts';
 /**
  * One operator run: two stacks on one chain. One validator is enrolled and signs. Then commands,
  * outages and faults are drawn from the seed. Baton must then recover by itself, and in the end every machine returns.
+ * In some runs the operator instead takes that validator out of Baton and back: see excursion.ts.
  */
 
 export interface OperatorOutcome extends Outcome {
@@ -31,9 +34,13 @@ const firstSignatureMs = 40_000;
 /** Long enough for a returned machine to read its lease and sign. */
 const aftermathMs = 12_000;
 
-const drawPolicy = (random: Prng): Policy => {
-  const kind = random.chance(0.35) ? 'systemd' : 'cometbft';
-  const onControlPlaneLoss = random.chance(0.15) ? 'hold' : 'stop';
+const maxExcursionMs = 3_600_000;
+
+export const isExcursion = (seed: number): boolean => seed % 4 === 0;
+
+const drawPolicy = (random: Prng, chances: { systemd: number; hold: number }): Policy => {
+  const kind = random.chance(chances.systemd) ? 'systemd' : 'cometbft';
+  const onControlPlaneLoss = random.chance(chances.hold) ? 'hold' : 'stop';
   // A lapsed lease proves nothing about a daemon that keeps signing while its guard is frozen.
   const mayLapse = kind === 'cometbft' && onControlPlaneLoss === 'stop';
   const optional = ['stopped', 'powered-off', 'attested', ...(mayLapse ? ['lapsed'] : [])];
@@ -100,11 +107,19 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   const lines: string[] = [];
   const shared = createShared(seed, random, folder, lines);
   const { scheduler, faults, chain, checker, machines, log } = shared;
-  const policy = drawPolicy(random);
+  const leaves = isExcursion(seed);
+  // A daemon has no sign state to export.
+  const policy = drawPolicy(
+    random,
+    leaves ? { systemd: 0, hold: 0.5 } : { systemd: 0.35, hold: 0.15 },
+  );
   const [oldStack, newStack] = [new Stack('old', shared), new Stack('new', shared)];
   const stacks = [oldStack, newStack];
   const hasActiveActive =
-    policy.kind === 'cometbft' && policy.onControlPlaneLoss === 'stop' && random.chance(0.25);
+    !leaves &&
+    policy.kind === 'cometbft' &&
+    policy.onControlPlaneLoss === 'stop' &&
+    random.chance(0.25);
   const isMigration = random.chance(0.7);
   const createTarget = (stack: Stack, otherStack: Stack, id: Target['id']): Target => {
     const custody = hasActiveActive && random.chance(0.6) ? 'gate' : 'release';
@@ -124,6 +139,15 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
       checker.checkSigners(machines);
     });
 
+  /** @returns false if the time ran out first. */
+  const runWork = (lengthMs: number, work: Promise<void>): Promise<boolean> => {
+    let isDone = false;
+    void work.then(() => {
+      isDone = true;
+    });
+    return runFor(lengthMs, () => isDone || checker.violations.length > 0);
+  };
+
   log(`Policy: ${JSON.stringify(policy)}`);
   faults.enabled = false;
   chain.start();
@@ -137,24 +161,29 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
     oldStack.dropKeyClaims();
   }
   faults.enabled = true;
-  if (policy.kind === 'cometbft' && random.chance(0.15)) {
+  if (!leaves && policy.kind === 'cometbft' && random.chance(0.15)) {
     log('The chain needs key-a from now on.');
     chain.requireValidator();
   }
   if (random.chance(0.15)) {
     for (const vantage of [homeVantage, 'west']) oldStack.startWatch(vantage);
   }
-  drawOutages(shared, random.pick([8_000, 25_000, 80_000]));
-  let isDone = false;
-  void operator.work(steps).then(() => {
-    isDone = true;
-  });
-  await runFor(maxWorkMs, () => isDone || checker.violations.length > 0);
+  if (leaves) {
+    const excursion = new Excursion(shared, operator, first);
+    const work = wander(excursion).then(() => comeBack(excursion));
+    if (!(await runWork(maxExcursionMs, work))) checker.violate('the operator never came back');
+  } else {
+    drawOutages(shared, random.pick([8_000, 25_000, 80_000]));
+    await runWork(maxWorkMs, operator.work(steps));
+  }
 
   log('The faults end.');
   faults.enabled = false;
   for (const machine of machines) machine.endFaults();
   const liveness = await requireRecovery(shared, stacks);
+  if (leaves && checker.violations.length === 0 && liveness[0]?.result !== 'recovered') {
+    checker.violate('the validator does not sign under Baton again');
+  }
 
   log('Every machine is repaired.');
   for (const machine of machines) machine.heal();

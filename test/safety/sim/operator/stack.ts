@@ -65,6 +65,8 @@ export class Stack {
   readonly #installed = new Map<string, { config: ValidatorConfig }>();
   /** For each node, the released term in which its guard last got the file for another key. */
   readonly rekeyedIn = new Map<string, number | undefined>();
+  /** An operator still attests, although the faults have ended. */
+  isRepairing = false;
 
   readonly #destroyed = new Set<string>();
   readonly #watchers = new Set<string>();
@@ -113,6 +115,7 @@ export class Stack {
       },
       log: logWithName,
     });
+    const isRepairing = (): boolean => this.isRepairing;
     this.operators = new Operators({
       ...parts,
       services,
@@ -126,7 +129,9 @@ export class Stack {
       get healing() {
         return !faults.enabled;
       },
-      repairing: false,
+      get repairing() {
+        return isRepairing();
+      },
     });
   }
 
@@ -229,6 +234,7 @@ export class Stack {
       },
       keyId: this.keyId,
       folder,
+      publishesLastDuty: this.#shared.seed % 3 !== 0,
       rate: 1 + random.between(-drift, drift),
       aheadMs: random.between(-2_000, 2_000),
       scheduler,
