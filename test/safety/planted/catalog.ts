@@ -11,6 +11,7 @@ import { gateBugs } from './bugs/gate.ts';
 import { guardBugs } from './bugs/guard.ts';
 import { holdBugs } from './bugs/hold.ts';
 import { leaseBugs } from './bugs/lease.ts';
+import { leavingBugs } from './bugs/leaving.ts';
 import { livenessBugs } from './bugs/liveness.ts';
 import { powerBugs } from './bugs/power.ts';
 import { watermarkBugs } from './bugs/watermark.ts';
@@ -18,6 +19,7 @@ import { workflowBugs } from './bugs/workflow.ts';
 
 const bugsByArea = {
   lease: leaseBugs,
+  leaving: leavingBugs,
   hold: holdBugs,
   evidence: evidenceBugs,
   power: powerBugs,
