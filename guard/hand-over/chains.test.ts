@@ -12,7 +12,7 @@ import { testKeys, writeClientFolders } from '../../test/support/ethereum-layout
 import { createFakeMachine } from '../../test/support/fake-machine.ts';
 import { handBack } from './hand-back.ts';
 import { handOver } from './hand-over.ts';
-import { takeInventory } from './inventory.ts';
+import { rememberOwnSetup, takeInventory } from './inventory.ts';
 import { readMarker, removeMarker, writeMarker } from './marker.ts';
 import { followOwnKey } from './own-key.ts';
 import { listKeptFiles, readRecord } from './record.ts';
@@ -183,6 +183,18 @@ describe.each(Object.entries(cases))('%s', (_, setup) => {
         await handBack(machine, noOptions);
       }
     }
+    expect(node.snapshot()).toEqual(original);
+  });
+
+  test('an edit during an inventory is undone too', async () => {
+    const node = await prepare(setup, true);
+    const original = node.snapshot();
+    await startGuard(node);
+    const outdated = await takeInventory(node.machine);
+    node.edit();
+    await rememberOwnSetup(node.machine, outdated);
+    await handOver(node.machine, noOptions);
+    await handBack(node.machine, noOptions);
     expect(node.snapshot()).toEqual(original);
   });
 

@@ -228,14 +228,17 @@ export const rememberOwnSetup = async (
   const { stateDir } = host.config.paths;
   const { loaded, vanished, layout, context } = inventory;
   const earlier = ownSetupFile.read(stateDir);
-  const obstacleCount = layout.obstacles.length;
-  const hasEditBegun =
-    earlier !== null && (!inventory.isLoadedAtNextStart || obstacleCount < earlier.obstacleCount);
+  const hasEditBegun = (seen: Inventory): boolean =>
+    !seen.isLoadedAtNextStart || seen.layout.obstacles.length < (earlier?.obstacleCount ?? 0);
+  const settings = readSettings(listSettingsFiles(inventory), loaded);
+  // An inventory can take seconds, so only a later one shows what changed settings mean.
+  const keepsEarlier =
+    earlier !== null &&
+    (hasEditBegun(inventory) ||
+      (!isDeepStrictEqual(settings, earlier.settings) && hasEditBegun(await takeInventory(host))));
   const present = loaded.map(resolveLinks);
   const setup = {
-    ...(hasEditBegun
-      ? earlier
-      : { settings: readSettings(listSettingsFiles(inventory), loaded), obstacleCount }),
+    ...(keepsEarlier ? earlier : { settings, obstacleCount: layout.obstacles.length }),
     runId: await readRunId(host, context.launch),
     keyFiles: [...new Set([...present, ...vanished])].sort(),
     unusedFiles: [...new Set(inventory.unused.map(resolveLinks))].sort(),
