@@ -7,11 +7,13 @@ import { parseNode } from '../../chains/cometbft/config.ts';
 import { hasKeyFile, holdsKey, requireHome, withOwnRpc } from '../../chains/cometbft/layout.ts';
 import {
   findNodeHome,
+  listNodeCommands,
   signerSetting,
   withSignerAddress,
   type NodeHome,
 } from '../../chains/cometbft/node-home.ts';
 import { findVoteAbove, readNodeStatus } from '../../chains/cometbft/node-status.ts';
+import type { Invocation } from '../../chains/launch.ts';
 import { refuse } from '../../chains/transfer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
@@ -30,8 +32,25 @@ const requestMs = durationMs(5_000);
 const getSocketFolder = ({ config }: NodeMachine): string =>
   dirname(parseNode(config.chain).socket.replace('unix://', ''));
 
-const requireSocketFolder = async (machine: NodeMachine): Promise<void> => {
+/** A runtime creates a missing folder for root. The sign state shows who the container's user is. */
+const requireMountedFolder = (folder: string, { locate }: Invocation, home: NodeHome): void => {
+  const { uid } = statSync(existsSync(home.stateFile) ? home.stateFile : home.folder);
+  const isWritable = uid === 0 || statSync(folder, { throwIfNoEntry: false })?.uid === uid;
+  if (isWritable && locate(folder) === folder) return;
+  const command = `install -d -m 0750 -o ${uid} ${folder}`;
+  throw refuse(
+    `the node's container could not create its socket in ${folder}`,
+    `Mount that folder at the same path, and run "${command}". For the next boot, add "ExecStartPre=+${command}" to the unit.`,
+  );
+};
+
+const requireSocketFolder = async (machine: NodeMachine, { context }: Inventory): Promise<void> => {
   const folder = getSocketFolder(machine);
+  const home = requireHome(context);
+  const node = listNodeCommands(context.launch.next).find(
+    (command) => findNodeHome([command], context.home)?.folder === home.folder,
+  );
+  if (node?.image) return requireMountedFolder(folder, node, home);
   const user = await machine.property(machine.config.unit, 'User');
   const uid = await machine.findUid(user);
   const isUsable = existsSync(folder)
@@ -167,7 +186,7 @@ export const cometbftSetup: ClientSetup = {
   plan: async (machine, inventory) => {
     const home = requireHome(inventory.context);
     const wasGuarded = isConnected(machine, inventory);
-    if (!wasGuarded) await requireSocketFolder(machine);
+    if (!wasGuarded) await requireSocketFolder(machine, inventory);
     readOwned(home.configFile);
     const namesGuard = home.signerAddress === machine.config.chain['socket'];
     return { home: home.folder, signerAddress: namesGuard ? '' : home.signerAddress, wasGuarded };
