@@ -1,0 +1,301 @@
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { createRecords } from '../../../adapters/aws/records.ts';
+import { root as checkout } from '../../../adapters/os/installation.ts';
+import { toHistory } from '../../../chains/ethereum/eip3076.ts';
+import { readInterchange, writeInterchange } from '../../../chains/ethereum/interchange.ts';
+import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
+import { validatorId } from '../../../core/safety/ids.ts';
+import { amber } from '../../support/core.ts';
+import { chainRoot, publicKeys, secrets } from '../../support/ethereum.ts';
+import { installEthereum } from '../ethereum/prysm/install.ts';
+import { limitMs, machine, root, setUp, sh, table, tearDown, write } from './container-machine.ts';
+
+/**
+ * The hand-over and its way back for real Prysm and CometBFT in containers. Prysm is laid out as by
+ * eth-docker. It has no beacon node, so its history is imported. Each group's tests run in order.
+ */
+vi.setConfig({ testTimeout: 2 * limitMs, hookTimeout: 1_800_000 });
+
+const waiting = { timeout: 90_000, interval: 500 };
+const clientUid = 10_000;
+const password = 'of-a-test-chain';
+const composeVersion = '5.5.1';
+
+/** Debian 12 has only Compose 1, which eth-docker does not support. */
+const installCompose = (): string => {
+  const folder = join(checkout, '.cache', 'clients', `compose-${composeVersion}`);
+  const program = join(folder, 'bin', 'docker-compose');
+  const args = ['-y', '-p', folder, '-c', 'conda-forge', `docker-compose=${composeVersion}`];
+  if (!existsSync(program)) execFileSync('micromamba', ['create', ...args]);
+  return program;
+};
+
+beforeAll(async () => {
+  await setUp();
+  const programs = {
+    'usr/local/lib/docker/cli-plugins/docker-compose': installCompose(),
+    'image/bin/validator': (await installEthereum(() => undefined)).validator,
+    'image/bin/cometbft': process.env['BATON_COMETBFT'] ?? join(checkout, '.cache/bin/cometbft'),
+  };
+  for (const [path, source] of Object.entries(programs)) cpSync(source, join(root, path));
+  write(
+    'image/bin/docker-entrypoint-vc.sh',
+    '#!/bin/sh\nexec "$@" "--$NETWORK" $VC_EXTRAS\n',
+    0o755,
+  );
+  write('image/etc/passwd', `client:x:${clientUid}:${clientUid}::/home/client:/bin/sh\n`);
+  await sh(`useradd -m -G docker staker; cp /bin/busybox /image/bin/sh
+    cp --parents $(ldd /image/bin/validator | grep -o '/[^ ]*') /image
+    install -d -m 700 -o ${clientUid} -g ${clientUid} /image/data /image/home/client; touch /image/data/.keep
+    tar -C /image -cf /image.tar .
+    for runtime in docker podman; do $runtime import -c 'ENV PATH=/bin' /image.tar localhost/client; done`);
+});
+
+afterAll(tearDown);
+
+const define = async (name: string, service: string, chain: object) => {
+  const unit = `${name}.service`;
+  const paths = { keyDir: `/run/baton/${name}`, stateDir: `/var/lib/baton/${name}` };
+  const stack = { region: 'us-east-1', table: 'baton', keyId: 'k', build: 'rig' };
+  const config = { validator: name, node: amber, unit, chain, paths, ...stack };
+  write(`root/${name}.json`, JSON.stringify(config), 0o600);
+  write(
+    `etc/systemd/system/${unit}`,
+    `[Service]\n${service}\n[Install]\nWantedBy=multi-user.target\n`,
+  );
+  await sh(`systemctl enable --now ${unit}`);
+};
+const install = (name: string) =>
+  sh(
+    `sh /share/guard/install.sh --validator ${name} --unit ${name}.service --config /root/${name}.json --keep-running`,
+  );
+const toCommand = (name: string, options: string) =>
+  `AWS_ENDPOINT_URL=http://127.0.0.1:8000 AWS_EC2_METADATA_DISABLED=true AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none \\
+  /opt/baton/${name}/current/install.sh --validator ${name} --unit ${name}.service ${options}`;
+const readKeyFiles = (name: string) =>
+  createRecords(table).readKeyFiles(validatorId.parse(name), amber);
+const expectInventory = (name: string, state: string) =>
+  expect
+    .poll(async () => (await readKeyFiles(name))?.inventory, waiting)
+    .toEqual(expect.objectContaining({ state }));
+const findVolume = (runtime: string, name: string) =>
+  sh(`${runtime} volume inspect --format '{{.Mountpoint}}' ${name}_data`);
+const describeFiles = (paths: string) =>
+  sh(`find ${paths} -printf '%p %U:%G %m\\n' -type f -exec sha256sum {} + | sort`);
+
+const wallet =
+  '--accept-terms-of-use --wallet-dir /data/ --wallet-password-file /data/password.txt';
+const entrypoint = `docker-entrypoint-vc.sh validator --datadir /data ${wallet}`;
+const signerUrl = 'http://127.0.0.1:7450';
+const signerFlags = `--validators-external-signer-url=${signerUrl} --validators-external-signer-public-keys=${signerUrl}/api/v1/eth2/publicKeys`;
+const composeFile = (variables: string) => `services:
+  validator:
+    image: localhost/client
+    restart: unless-stopped
+    user: client
+    volumes: ['data:/data']
+    entrypoint: ${JSON.stringify(entrypoint.split(' '))}
+    ${variables}
+  validator-keys:
+    profiles: [tools]
+    image: localhost/client
+    volumes: ['data:/data', './.eth/validator_keys:/validator_keys']
+volumes:
+  data:
+`;
+const lastDuty = { kind: 'eip3076', slot: 320, source: 10, target: 11 } as const;
+const laterDuty = { kind: 'eip3076', slot: 330, source: 12, target: 13 } as const;
+const toInterchange = (duty: Parameters<typeof toHistory>[0]) =>
+  writeInterchange(new Map(publicKeys.map((key) => [key, toHistory(duty)])), chainRoot);
+
+const inCompose = {
+  runtime: 'docker',
+  variables: "environment: ['NETWORK=${NETWORK}', 'VC_EXTRAS=${VC_EXTRAS:-}']",
+  useHostNetwork: "echo '    network_mode: host' >>custom.yml",
+};
+
+describe.each([
+  {
+    ...inCompose,
+    name: 'eth-docker',
+    service: 'User=staker\nExecStart=/usr/bin/docker compose -p eth-docker up',
+    isRunning: true,
+    edited: '.env',
+  },
+  {
+    ...inCompose,
+    name: 'env-file',
+    service: `Type=oneshot\nRemainAfterExit=yes
+ExecStart=/usr/bin/docker compose -p env-file up -d\nExecStop=/usr/bin/docker compose -p env-file down`,
+    isRunning: false,
+    edited: 'client.env',
+    variables: 'env_file: client.env',
+  },
+  {
+    name: 'on-podman',
+    runtime: 'podman',
+    service: `ExecStart=/usr/bin/podman run --replace --name on-podman --network none -u client \\
+      -v on-podman_data:/data --env-file client.env localhost/client ${entrypoint}`,
+    isRunning: true,
+    edited: 'client.env',
+    variables: '',
+    useHostNetwork:
+      "sed -i 's/--network none/--network host/' /etc/systemd/system/on-podman.service",
+  },
+])('Prysm, $name', ({ name, runtime, service, isRunning, edited, variables, useHostNetwork }) => {
+  const folder = `/home/staker/${name}`;
+  let volume: string;
+  let original: string;
+  const describeSetup = () =>
+    describeFiles(
+      `${folder} ${volume}/direct ${volume}/password.txt /etc/systemd/system/${name}.service*`,
+    );
+  const inContainer = (script: string) =>
+    sh(
+      `${runtime} run --rm --network none -u client -v ${name}_data:/data -v ${folder}:/project localhost/client sh -ec '${script}'`,
+    );
+  const readClient = () => sh(`pgrep -a -u ${clientUid} -x validator || true`);
+  const history = (action: string) =>
+    `validator slashing-protection-history ${action} --accept-terms-of-use --datadir /data`;
+
+  beforeAll(async () => {
+    write(
+      `${folder}/.env`,
+      'COMPOSE_FILE=prysm-vc-only.yml:custom.yml\nNETWORK=hoodi\nVC_EXTRAS=\n',
+    );
+    write(`${folder}/client.env`, 'NETWORK=hoodi\nVC_EXTRAS=\n');
+    write(`${folder}/prysm-vc-only.yml`, composeFile(variables));
+    write(`${folder}/custom.yml`, "services:\n  validator:\n    restart: 'no'\n");
+    write(`${folder}/history.json`, toInterchange(lastDuty));
+    write(`${folder}/state.json`, toInterchange(laterDuty));
+    for (const [index, publicKey] of publicKeys.entries()) {
+      const secret = Buffer.from(secrets[index] ?? '', 'hex');
+      const { keystore } = await sealKeystore({ publicKey, secret, password });
+      write(`${folder}/.eth/validator_keys/keystore-${index}.json`, keystore);
+    }
+    await sh(`chown -R staker: ${folder}`);
+    await inContainer(`umask 077; echo ${password} >/data/password.txt; : >/data/validator.db
+      validator accounts import ${wallet} --keys-dir /project/.eth/validator_keys --account-password-file /data/password.txt
+      ${history('import')} --slashing-protection-json-file /project/history.json`);
+    // Only a Compose project leads Baton to this folder.
+    if (runtime === 'podman') await sh(`rm -r ${folder}/.eth`);
+    volume = await findVolume(runtime, name);
+    await define(name, `WorkingDirectory=${folder}\n${service}`, {
+      ...{ kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: chainRoot },
+      ...{ beacon: 'http://127.0.0.1:5052', signerPort: 7_450, clientUid },
+    });
+    original = await describeSetup();
+  });
+
+  afterAll(async () => {
+    await sh(
+      `systemctl stop baton-guard@${name} ${name}; ${runtime} ps -aq | xargs -r ${runtime} rm -f`,
+    );
+  });
+
+  test(`the guard finds the wallet of a ${isRunning ? 'running' : 'stopped'} client`, async () => {
+    await expect.poll(readClient, waiting).not.toBe('');
+    if (!isRunning) await sh(`systemctl stop ${name}`);
+    const client = await readClient();
+    await install(name);
+    await expectInventory(name, 'own');
+    expect((await readKeyFiles(name))?.files).toContainEqual({
+      path: `${volume}/direct/accounts/all-accounts.keystore.json`,
+      role: 'loaded',
+    });
+    expect([await readClient(), await describeSetup()]).toEqual([client, original]);
+  });
+
+  test('a container that cannot reach the guard is refused, and nothing changes', async () => {
+    await sh(`sed -i 's|^VC_EXTRAS=|&${signerFlags}|' ${folder}/${edited}`);
+    const before = [await readClient(), await describeSetup()];
+    const refusal = await machine.run(toCommand(name, '--hand-over 2>&1'), {}, limitMs);
+    expect(refusal.stdout).toContain('network_mode');
+    expect(refusal.exitCode).toBe(4);
+    expect([await readClient(), await describeSetup()]).toEqual(before);
+  });
+
+  test('the hand-over moves every keystore, and carries the slashing protection', async () => {
+    await sh(`cd ${folder}; ${useHostNetwork}`);
+    await sh(toCommand(name, '--hand-over'));
+    await expect.poll(readClient, waiting).toContain(signerFlags);
+    await expectInventory(name, 'none');
+    expect(await readKeyFiles(name)).toMatchObject({ handOver: 'reversible', lastDuty });
+    expect(await sh(`grep -rl '"crypto"' ${folder} ${volume} || true`)).toBe('');
+  });
+
+  test('the way back restores every file, and raises the slashing protection', async () => {
+    await sh(toCommand(name, `--hand-back --state ${folder}/state.json`));
+    expect(await describeSetup()).toBe(original);
+    await expectInventory(name, 'own');
+    await expect.poll(readClient, waiting).toMatch(isRunning ? /--hoodi$/ : /^$/);
+    await sh(`systemctl stop ${name}; ${runtime} ps -q | xargs -r ${runtime} stop`);
+    await inContainer(`${history('export')} --slashing-protection-export-dir /data/export`);
+    const exported = readInterchange(await sh(`cat ${volume}/export/*.json`), chainRoot);
+    expect(publicKeys.map((key) => exported.get(key)?.vote?.target)).toEqual([13, 13]);
+  });
+});
+
+describe('CometBFT, with its home in a volume', () => {
+  const name = 'comet';
+  const run = `/usr/bin/docker run --rm --network host -u client -v ${name}_data:/data`;
+  const rpc = 'http://127.0.0.1:26657';
+  let volume: string;
+  let original: string;
+  const describeSetup = () =>
+    describeFiles(`${volume}/config/config.toml ${volume}/config/priv_validator_key.json`);
+  const readHeight = async () =>
+    Number(await sh(`grep height ${volume}/data/priv_validator_state.json | tr -cd 0-9`));
+  const expectSigning = async () =>
+    expect.poll(readHeight, waiting).toBeGreaterThan(await readHeight());
+
+  beforeAll(async () => {
+    await sh(`${run} localhost/client cometbft init --home /data`);
+    volume = await findVolume('docker', name);
+    const genesis = JSON.parse(await sh(`cat ${volume}/config/genesis.json`)) as {
+      chain_id: string;
+      validators: [{ pub_key: { value: string } }];
+    };
+    await define(
+      name,
+      `ExecStart=${run} --name ${name} -v /run/comet:/run/comet localhost/client cometbft start --home /data --proxy_app kvstore`,
+      {
+        kind: 'cometbft',
+        chainId: genesis.chain_id,
+        publicKey: genesis.validators[0].pub_key.value,
+        socket: 'unix:///run/comet/signer.sock',
+        rpc,
+      },
+    );
+    original = await describeSetup();
+  });
+
+  test('a socket folder that docker has created for root is refused', async () => {
+    await expectSigning();
+    await install(name);
+    await expectInventory(name, 'own');
+    expect(await machine.run(toCommand(name, '--hand-over'), {}, limitMs)).toMatchObject({
+      exitCode: 4,
+    });
+    expect(await describeSetup()).toBe(original);
+    await expectSigning();
+  });
+
+  test('the hand-over connects the node to its guard', async () => {
+    await sh(`install -d -m 0750 -o ${clientUid} /run/comet`);
+    await sh(toCommand(name, `--hand-over --home ${volume}`));
+    await expectInventory(name, 'none');
+    await expect
+      .poll(() => sh(`busybox wget -qO- ${rpc}/status || true`), waiting)
+      .toContain('validator_info');
+  });
+
+  test('after the way back, the node signs with its key file', async () => {
+    await sh(toCommand(name, '--hand-back'));
+    expect(await describeSetup()).toBe(original);
+    await expectSigning();
+  });
+});
