@@ -5,8 +5,8 @@ import { type AddressInfo, createServer, type Server as NetServer } from 'node:n
 /** Helpers for the local cloud's servers, which listen on a free loopback port. */
 
 /** @returns the base URL. */
-export const listen = async (server: Server): Promise<string> => {
-  server.listen(0, '127.0.0.1');
+export const listen = async (server: Server, port = 0): Promise<string> => {
+  server.listen(port, '127.0.0.1');
   await once(server, 'listening');
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 };

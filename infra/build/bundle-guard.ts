@@ -131,13 +131,17 @@ const findBlstBinary = (): string => {
 };
 
 /**
- * Builds a Node single executable that contains the guard. It ignores NODE_OPTIONS, because the
- * guard holds keys.
+ * Builds a Node single executable. It ignores NODE_OPTIONS, because the guard holds keys.
+ * @param writeScript writes the program, as CommonJS.
  */
-const buildExecutable = async (outfile: string, node: string, version: string): Promise<void> => {
+export const buildExecutable = async (
+  outfile: string,
+  node: string,
+  writeScript: (file: string) => Promise<unknown>,
+): Promise<void> => {
   const dir = mkdtempSync(join(tmpdir(), 'sea-'));
   try {
-    await bundle(join(dir, 'guard.cjs'), 'cjs', version);
+    await writeScript(join(dir, 'guard.cjs'));
     // The paths are embedded in the output, so they must be relative for the build to be
     // reproducible.
     const config = {
@@ -180,7 +184,11 @@ export const bundleGuard = async ({ outdir, node, plugins }: GuardBuild): Promis
   mkdirSync(outdir, { recursive: true });
   const version = formatVersion();
   await bundle(join(outdir, 'guard.mjs'), 'esm', version, plugins);
-  if (node !== undefined) await buildExecutable(join(outdir, 'baton-guard'), node, version);
+  if (node !== undefined) {
+    await buildExecutable(join(outdir, 'baton-guard'), node, (file) =>
+      bundle(file, 'cjs', version),
+    );
+  }
   cpSync(findBlstBinary(), join(outdir, 'blst.node'));
   cpSync(join(root, 'guard', 'install.sh'), join(outdir, 'install.sh'));
   cpSync(join(root, 'guard', 'systemd'), join(outdir, 'systemd'), { recursive: true });

@@ -62,6 +62,7 @@ export interface Endpoint {
 export const serveRpc = async (
   handler: RpcMethod,
   get: (path: string) => unknown = () => undefined,
+  port = 0,
 ): Promise<Endpoint> => {
   const server: Server = createServer((request, response) => {
     const send = (status: number, value: unknown): void => {
@@ -81,6 +82,6 @@ export const serveRpc = async (
       },
     );
   });
-  const url = await listen(server);
+  const url = await listen(server, port);
   return { url, close: () => closeServer(server) };
 };

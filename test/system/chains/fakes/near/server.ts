@@ -42,10 +42,12 @@ export class FakeNearNode {
   #endpoint: Endpoint | null = null;
   url = '';
 
-  constructor(chain: FakeNear, options: { name: string; home: string; keyFile: string }) {
+  /** Without `keyFile`, the home must already have its config.json. */
+  constructor(chain: FakeNear, options: { name: string; home: string; keyFile?: string }) {
     this.#chain = chain;
     this.name = options.name;
     this.home = options.home;
+    if (options.keyFile === undefined) return;
     mkdirSync(options.home, { recursive: true });
     writeFileSync(
       join(options.home, 'config.json'),
@@ -57,13 +59,14 @@ export class FakeNearNode {
     );
   }
 
-  async start(): Promise<void> {
+  async start(port = 0): Promise<void> {
     if (this.up) return;
     this.up = true;
     this.signer = this.#readKey();
     this.#endpoint = await serveRpc(
       (method, params) => this.#chain.answer(this, method, params),
       (path) => (path === '/status' ? this.#chain.status(this) : undefined),
+      port,
     );
     this.url = this.#endpoint.url;
   }
@@ -112,7 +115,7 @@ export class FakeNear {
   #ending = new AbortController();
   #running: Promise<void> | null = null;
 
-  node(options: { name: string; home: string; keyFile: string }): FakeNearNode {
+  node(options: { name: string; home: string; keyFile?: string }): FakeNearNode {
     const made = new FakeNearNode(this, options);
     this.nodes.push(made);
     return made;

@@ -55,6 +55,16 @@ export const createSessionKeys = (name: string, owner: string = stash): SessionK
   return { all, grandpa: `0x${grandpa}`, babe: `0x${babe}`, proof: createProof(all, owner) };
 };
 
+/** The real node opens its keystore without reading it, and finds no key in one that it may not read. */
+const listKeystore = (folder: string): string[] => {
+  try {
+    return readdirSync(folder);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EACCES') return [];
+    throw error;
+  }
+};
+
 export class FakePolkadotNode {
   readonly name: string;
   /** Where `author_insertKey` puts keys, and where they are read at start. */
@@ -77,13 +87,15 @@ export class FakePolkadotNode {
     mkdirSync(options.keystore, { recursive: true });
   }
 
-  async start(): Promise<void> {
+  async start(port = 0): Promise<void> {
     if (this.up) return;
     this.up = true;
     // A file is named by the type of the key, four bytes, and the public key.
-    this.keys = new Set(readdirSync(this.keystore).map((name) => name.slice(8)));
-    this.#endpoint = await serveRpc((method, params) =>
-      this.#answer(method, Array.isArray(params) ? (params as unknown[]) : []),
+    this.keys = new Set(listKeystore(this.keystore).map((name) => name.slice(8)));
+    this.#endpoint = await serveRpc(
+      (method, params) => this.#answer(method, Array.isArray(params) ? (params as unknown[]) : []),
+      undefined,
+      port,
     );
     this.url = this.#endpoint.url;
   }

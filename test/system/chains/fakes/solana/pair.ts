@@ -12,7 +12,7 @@ export interface Pair {
   readonly text: string;
 }
 
-const pairFromSeed = (seed: Buffer): Pair => {
+export const pairFromSeed = (seed: Buffer): Pair => {
   const privateKey = toPrivateKey(seed);
   const raw = getRawPublicKey(privateKey);
   return { address: base58(raw), privateKey, text: JSON.stringify([...seed, ...raw]) };

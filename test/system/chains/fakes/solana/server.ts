@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import {
   readVotes,
   votesFile,
@@ -67,10 +67,14 @@ export class FakeSolanaNode {
   }
 
   /** Starts as under systemd: with the spare identity and without a voter. */
-  async start(): Promise<void> {
+  async start(port = 0): Promise<void> {
     if (this.up) return;
     Object.assign(this, { up: true, identity: this.spare, voters: [], lastVote: null });
-    this.#endpoint = await serveRpc((method, params) => this.#answer(method, params));
+    this.#endpoint = await serveRpc(
+      (method, params) => this.#answer(method, params),
+      undefined,
+      port,
+    );
     this.url = this.#endpoint.url;
     this.#admin = await serveAdmin(this);
   }
@@ -127,10 +131,12 @@ export class FakeSolanaNode {
     }
     if (this.behind || (this.lastVote !== null && slot <= this.lastVote)) return;
     this.lastVote = slot;
+    const file = votesFile(this.ledger, identity.address, consensus);
     writeFileSync(
-      votesFile(this.ledger, identity.address, consensus),
+      `${file}.new`,
       (consensus === 'tower' ? buildTower : buildVoteHistory)(identity, slot),
     );
+    renameSync(`${file}.new`, file);
     this.#cluster.take({ slot, node: this.name });
   }
 
@@ -148,8 +154,8 @@ export class FakeSolanaNode {
 }
 
 export class SolanaCluster {
-  readonly identity = randomPair();
-  readonly voter: Pair = this.identity;
+  readonly identity: Pair;
+  readonly voter: Pair;
   readonly voteAccount = randomPair().address;
   readonly genesisHash = genesisHash;
   readonly nodes: FakeSolanaNode[] = [];
@@ -165,6 +171,10 @@ export class SolanaCluster {
   leaderSlots: number[] = [];
   #ending = new AbortController();
   #running: Promise<void> | null = null;
+
+  constructor(identity = randomPair()) {
+    this.identity = this.voter = identity;
+  }
 
   node(options: { name: string; ledger: string }): FakeSolanaNode {
     const made = new FakeSolanaNode(this, { ...options, spare: randomPair() });
