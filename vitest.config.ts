@@ -99,12 +99,14 @@ export default defineConfig({
           hookTimeout: 600_000,
         },
       },
-      // One machine at a time, so that a wait for systemd does not also wait for a core.
+      // One file at a time, so that a wait for systemd does not also wait for a core.
       {
         test: {
           name: 'rig',
           include: ['test/system/rig/*.rig.test.ts'],
           fileParallelism: false,
+          // The hand-over's cases wait for much of their time.
+          maxConcurrency: 3,
         },
       },
     ],

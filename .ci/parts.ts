@@ -142,6 +142,14 @@ export const defaultParts: readonly CiPart[] = [
     needs: [...rigNeeds, 'cometbft'],
     jobs: [{ command: npm('rig', "--only 'validator dies'"), output: /"controlsFired":1,/ }],
   },
+  {
+    name: 'hand-over',
+    description: 'a sample of the interrupted hand-overs on real systemd',
+    needs: [...rigNeeds, 'cometbft'],
+    jobs: [
+      { ...alone(`env BATON_RIG_SAMPLE=1 ${npm('test:rig', 'hand-over-cases')}`), vitest: true },
+    ],
+  },
   { name: 'drill', description: "the README's drill", needs: [], jobs: [drill('')] },
   {
     name: 'tarball',
@@ -187,7 +195,13 @@ export const fullParts: readonly CiPart[] = [
     name: 'rig-tests',
     description: 'the installer, documents, commands and guides on real systemd',
     needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'cometbft'],
-    jobs: [{ command: npm('test:rig'), vitest: true }],
+    jobs: [{ command: npm('test:rig', "--exclude '**/hand-over-cases.*'"), vitest: true }],
+  },
+  {
+    name: 'hand-overs',
+    description: 'interrupted hand-overs of every chain and mode on real systemd',
+    needs: [...rigNeeds, 'cometbft'],
+    jobs: [{ ...alone(npm('test:rig', 'hand-over-cases')), vitest: true }],
   },
   {
     name: 'package',

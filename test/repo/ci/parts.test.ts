@@ -32,7 +32,7 @@ const ci = (args: string[], failing = 'nothing') => {
 describe('.ci/run', () => {
   test('starts with the quick tests and the searches', () => {
     expect(defaultParts.map(({ name }) => name).join(' ')).toBe(
-      'test integration explore sim fuzz slow lint types deploy rig drill tarball',
+      'test integration explore sim fuzz slow lint types deploy rig hand-over drill tarball',
     );
   });
 

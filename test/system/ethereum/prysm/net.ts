@@ -100,7 +100,7 @@ export class PrysmNet {
       async () =>
         (await beacon.sync(createEndpoint(this.url, clock.timeout(durationMs(2_000))))).headSlot >=
         0,
-      60_000,
+      240_000,
     );
     this.genesisValidatorsRoot = await beacon.genesisRoot(
       createEndpoint(this.url, clock.timeout(durationMs(2_000))),

@@ -1,0 +1,43 @@
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { reportAndExit } from '../isolate.ts';
+import { setUpNetwork } from '../net.ts';
+import { cases, formatCase, sites } from './cases.ts';
+import { startControlPlane } from './control-plane.ts';
+import { clientLog } from './site.ts';
+import { Trial } from './trial.ts';
+import { ValidatorMachine } from './validator-machine.ts';
+
+/** One case of the table. `runIsolated` starts it, so its servers and machines end with it. */
+
+const text = { type: 'string', default: '' } as const;
+const { values } = parseArgs({
+  options: { case: text, dir: text, rootfs: text, group: text, release: text, fakeClient: text },
+});
+process.env['TMPDIR'] = values.dir;
+
+const log = (line: string): void => {
+  appendFileSync(join(values.dir, 'story'), `[${process.uptime().toFixed(1)}] ${line}\n`);
+};
+
+const main = async (): Promise<string[]> => {
+  const row = cases.find((candidate) => formatCase(candidate) === values.case);
+  if (!row) throw new Error(`no case ${values.case}`);
+  setUpNetwork();
+  const site = await sites[row.site](values);
+  const controlPlane = await startControlPlane(site, row.custody ?? 'release');
+  const amber = new ValidatorMachine({ ...values, name: 'amber', site, log });
+  const birch = new ValidatorMachine({ ...values, name: 'birch', site, log });
+  const faults = await new Trial({ ...row, site, controlPlane, amber, birch, log }).run();
+  for (const machine of [amber, birch]) {
+    const { stdout: clientLines } = await machine.sh(`tail -n 50 ${clientLog}`);
+    writeFileSync(
+      join(values.dir, `${machine.name}.journal`),
+      (await machine.journal()) + clientLines,
+    );
+  }
+  return faults;
+};
+
+await reportAndExit(values.dir, main());

@@ -1,0 +1,46 @@
+import { readFileSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { asProgram } from '../../../chains/fakes/solana/admin-client.ts';
+import { agaveValidator } from '../../../chains/fakes/solana/agave-validator.ts';
+import { pairFromSeed, readPair, type Pair } from '../../../chains/fakes/solana/pair.ts';
+import { SolanaCluster } from '../../../chains/fakes/solana/server.ts';
+import { followChain, getHead } from './timeline.ts';
+
+export const stakedPair = pairFromSeed(Buffer.alloc(32, 1));
+
+const loadPair = (file: string): Pair => readPair(readFileSync(file, 'utf8'));
+
+/** `agave-validator`. It does not start if a keypair that its flags name cannot be read. */
+export const agave = async (args: string[]): Promise<void> => {
+  if (args.includes('set-identity') || args.includes('authorized-voter')) {
+    return asProgram(agaveValidator);
+  }
+  const text = { type: 'string', default: '' } as const;
+  const { values } = parseArgs({
+    args,
+    options: {
+      identity: text,
+      'authorized-voter': { type: 'string', multiple: true },
+      'vote-account': text,
+      ledger: text,
+      'rpc-port': text,
+      'private-rpc': { type: 'boolean' },
+      'full-rpc-api': { type: 'boolean' },
+    },
+  });
+  loadPair(values['vote-account']);
+  const identity = loadPair(values.identity);
+  const voters = values['authorized-voter']?.map(loadPair) ?? [identity];
+
+  const cluster = new SolanaCluster(stakedPair);
+  cluster.slot = cluster.landed = getHead();
+  const node = cluster.node({ name: 'local', ledger: values.ledger });
+  await node.start(Number(values['rpc-port']));
+  node.setIdentity(identity, false, false);
+  for (const voter of voters) node.addVoter(voter);
+  await followChain(async (head) => {
+    const before = cluster.votes.length;
+    while (cluster.slot < head) cluster.tick();
+    return cluster.votes.slice(before).map(({ slot }) => slot);
+  });
+};

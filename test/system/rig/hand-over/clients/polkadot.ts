@@ -1,0 +1,36 @@
+import { homedir } from 'node:os';
+import { parseArgs } from 'node:util';
+import { createSessionKeys, FakePolkadot } from '../../../chains/fakes/polkadot/server.ts';
+import { followChain, getHead, readTimeline, type Timeline } from './timeline.ts';
+
+export const sessionKeys = { amber: createSessionKeys('amber'), birch: createSessionKeys('birch') };
+
+export const catchUp = (chain: FakePolkadot, timeline: Timeline): void => {
+  while (chain.height < getHead(timeline)) {
+    if (chain.height === timeline.setKeysAt) chain.setKeys(sessionKeys.birch);
+    chain.tick();
+  }
+};
+
+/** `polkadot`. It does not start if it cannot create its keystore. */
+export const polkadot = async (args: string[]): Promise<void> => {
+  const { values } = parseArgs({
+    args,
+    options: {
+      validator: { type: 'boolean', default: false },
+      'base-path': { type: 'string', default: `${homedir()}/.local/share/polkadot` },
+      'keystore-path': { type: 'string' },
+      'rpc-methods': { type: 'string' },
+    },
+  });
+  const chain = new FakePolkadot(sessionKeys.amber);
+  catchUp(chain, readTimeline());
+  const keystore = values['keystore-path'] ?? `${values['base-path']}/chains/polkadot/keystore`;
+  const node = chain.node({ name: 'local', keystore });
+  node.authority = values.validator;
+  await node.start(9944);
+  await followChain(async () => {
+    catchUp(chain, readTimeline());
+    return chain.voted.splice(0).map(({ height }) => height);
+  });
+};
