@@ -65,14 +65,19 @@ export const toTransferContext = (
   print,
 });
 
-/** A guard restarts a client that crashes, and a CometBFT node that restarts brings its guard up. */
+/**
+ * A guard would restart a bound client, so it stops first. A CometBFT node hangs in its shutdown
+ * without its signer, and brings that up when it restarts, so there the guard stops last.
+ */
 export const stopBoth = async ({
   config,
   systemctl,
   stopValidator,
 }: NodeMachine): Promise<void> => {
-  // The second stop reports a failure.
-  await systemctl('stop', getGuardUnit(config)).catch(() => undefined);
+  if (config.chain.kind !== 'cometbft') {
+    // The second stop reports a failure.
+    await systemctl('stop', getGuardUnit(config)).catch(() => undefined);
+  }
   await stopValidator();
   await systemctl('stop', getGuardUnit(config));
 };
