@@ -454,6 +454,8 @@ if [ ! -L "$home/current" ] && is_down "$guard"; then
     case "$keys:$kind:$keep_running" in
       # These two guards start nothing before an enrolment, which an unknown inventory blocks.
       none:* | unknown:cometbft:* | unknown:systemd:) ;;
+      # Distinct keys cannot sign twice. But they may be the active ones, so --keep-running applies.
+      distinct:*:) ;;
       *) is_first=yes keeps_key=yes ;;
     esac
   fi

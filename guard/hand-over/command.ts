@@ -5,6 +5,7 @@ import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { createRecords } from '../../adapters/aws/records.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
+import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { ensureStopped } from '../../chains/node.ts';
 import { refuse } from '../../chains/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -73,7 +74,9 @@ const createMachine = (config: GuardConfig): NodeMachine => {
 /** NAME=VALUE lines about a unit that has no guard yet. */
 const printInventory = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
   const inventory = await takeInventory(machine, { ...options, stage: 'unbound' });
-  print(`keys=${inventory.state}\nkeysText=${describeInventory(machine.config, inventory)}`);
+  const { config } = machine;
+  const state = getHandOverRules(config.chain).keepsOwnKeys?.(config) ? 'distinct' : inventory.state;
+  print(`keys=${state}\nkeysText=${describeInventory(config, inventory)}`);
 };
 
 /** Stores where the operator says that the client's key would be. */
