@@ -45,6 +45,8 @@ test.each<[string, string, string?, string[]?]>([
   ['on', `teku --config-file=${saved('teku.yaml', 'doppelganger-detection-enabled: true\r\n')}`],
   ['off', `validator --config-file ${saved('off.yaml', '# enable-doppelganger: true\n')}`],
   ['on', `lodestar --rcConfig ${saved('rc.json', '{"a": 1, "doppelgangerProtection": true}')}`],
+  ['on', `teku vc -c ${saved('short.yml', 'doppelganger-detection-enabled: true')}`],
+  ['off', '/bin/sh -c start', '', ['validator --web']],
   ['on', '/usr/bin/nimbus_validator_client --data-dir=/d'],
   ['off', '/usr/bin/nimbus_validator_client --doppelganger-detection=off'],
   ['off', `nimbus_beacon_node --config-file=${saved('n.toml', 'doppelganger-detection = false')}`],

@@ -15,9 +15,14 @@ const options = {
   Prysm: 'enable-doppelganger',
   Teku: 'doppelganger-detection-enabled',
 } as const;
-const fileFlags = ['--config-file', '--rcConfig'];
 const isOff = (value: string): boolean => /^(false|off|no|0)$/i.test(value);
 const consequence = "the client will find the previous holder's votes and refuse to sign";
+
+/** Teku's `-c` counts only with a YAML file, because a shell has the same flag. */
+const findConfigFile = (launch: Launch): string | undefined =>
+  findFlag(launch, '--config-file') ??
+  findFlag(launch, '--rcConfig') ??
+  findFlag(launch, '-c')?.match(/^\S+\.ya?ml$/)?.[0];
 
 /** Teku and Nimbus also read `CLIENT_OPTION` from the environment. */
 const findVariable = ({ environment }: Launch, option: string): string | undefined => {
@@ -34,9 +39,7 @@ export const clientCheck: ClientCheck = {
   },
   setting: (launch) => {
     const fix = 'Turn doppelganger detection off, then restart the client.';
-    const file = fileFlags
-      .map((flag) => findFlag(launch, flag))
-      .find((value) => value !== undefined);
+    const file = findConfigFile(launch);
     const text = file === undefined ? '' : launch.read(file);
     const findOption = (option: string): string | undefined =>
       findFlag(launch, `--${option}`) ??
