@@ -37,7 +37,7 @@ export const checkHolder = async (
   if (!(await showsSignatures(context, config))) return ok('No signature was seen on the chain.');
   if (state === 'own') {
     return fail(
-      `The chain shows signatures, but the client on ${holder} is down or not synced.`,
+      `The chain shows signatures, but the client on ${holder} is down or not synced. Its guard reports: ${report?.distress ?? 'nothing'}`,
       `If that client works, correct its address in the guard's file. If it has just stopped, run this again later. Otherwise find the machine that signs.`,
     );
   }
