@@ -5828,7 +5828,7 @@ Resources:
                   - attempt
                   - call
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          - Sid: OpenAndClose
+          - Sid: Arbiter
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn

@@ -85,7 +85,7 @@ export const custodian = {
       ),
       // Opens and closes the arbiter of an active-active validator.
       allowItems(
-        'OpenAndClose',
+        'Arbiter',
         'dynamodb:UpdateItem',
         ['arbiter#*'],
         ['pk', 'validator', 'lane', 'phase', 'watermark', 'claimed', 'attempt', 'version'],

@@ -69,7 +69,7 @@ export const unseen: Readonly<Record<string, string>> = {
     ]),
   ),
   'GateNodePolicy ': gate,
-  'CustodianPolicy OpenAndClose ': gate,
+  'CustodianPolicy Arbiter ': gate,
   'CustodianPolicy Store dynamodb:PutItem member#*': gate,
   'CustodianPolicy ReadItems dynamodb:GetItem member#*': gate,
   'RequesterPolicy ReadItems dynamodb:GetItem member#*': gate,
