@@ -18,8 +18,9 @@ export const acceptedExposure: Readonly<Record<string, string>> = {
   RootDirectoryOrRootImage: 'it runs the programs of this machine: systemctl, the health commands',
   ProcSubset:
     'it reads /proc/uptime for a clock that counts suspended time, and /proc/swaps to refuse to run with swap',
+  ProtectHome: "read-only: the key inventory reads the client's settings and keys in its home",
   DeviceAllow: 'the clock device, which ProtectClock itself lists, read-only',
 };
 
 /** On systemd's scale: 0 is best, 10 is worst. */
-export const maxExposure = 2;
+export const maxExposure = 2.1;

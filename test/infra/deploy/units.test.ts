@@ -29,7 +29,7 @@ describe('the exposure is compared with the accepted findings', () => {
     expect(exposureFindings({ overall: 2, points })).toEqual([]);
   });
   test('too high', () => {
-    expect(listCodes(exposureFindings({ overall: 2.1, points }))).toEqual([
+    expect(listCodes(exposureFindings({ overall: 2.2, points }))).toEqual([
       'ExposureTooHigh baton-guard@.service',
     ]);
   });
