@@ -37,6 +37,11 @@ jobs:
         with:
           go-version: stable
           cache: false
+      - name: Install micromamba, from which the rig gets Docker Compose
+        if: github.event_name == 'schedule' || inputs.full
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - name: Install Debian's archive keys, which verify the rig's root file system
         run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring
       # Root is needed to install packages and to boot the rig's machines.
