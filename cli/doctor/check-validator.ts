@@ -10,7 +10,7 @@ import {
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import { pluralize } from '../../core/format.ts';
 import { areBuildsCompatible, formatBuild } from '../../core/guard/builds.ts';
-import { awaitsHandOver } from '../../core/guard/own-key.ts';
+import { awaitsHandOver } from '../../core/failover/own-key.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';

@@ -4,7 +4,7 @@ import { withRetries } from '../../adapters/aws/poll.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import { awaitsHandOver, describeKeyState, getKeyState } from '../../core/guard/own-key.ts';
+import { awaitsHandOver, describeKeyState, getKeyState } from '../../core/failover/own-key.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isEnded } from '../../core/safety/lease.ts';
 import { type Context, requireYes } from '../shared/context.ts';

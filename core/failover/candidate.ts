@@ -1,5 +1,5 @@
 import { nodeName } from '../config/config.ts';
-import { findReleaseObstacle } from '../guard/own-key.ts';
+import { findReleaseObstacle } from './own-key.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { isAlreadyApproved, isMidMove } from '../safety/resumption.ts';

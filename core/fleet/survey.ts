@@ -5,7 +5,7 @@ import { explainNotReady } from '../failover/standby.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { findReleaseObstacle } from '../guard/own-key.ts';
+import { findReleaseObstacle } from '../failover/own-key.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { dayMs, durationMs, type EpochMs } from '../safety/time.ts';
 import type { VerdictState } from '../watch/verdict.ts';

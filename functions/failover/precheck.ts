@@ -13,7 +13,7 @@ import {
 } from '../../core/failover/precheck.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { findObstacle, type Obstacle } from '../../core/failover/stuck-standby.ts';
-import { requireNoOwnKey, type ReleaseFacts } from '../../core/guard/own-key.ts';
+import { requireNoOwnKey, type ReleaseFacts } from '../../core/failover/own-key.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';

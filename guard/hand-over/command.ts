@@ -75,7 +75,9 @@ const createMachine = (config: GuardConfig): NodeMachine => {
 const printInventory = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
   const inventory = await takeInventory(machine, { ...options, stage: 'unbound' });
   const { config } = machine;
-  const state = getHandOverRules(config.chain).keepsOwnKeys?.(config) ? 'distinct' : inventory.state;
+  const state = getHandOverRules(config.chain).keepsOwnKeys?.(config)
+    ? 'distinct'
+    : inventory.state;
   print(`keys=${state}\nkeysText=${describeInventory(config, inventory)}`);
 };
 

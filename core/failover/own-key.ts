@@ -3,7 +3,7 @@ import type { NodeConfig, ValidatorConfig } from '../config/config.ts';
 import { BatonError, type ErrorCode } from '../errors.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { formatInstallerCommand, type KeyFiles } from './key-files.ts';
+import { formatInstallerCommand, type KeyFiles } from '../guard/key-files.ts';
 
 /**
  * Whether a node can sign without its guard. No lease binds such a node, and a silent chain says
