@@ -110,10 +110,12 @@ describe.each(Object.keys(clients) as (keyof typeof clients)[])('%s', (name) => 
     expect(look()).toEqual(before);
   });
 
-  test('a client that has no record carries nothing', async () => {
+  test('a client that has no record carries nothing, with a warning', async () => {
     const { context, data } = setUp(name);
     rmSync(data, { recursive: true });
-    await carryTwice(transfer, context);
+    const lines: string[] = [];
+    await carryTwice(transfer, { ...context, print: (line) => lines.push(line) });
+    expect(lines[0]).toMatch(/^Warning:/);
     expect([readCarried(), existsSync(data)]).toEqual([null, false]);
   });
 

@@ -113,8 +113,9 @@ export const transfer: StateTransfer = {
       warnOfFailure(context, cause);
     }
     if (covers(nothingSigned, last)) {
+      // The keys may be new, or an edited configuration file may name another folder.
       context.print(
-        `${place?.path ?? unit} records no duty of these keys, so there is no sign state to carry.`,
+        `Warning: no duty of these keys was found in ${place?.path ?? unit}, so only the starting watermark protects them. If they have signed, give their export (EIP-3076) to baton seal --state.`,
       );
       return;
     }
