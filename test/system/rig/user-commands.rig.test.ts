@@ -82,7 +82,7 @@ test(
   async () => {
     expect(
       await sh(
-        '/release/guard/install.sh --validator sol --unit sol.service --config /release/sol.json',
+        '/release/guard/install.sh --validator sol --unit sol.service --config /release/sol.json --key-file /home/sol/staked.json',
       ),
     ).toContain('The guard of sol runs');
     // The next guard finds a running validator, as it would if the validator were not bound to it.
