@@ -55,6 +55,8 @@ test.each<[string, string[], boolean]>([
   const monitor = new UnitMonitor(systemctl, 'a.service', { monotonicMs: () => monotonicMs(0) });
   while (pending.length > 1) expect((await monitor.check()).hasCrashed).toBe(false);
   expect((await monitor.check()).hasCrashed).toBe(expected);
+  pending.push(...polls.slice(-1));
+  expect(await monitor.isDead(true)).toBe(expected);
 });
 
 const unit = (active: string, sub: string, restarts: number): string =>

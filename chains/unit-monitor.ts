@@ -127,10 +127,10 @@ export class UnitMonitor {
       this.#restartsWhenLost = null;
       this.#isDead = false;
     } else if (!this.#isDead) {
-      const { state, restarts, isRestartPending } = await this.#read();
+      const { hasCrashed, restarts, isRestartPending } = await this.#read();
       if (!Number.isNaN(restarts)) this.#restartsWhenLost ??= restarts;
       const crashes = restarts - (this.#restartsWhenLost ?? restarts) + (isRestartPending ? 1 : 0);
-      this.#isDead = state === 'failed' || crashes >= minCrashes;
+      this.#isDead = hasCrashed || crashes >= minCrashes;
     }
     return this.#isDead;
   }
