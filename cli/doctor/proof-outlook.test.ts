@@ -81,6 +81,18 @@ const predict = (
   return [prospect.outlook, prospect.sentence];
 };
 
+test.each([
+  ['stopped', true, 'Server.SpotInstanceShutdown', 'never'],
+  ['stopping', true, 'Server.SpotInstanceShutdown', 'never'],
+  ['stopped', false, 'Client.UserInitiatedHibernate', 'never'],
+  ['stopped', true, 'Client.UserInitiatedShutdown', 'expected'],
+  ['terminated', true, 'Server.SpotInstanceTermination', 'expected'],
+  ['running', true, '', 'expected'],
+])('an instance that is %s (Spot: %s) after %s', (state, spot, reason, outlook) => {
+  const machine = { value: { state, spot, reason, tag: 'baton' } };
+  expect(predict('powered-off', { holder: { machine } })[0]).toBe(outlook);
+});
+
 test('there are five outlooks', () => {
   expect(outlooks).toEqual(['expected', 'people', 'unknown', 'returns', 'never']);
 });

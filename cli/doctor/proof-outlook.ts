@@ -4,11 +4,13 @@ import { getPrincipalName } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import { checkMemoryLost } from '../../core/safety/power-proof.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { lapseMs } from '../../core/safety/timing.ts';
 import type { Observed } from './finding.ts';
+import type { MachineFacts } from './stack-reader.ts';
 
 /**
  * Predicts which kinds of evidence could prove that the holder cannot sign. This is only advice for
@@ -39,10 +41,7 @@ export interface HolderFacts {
   /** The ping status of its SSM agent. Undefined if SSM does not know the node. */
   readonly agent: Observed<string | undefined>;
   /** Its state in EC2. Undefined if EC2 cannot find it, and null if it is not an EC2 instance. */
-  readonly machine: Observed<
-    | { readonly state: string; readonly tag: string | null; readonly hibernates?: boolean }
-    | undefined
-  > | null;
+  readonly machine: Observed<MachineFacts | undefined> | null;
 }
 
 export interface OutlookInput {
@@ -134,6 +133,16 @@ const predictEc2PowerOff = ({ holder, stack, node }: OutlookInput): ExplainedOut
       'never',
       `EC2 shows it as ${state}, and without the tag baton=${stack} nothing may stop it.`,
     ];
+  }
+  const memoryRisk = checkMemoryLost({
+    hibernates: false,
+    spot: false,
+    reason: '',
+    ...machine.value,
+  });
+  // A running instance gets a new reason when Baton stops it.
+  if (memoryRisk !== null && (state === 'stopped' || state === 'stopping')) {
+    return ['never', `EC2 shows it as ${state}, but ${memoryRisk}. Terminating it would be proof.`];
   }
   if (state === 'stopped') {
     return ['expected', 'EC2 shows it as stopped: that counts as proof once the term is taken.'];

@@ -190,6 +190,8 @@ const readMachine = async (
         state: machine.State?.Name ?? 'unknown',
         tag: machine.Tags?.find(({ Key }) => Key === 'baton')?.Value ?? null,
         ...(machine.HibernationOptions?.Configured === true ? { hibernates: true } : {}),
+        ...(machine.InstanceLifecycle === 'spot' ? { spot: true } : {}),
+        ...(machine.StateReason?.Code ? { reason: machine.StateReason.Code } : {}),
       }
     );
   } catch (cause) {

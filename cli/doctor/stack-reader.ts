@@ -25,6 +25,9 @@ export interface MachineFacts {
   readonly tag: string | null;
   /** It was launched with hibernation enabled. */
   readonly hibernates?: boolean;
+  readonly spot?: boolean;
+  /** The reason code of its last change of state. */
+  readonly reason?: string;
 }
 
 export interface StackReader {
