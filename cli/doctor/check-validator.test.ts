@@ -58,7 +58,7 @@ const reportSnapshot = (
       }),
 });
 const reportPair = (options: Parameters<typeof reportSnapshot>[1] = {}) => ({
-  value: { before: reportSnapshot(1), after: reportSnapshot(2, options) },
+  value: { before: reportSnapshot(1, options), after: reportSnapshot(2, options) },
 });
 
 const validatorReading = (options: Partial<ValidatorReading> = {}): ValidatorReading => ({
@@ -72,6 +72,9 @@ const validatorReading = (options: Partial<ValidatorReading> = {}): ValidatorRea
   fenceTest: { value: undefined },
   vault: { value: true },
   quarantined: { value: [] },
+  placement: { value: { drains: {}, loads: {} } },
+  head: null,
+  outage: undefined,
   reports: reportPair(),
   ...options,
 });
@@ -435,7 +438,7 @@ describe('a guard', () => {
         'ready',
         'birch',
       )[0],
-    ).toBe('ok');
+    ).toBe('fail');
   });
   test('of another build gives one finding for all nodes', () => {
     const withBuild = (build: string) =>

@@ -1,6 +1,13 @@
 import type { ChainTable } from '../../core/config/chain-rules.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { unknownPlacement, type PlacementFacts } from '../../core/failover/placement.ts';
+import {
+  estimateHead,
+  explainNotReady,
+  getReadiness,
+  moveKinds,
+  type ValidatorState,
+} from '../../core/failover/standby.ts';
 import {
   listFailedFences,
   describeFences,
@@ -13,8 +20,10 @@ import { areBuildsCompatible, formatBuild } from '../../core/guard/builds.ts';
 import { awaitsHandOver } from '../../core/failover/own-key.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
 import { formatWhoMaySign } from '../../core/view/signing-status.ts';
+import type { Outage } from '../../core/watch/outage.ts';
 import {
   fail,
   diagnose,
@@ -71,6 +80,10 @@ export interface ValidatorReading {
   readonly vault: Observed<boolean> | null;
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: Observed<readonly NodeId[]>;
+  readonly placement: Observed<PlacementFacts>;
+  /** The chain's head from before the last reports, or null if this machine cannot read it. */
+  readonly head: number | null;
+  readonly outage: Outage | undefined;
   /** The nodes' reports, read twice, some seconds apart. */
   readonly reports: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
 }
@@ -300,59 +313,77 @@ const checkBuilds = (config: ValidatorConfig, fresh: FreshReports): Diagnosis =>
     : fail(`${mixed}, which share no protocol.`, `baton upgrade ${config.id}`);
 };
 
-const checkNode = (
-  config: ValidatorConfig,
+/** A full machine is a fault only if no other node could take over. Drains have their own check. */
+const checkRoom = (state: ValidatorState, node: NodeId): Diagnosis | null => {
+  const { unavailable } = getReadiness(state, node, moveKinds.outage);
+  if (unavailable?.code !== 'MachineFull') return null;
+  const hasOther = state.config.nodes.some(
+    ({ id }) =>
+      id !== state.lease?.holder && getReadiness(state, id, moveKinds.outage).reason === null,
+  );
+  return diagnose(
+    hasOther ? 'warn' : 'fail',
+    `Not ready: ${unavailable.reason}.`,
+    unavailable.next,
+  );
+};
+
+const checkReady = (
+  state: ValidatorState,
   { id, name }: NodeConfig,
-  input: {
-    fresh: FreshReports;
-    known: boolean;
-    head: number;
-    isPrepared: boolean;
-    quarantined: Observed<readonly NodeId[]>;
-  },
-): NamedDiagnosis[] => {
-  const next = restartHint(config.id);
-  const report = input.fresh[id];
-  if (!report) {
-    const reason = input.known
-      ? 'Its guard has stopped reporting.'
-      : 'Its guard has never reported.';
-    return [
-      ['guard', name, fail(reason, next)],
-      ['ready', name, diagnose('unknown', 'Its guard has sent no recent report.', next)],
-    ];
-  }
+  report: NodeReport,
+  { isPrepared = false, placement }: ValidatorReading,
+): Diagnosis => {
+  const { config } = state;
   const status = `baton status ${config.id}`;
-  const ready = checkObserved(input.quarantined, status, (quarantined): Diagnosis => {
-    if (quarantined.includes(id)) {
-      return fail(
-        'Not ready: it was fenced and has not been readmitted.',
-        `baton readmit ${config.id} ${name}`,
-      );
-    }
-    // Until the hand-over the holder has its own key, and its client may be stopped.
-    const isHandingOver = input.isPrepared && name === config.holder && awaitsHandOver(report);
-    const isDown = isHandingOver && !report.synced;
-    const reason = explainNotReady({
-      config,
-      node: id,
-      report: {
-        ...report,
-        ...(isHandingOver && { distress: null }),
-        ...(isDown && { synced: true, height: input.head }),
-      },
-      head: input.head,
-      build: undefined,
-      isPlanned: true,
-    });
-    if (reason !== null) return fail(`Not ready: ${reason}.`, status);
-    if (!isDown) return ok(`Synced, at height ${String(report.height)}.`);
+  if (state.quarantined.includes(id)) {
+    return fail(
+      'Not ready: it was fenced and has not been readmitted.',
+      `baton readmit ${config.id} ${name}`,
+    );
+  }
+  // Until the hand-over the holder has its own key, and its client may be stopped.
+  const isHandingOver = isPrepared && name === config.holder && awaitsHandOver(report);
+  const isDown = isHandingOver && !report.synced;
+  const judged = {
+    ...report,
+    ...(isHandingOver && { distress: null }),
+    ...(isDown && { synced: true, height: state.head ?? 0 }),
+  };
+  const reason = explainNotReady({ ...state, reports: { [id]: judged } }, id, moveKinds.planned);
+  if (reason !== null) return fail(`Not ready: ${reason}.`, status);
+  if (isDown) {
     return diagnose(
       'warn',
       `Its client is down or not synced. Its guard reports: ${String(report.distress)}`,
       `If the client works, correct its address in the guard's file, then: baton node add ${name}`,
     );
-  });
+  }
+  return checkObserved(
+    placement,
+    status,
+    () => checkRoom(state, id) ?? ok(`Synced, at height ${String(report.height)}.`),
+  );
+};
+
+const checkNode = (
+  state: ValidatorState,
+  node: NodeConfig,
+  reading: ValidatorReading,
+): NamedDiagnosis[] => {
+  const { id, name } = node;
+  const next = restartHint(reading.validator);
+  const report = state.reports[id];
+  if (!report || state.silent.includes(id)) {
+    const reason = report ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';
+    return [
+      ['guard', name, fail(reason, next)],
+      ['ready', name, diagnose('unknown', 'Its guard has sent no recent report.', next)],
+    ];
+  }
+  const ready = checkObserved(reading.quarantined, `baton status ${reading.validator}`, () =>
+    checkReady(state, node, report, reading),
+  );
   return [
     ['guard', name, ok('Its guard is alive.')],
     ['ready', name, ready],
@@ -364,25 +395,23 @@ const checkGuards = (
   reading: ValidatorReading,
   { before, after }: { before: ReportSnapshot; after: ReportSnapshot },
 ): NamedDiagnosis[] => {
-  const { quarantined, isPrepared = false } = reading;
   const lease = observedValue(reading.lease);
   const ids = config.nodes.map(({ id }) => id);
   const silent = findSilentNodes(ids, [before, after]);
   const fresh: FreshReports = Object.fromEntries(
     ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]),
   );
-  const head = Math.max(...ids.map((id) => fresh[id]?.height ?? 0));
+  const facts = { config, lease, reports: after, silent };
+  const state = {
+    ...facts,
+    ...(observedValue(reading.placement) ?? unknownPlacement),
+    quarantined: observedValue(reading.quarantined) ?? [],
+    head: reading.head ?? estimateHead({ ...facts, reports: before }, reading.outage),
+    obstacle: null,
+  };
   const holders = config.nodes.filter(({ id }) => id === lease?.holder);
   return [
-    ...config.nodes.flatMap((node) =>
-      checkNode(config, node, {
-        fresh,
-        known: after[node.id] !== undefined,
-        head,
-        quarantined,
-        isPrepared,
-      }),
-    ),
+    ...config.nodes.flatMap((node) => checkNode(state, node, reading)),
     ...holders.map(({ name }): NamedDiagnosis => [
       'armed',
       name,

@@ -1,15 +1,19 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
+import { unknownPlacement } from '../../core/failover/placement.ts';
 import { findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
+import { readPlacement, type LoadReader } from '../../functions/queries/placement.ts';
 import { findQuarantined } from '../../functions/queries/quarantine.ts';
 import { readReports, idleReportTimeoutMs } from '../../functions/queries/reports.ts';
 import { isClaimActive } from '../../functions/queries/validator.ts';
 import type { Context } from '../shared/context.ts';
 import type { ValidatorReading } from './check-validator.ts';
 import { observedValue, type Observed } from './finding.ts';
-import { observe } from './read.ts';
+import { observe, readMachines } from './read.ts';
+import type { ValidatorFacts } from './stack-reader.ts';
 
 /** Reads the facts that check-validator.ts checks. */
 
@@ -25,13 +29,14 @@ export interface Subject {
 
 type FirstReading = Omit<ValidatorReading, 'reports'> & {
   readonly first: Observed<ReportSnapshot>;
+  readonly machines: ValidatorFacts | undefined;
 };
 
 export const readValidator = async (
   context: Context,
   { validator, prepared }: Subject,
   caller: Observed<string>,
-  options: { readonly vault?: boolean },
+  options: { readonly vault?: boolean; readonly readLoads: LoadReader },
 ): Promise<FirstReading> => {
   const { records, clock } = context;
   const signal = clock.timeout(readMs);
@@ -53,11 +58,18 @@ export const readValidator = async (
   const claimRunning: Observed<boolean> = currentLease
     ? await observe(isClaimActive(context, currentLease, signal))
     : { value: true };
-  const nodes = observedValue(config)?.nodes.map(({ id }) => id) ?? [];
-  const [quarantined, first] = await Promise.all([
+  const loaded = observedValue(config);
+  const nodes = loaded?.nodes.map(({ id }) => id) ?? [];
+  const [quarantined, placement, outage, machines] = await Promise.all([
     observe(findQuarantined(context, validator, nodes, signal)),
-    observe(readReports(context, validator, nodes, signal)),
+    loaded
+      ? observe(readPlacement(context, loaded, currentLease, signal, options.readLoads))
+      : { value: unknownPlacement },
+    observe(records.journal.readOutage(validator, homeVantage, signal)),
+    loaded && readMachines(context, loaded),
   ]);
+  // After the head, so that each later report is newer than it.
+  const first = await observe(readReports(context, validator, nodes, clock.timeout(readMs)));
   return {
     validator,
     isPrepared: prepared !== undefined,
@@ -70,6 +82,10 @@ export const readValidator = async (
     vault,
     claimRunning,
     quarantined,
+    placement,
+    outage: observedValue(outage),
+    head: (machines && observedValue(machines.head)) ?? null,
+    machines,
     first,
   };
 };
@@ -81,7 +97,7 @@ export const readValidator = async (
 export const watchReports = async (
   context: Context,
   reading: FirstReading,
-): Promise<ValidatorReading> => {
+): Promise<ValidatorReading & FirstReading> => {
   const before = reading.first;
   if (!('value' in before)) return { ...reading, reports: before };
   const nodes = observedValue(reading.config)?.nodes.map(({ id }) => id) ?? [];

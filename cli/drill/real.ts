@@ -5,7 +5,7 @@ import { BatonError } from '../../core/errors.ts';
 import { drillName } from '../../core/failover/execution-names.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { findUnavailability } from '../../core/failover/placement.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { explainNotReady, moveKinds } from '../../core/failover/standby.ts';
 import { findSilentNodes } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
 import { isPending } from '../../core/approvals/decision.ts';
@@ -246,15 +246,14 @@ class RealDrill {
     for (let poll = 1; ; poll += 1) {
       await clock.sleep(pollMs, this.#signal);
       const after = await withRetries(this.#context, read, this.#signal);
-      const silent = findSilentNodes([node], [before, after]).length > 0;
-      const reason = explainNotReady({
-        config,
+      const silent = findSilentNodes([node], [before, after]);
+      // The switchover back checks the node's quarantine and its machine.
+      const facts = { config, lease: { holder }, silent, quarantined: [], obstacle: null };
+      const reason = explainNotReady(
+        { ...facts, reports: after, head: headBefore },
         node,
-        report: after[node],
-        head: headBefore,
-        build: after[holder]?.build,
-        silent,
-      });
+        moveKinds.manual,
+      );
       if (
         reason === null ||
         poll >= maxPolls ||
@@ -262,7 +261,7 @@ class RealDrill {
       ) {
         return reason;
       }
-      if (!silent) {
+      if (silent.length === 0) {
         headBefore = await head();
         before = after;
       }

@@ -1,3 +1,4 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getChain } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -5,13 +6,13 @@ import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { getActivePause, type Pause } from '../../core/failover/pause.ts';
-import { findUnavailability } from '../../core/failover/placement.ts';
 import type { Precondition } from '../../core/failover/precondition.ts';
 import { listCountedFailovers } from '../../core/failover/preconditions.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { estimateHead, getReadiness, moveKinds } from '../../core/failover/standby.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
 import { readPlacement } from '../../functions/queries/placement.ts';
@@ -44,22 +45,22 @@ export const readAssessState = async (
   const signal = clock.timeout(readMs);
   const nodes = config.nodes.map(({ id }) => id);
   const before = await readReports(context, config.id, nodes, signal);
-  const [frozen, lease, pause, history, attempts, verdict, observed] = await Promise.all([
+  const [frozen, lease, pause, history, attempts, verdict, outage, observed] = await Promise.all([
     readFreeze(context, signal),
     context.lease.read(config.id, signal),
     records.readPause(config.id, signal),
     records.readHistory(config.id, signal),
     records.journal.readAttempts(config.id, signal),
     readVerdict(context, config.id, signal),
+    records.journal
+      .readOutage(config.id, homeVantage, signal)
+      .catch(logAndReturn('Reading the outage', undefined)),
     waitForNewReports(
       context,
       { validator: config.id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
       signal,
     ),
   ]);
-  const heights = nodes.flatMap((id) =>
-    observed.silent.includes(id) ? [] : (observed.reports[id]?.height ?? []),
-  );
   return {
     verdict,
     state: {
@@ -70,7 +71,8 @@ export const readAssessState = async (
       silent: observed.silent,
       quarantined: await findQuarantined(context, config.id, nodes, signal),
       ...(await readPlacement(context, config, lease, signal)),
-      head: heights.length === 0 ? null : Math.max(...heights),
+      head: estimateHead({ config, lease, reports: before, silent: observed.silent }, outage),
+      obstacle: null,
       window: null,
       paused: getActivePause(pause, clock.epochMs()) ?? null,
       frozen,
@@ -186,25 +188,13 @@ const formatRisk = ({
     : '  the client signs, and the guard stops it: an expired lease (lapsed) never proves that it has stopped',
 ];
 
-const describeNodes = (state: AssessState) => {
-  const { config, lease, reports, silent, quarantined, head } = state;
-  const build = lease && reports[lease.holder]?.build;
-  return config.nodes.map(({ id, name }) => ({
+const describeNodes = (state: AssessState) =>
+  state.config.nodes.map(({ id, name }) => ({
     name,
     id,
-    holder: id === lease?.holder,
-    notReady: explainNotReady({
-      config,
-      node: id,
-      report: reports[id],
-      head,
-      build,
-      silent: silent.includes(id),
-      quarantined: quarantined.includes(id),
-      unavailable: findUnavailability(state, lease, id, { isDown: false }),
-    }),
+    holder: id === state.lease?.holder,
+    notReady: getReadiness(state, id, moveKinds.manual).reason,
   }));
-};
 
 /**
  * `baton explain policy`: shows a validator's policy, its current state, and what Assess would

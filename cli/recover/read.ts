@@ -3,7 +3,7 @@ import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { findUnavailability } from '../../core/failover/placement.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { explainNotReady, moveKinds } from '../../core/failover/standby.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -91,11 +91,12 @@ export const readRecoveryState = async (
 ): Promise<RecoveryReading> => {
   const { to, caller, isAlone } = options;
   const { state, verdict } = await loadAssessState(context, validator);
-  const { config, reports, silent, quarantined, paused } = state;
+  const { config, reports, silent, paused } = state;
   const lease = state.lease ?? (await requireLease(context, validator));
   const node = requireHolderNode(config, lease);
-  const { agents, machines, head: chainHead } = await readMachines(context, config);
-  const head = observedValue(chainHead) ?? null;
+  const facts = await readMachines(context, config);
+  const { agents, machines } = facts.remoteNodes?.[node.id] ?? facts;
+  const head = observedValue(facts.head) ?? null;
   const instance = 'value' in machines ? { value: machines.value[node.id] } : machines;
   const holder = {
     report: reports[node.id],
@@ -117,15 +118,6 @@ export const readRecoveryState = async (
   };
   const report = reports[to.id];
   const nodes = { heights: [report?.height, holder.report?.height], maxLag: config.policy.maxLag };
-  const notReadyReason = explainNotReady({
-    config,
-    node: to.id,
-    report,
-    head: head ?? state.head,
-    build: holder.report?.build,
-    silent: silent.includes(to.id),
-    quarantined: quarantined.includes(to.id),
-  });
   return {
     from: node.name,
     floor: estimateWatermark({
@@ -143,7 +135,7 @@ export const readRecoveryState = async (
       paused,
       prospects: predictEvidence(input),
       changes: suggestPolicyChanges(input),
-      notReady: notReadyReason,
+      notReady: explainNotReady({ ...state, head: head ?? state.head }, to.id, moveKinds.manual),
       unavailable: findUnavailability(state, lease, to.id, { isDown: verdict !== 'healthy' }),
     },
   };

@@ -1,6 +1,6 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { compareNodes, findUnavailability } from '../../core/failover/placement.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { explainNotReady, moveKinds } from '../../core/failover/standby.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -30,7 +30,7 @@ export const findHealthProblem = async (
   validator: string,
 ): Promise<string | null> => {
   const { state, verdict } = await loadAssessState(context, validator);
-  const { config, lease, reports, head, silent, quarantined, paused, frozen } = state;
+  const { config, lease, reports, paused, frozen } = state;
   if (paused) return 'it is paused';
   if (frozen) return 'all failovers are stopped';
   if (config.custody === 'release' && lease?.phase !== 'HELD') {
@@ -39,15 +39,7 @@ export const findHealthProblem = async (
   let signers = 0;
   for (const { id, name } of config.nodes) {
     const report = reports[id];
-    const reason = explainNotReady({
-      config,
-      node: id,
-      report,
-      head,
-      build: undefined,
-      silent: silent.includes(id),
-      quarantined: quarantined.includes(id),
-    });
+    const reason = explainNotReady(state, id, moveKinds.none);
     if (reason !== null) return `${name} is not ready: ${reason}`;
     const mustSign = lease
       ? lease.holder === id

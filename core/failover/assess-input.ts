@@ -1,8 +1,5 @@
-import type { ValidatorConfig } from '../config/config.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../safety/ids.ts';
-import type { Lease } from '../safety/lease.ts';
 import type { RecordedVote } from '../safety/recorded-votes.ts';
-import type { NodeReport } from '../safety/report.ts';
 import type { TableCheck } from '../safety/table-identity.ts';
 import type { EpochMs } from '../safety/time.ts';
 import type { DutyNumbering, Watermark } from '../safety/watermark.ts';
@@ -10,9 +7,8 @@ import type { WaitsFor } from '../watch/halted-chain.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import type { Attempt } from './attempts.ts';
 import type { Frozen } from './breaker.ts';
-import type { PlacementFacts } from './placement.ts';
 import type { Cause, Plan } from './plan.ts';
-import type { Obstacle } from './stuck-standby.ts';
+import type { ValidatorState } from './standby.ts';
 
 export interface OnwardMove {
   /** The holder when the execution began. It is the last choice. */
@@ -22,27 +18,14 @@ export interface OnwardMove {
 }
 
 /** Everything that Assess bases its decision on. */
-export interface AssessInput extends PlacementFacts {
-  readonly config: ValidatorConfig;
+export interface AssessInput extends ValidatorState {
   readonly configHash: string;
-  readonly lease: Lease | undefined;
-  readonly reports: Readonly<Record<string, NodeReport | undefined>>;
-  /**
-   * Nodes whose reports did not change while they were polled. A stored report alone does not show
-   * that its guard is still running.
-   */
-  readonly silent: readonly NodeId[];
-  /** Nodes that were fenced and have not been readmitted. */
-  readonly quarantined: readonly NodeId[];
   /** The verdict of this assessment's own, fresh probes. */
   readonly verdict: VerdictState;
-  readonly head: number | null;
   /** Without it, a last duty is not compared with the head. */
   readonly duty?: DutyNumbering;
   /** Whose duty a halted chain waits for. Absent or null if unknown. */
   readonly waitsFor?: WaitsFor;
-  /** The height that a standby must have passed to do better than the holder, if there is one. */
-  readonly obstacle?: Obstacle | null;
   /** The holder reports that it signs again, and the verdict rests on earlier misses. */
   readonly awaitsDuty?: boolean;
   readonly paused: { readonly by: string; readonly reason: string } | null;

@@ -20,7 +20,6 @@ import { byHand, byWatch, makeAssessInput } from '../../test/support/assess.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
-import { explainNotReady } from './standby.ts';
 
 /** The complete plan, or the code, message and next command when there is none. */
 
@@ -469,61 +468,6 @@ describe('lowering the starting watermark', () => {
       sentence:
         'Dry run: Baton would lower the starting watermark of amber for hub-1; nothing was done.',
     });
-  });
-});
-
-describe("a standby's readiness", () => {
-  const reason = (
-    options: Partial<NodeReport>,
-    head: number | null = 105,
-    build: string | undefined = 'b1',
-  ): string | null =>
-    explainNotReady({
-      config: makeConfig(),
-      node: birch,
-      report: makeReport({ node: birch, ...options }),
-      head,
-      build,
-    });
-  test('has a reason if it is not ready', () => {
-    expect(
-      explainNotReady({
-        config: makeConfig(),
-        node: birch,
-        report: undefined,
-        head: 105,
-        build: 'b1',
-      }),
-    ).toBe('its guard has never reported');
-    expect(reason({ distress: 'DiskFull: no space.' })).toBe(
-      'its guard reports: DiskFull: no space.',
-    );
-    expect(reason({ synced: false })).toBe('it is not synced');
-    expect(reason({ synced: false, height: null })).toContain('/etc/baton/hub-1.json');
-    expect(reason({ height: null })).toBe('it reports no height');
-    expect(reason({ height: 99 })).toBe('it is 6 behind the head, at most 5 allowed');
-    expect(reason({ diskFreeBytes: 999_999_999 })).toBe(
-      '999999999 bytes of disk are free, 1000000000 needed',
-    );
-    expect(reason({ build: 'b2 (protocols 2-3)' })).toBe(
-      "its guard is build b2 (protocols 2-3), but the holder's is b1",
-    );
-  });
-  test('has no reason if it is ready', () => {
-    expect(reason({})).toBe(null);
-    expect(reason({ height: 100 })).toBe(null);
-    expect(reason({ height: 0 }, null)).toBe(null);
-    expect(reason({ diskFreeBytes: 1_000_000_000 })).toBe(null);
-    expect(reason({ diskFreeBytes: null })).toBe(null);
-    expect(
-      explainNotReady({
-        config: makeConfig(),
-        node: birch,
-        report: makeReport({ build: 'b2 (protocols 2-3)' }),
-        head: 105,
-        build: undefined,
-      }),
-    ).toBe(null);
   });
 });
 

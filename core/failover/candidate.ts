@@ -13,7 +13,7 @@ import {
   type FailBackAdvice,
   type LoweredWatermark,
 } from './lower-floor.ts';
-import { compareNodes, findUnavailability } from './placement.ts';
+import { compareNodes } from './placement.ts';
 import {
   truncateField,
   toResult,
@@ -21,7 +21,7 @@ import {
   type PreconditionResult,
   type Refusal,
 } from './precondition.ts';
-import { findNotReadyReason, checkStandby } from './standby.ts';
+import { getReadiness, type MoveKind } from './standby.ts';
 
 /** Who signs in the next term: the best standby, or the holder with a lower starting watermark. */
 
@@ -91,11 +91,17 @@ const compareCandidates = (
   return (a, b) => rank(a) - rank(b) || compare(a, b);
 };
 
-/** An operator may also request a failover of a validator that signs. */
-const isValidatorDown = ({ request, verdict }: AssessInput, lease: Lease): boolean =>
-  request.onward !== undefined ||
-  isMidMove(lease) ||
-  (request.kind === 'failover' && verdict !== 'healthy');
+const getMoveKind = ({ request, verdict }: AssessInput, lease: Lease): MoveKind => {
+  const isPlanned = request.kind === 'switchover';
+  const isOnward = request.onward !== undefined;
+  return {
+    // An operator may also request a failover of a validator that signs.
+    isDown: isOnward || isMidMove(lease) || (!isPlanned && verdict !== 'healthy'),
+    isPlanned,
+    comparesBuilds: !isOnward && !(isPlanned && request.cause.kind === 'operator'),
+    mayRenewHolder: true,
+  };
+};
 
 /**
  * Chooses the node that takes over, and lists the preconditions of every node that was considered.
@@ -106,10 +112,6 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
   const statusCommand = `baton status ${config.id}`;
   const ownKey = checkOwnKeys(input, lease);
   if (ownKey) return ownKey;
-  // An upgrade across several releases uses an operator's switchover, so builds need not be
-  // compatible then.
-  const isUpgrade = request.kind === 'switchover' && request.cause.kind === 'operator';
-  const build = isUpgrade || onward ? undefined : input.reports[lease.holder]?.build;
   // A holder that has relinquished this term can sign again only in a new one. That gives the key
   // to no other node.
   // While the fleet is frozen, the purpose of a failover is to fence the holder.
@@ -158,25 +160,8 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
     );
     return noCandidate('candidate', 'no standby', 'a standby', refusal);
   }
-  const isDown = isValidatorDown(input, lease);
-  const standbys = considered.map((node) => {
-    const unavailable = findUnavailability(input, lease, node, { isDown });
-    const preconditions = checkStandby({
-      config,
-      node,
-      report: input.reports[node],
-      head: input.head,
-      build,
-      silent: input.silent.includes(node),
-      // ReleaseKey quarantines the holder before the release, which may then fail.
-      quarantined: node !== lease.holder && input.quarantined.includes(node),
-      isHolder: node === lease.holder,
-      isPlanned: request.kind === 'switchover' && node !== lease.holder,
-      obstacle: input.obstacle ?? null,
-      unavailable,
-    });
-    return { node, preconditions, unavailable, reason: findNotReadyReason(preconditions) };
-  });
+  const move = getMoveKind(input, lease);
+  const standbys = considered.map((node) => ({ node, ...getReadiness(input, node, move) }));
   const restriction = findRestriction(input, lease);
   const allowed = standbys.filter(({ node }) => restriction?.allows(node) ?? true);
   const compare = compareCandidates(input, lease);

@@ -13,7 +13,6 @@ import {
 import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
-import { explainNotReady } from './standby.ts';
 
 const two = makeConfig();
 const config = { ...two, nodes: [...two.nodes, { ...two.nodes[1]!, id: cedar, name: 'cedar' }] };
@@ -87,17 +86,4 @@ describe('after a new holder did not sign', () => {
   ] as const)('a holder that is %s is not fenced, whatever the requester', (verdict, code) => {
     expect(assess({ verdict })).toMatchObject({ code });
   });
-});
-
-test('a silent standby is not reported as behind', () => {
-  const standby = {
-    config,
-    node: birch,
-    report: makeReport(),
-    head: 164,
-    build: undefined,
-    silent: true,
-  };
-  expect(explainNotReady(standby)).toBe('its guard is silent');
-  expect(explainNotReady({ ...standby, quarantined: true })).toContain('it was fenced');
 });

@@ -17,12 +17,17 @@ export interface MachineLoad {
   readonly capacity: number;
 }
 
-/** What the table shows about the machines of one validator's nodes, by node id. */
+/** What the table shows about a validator's machines, by node id. Null if it was not read. */
 export interface PlacementFacts {
-  readonly drains?: Readonly<Record<string, DrainState | undefined>> | undefined;
+  readonly drains: Readonly<Record<string, DrainState | undefined>> | null;
   /** Only for nodes that state a capacity. */
-  readonly loads?: Readonly<Record<string, MachineLoad | undefined>> | undefined;
+  readonly loads: Readonly<Record<string, MachineLoad | undefined>> | null;
 }
+
+export const unknownPlacement: PlacementFacts = { drains: null, loads: null };
+
+export const isPlacementKnown = ({ drains, loads }: PlacementFacts): boolean =>
+  drains !== null && loads !== null;
 
 /** Why a machine takes no validator, however ready its node is. */
 export interface Unavailability {

@@ -10,12 +10,11 @@ import { getFleetOccupancy } from './capacity.ts';
 import {
   adviseRoom,
   compareNodes,
-  findUnavailability,
   listOccupiedNodes,
   listPreferredNodes,
   type PlacementFacts,
 } from './placement.ts';
-import { explainNotReady } from './standby.ts';
+import { getReadiness, moveKinds } from './standby.ts';
 
 /**
  * Plans a list of moves, with the readiness checks and the ranking of Assess. Each move is still
@@ -29,7 +28,7 @@ export interface MoveSubject {
   readonly lease: Lease | undefined;
   readonly paused?: { readonly by: string; readonly reason: string } | null | undefined;
   readonly reports?: Readonly<Record<string, NodeReport | undefined>>;
-  readonly silent?: readonly NodeId[];
+  readonly silent?: readonly string[];
   readonly quarantined?: readonly NodeId[];
   readonly head?: number | null;
 }
@@ -161,26 +160,15 @@ const listTargets = (
   // Stryker disable next-line ArrayDeclaration: equivalent because a text that is no node id matches no node
   const { config, reports = {}, silent = [], quarantined = [], head = null } = subject;
   const { goal, drains } = planner;
-  const isDown = goal.kind === 'lost-machine';
+  const move = goal.kind === 'lost-machine' ? moveKinds.outage : moveKinds.planned;
+  const facts = { config, lease, reports, silent, quarantined, head, obstacle: null };
+  // The plan shares out the free places itself.
+  const state = { ...facts, drains, loads: {} };
   const compare = compareNodes(config, { leaving: [lease.holder], reports });
   const isDraining = (node: NodeId): number => Number(drains?.[node] !== undefined);
   const standbys = listConsidered(planner, config, lease.holder)
     .sort((a, b) => isDraining(a) - isDraining(b) || compare(a, b))
-    .map((node) => {
-      const unavailable = findUnavailability({ config, drains }, lease, node, { isDown });
-      const reason = explainNotReady({
-        config,
-        node,
-        report: reports[node],
-        head,
-        build: isDown ? reports[lease.holder]?.build : undefined,
-        silent: silent.includes(node),
-        quarantined: quarantined.includes(node),
-        isPlanned: !isDown,
-        unavailable,
-      });
-      return { node, unavailable, reason };
-    });
+    .map((node) => ({ node, ...getReadiness(state, node, move) }));
   if (standbys.length === 0) return refuseNoStandby(planner, config);
   const ready = standbys.filter(({ reason }) => reason === null).map(({ node }) => node);
   if (ready.length > 0) return ready;
@@ -201,7 +189,7 @@ const listTargets = (
 export const planMoves = (
   fleet: readonly MoveSubject[],
   goal: MoveGoal,
-  drains?: PlacementFacts['drains'],
+  drains: PlacementFacts['drains'],
 ): MovePlan => {
   const { getMachine, listHeld } = getFleetOccupancy(fleet);
   // Stryker disable next-line ArrayDeclaration: equivalent because only machines are looked up in this set

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { makeAssessInput } from '../../test/support/assess.ts';
+import { assessRequest } from './assess.ts';
 import {
   amber,
   birch,
@@ -184,6 +186,13 @@ describe('an approved failover', () => {
     { verdict: 'unobservable', report: makeReport({ signing: false }) },
   ])('goes ahead while the holder still fails (%#)', (change) => {
     expect(check(change)).toBeNull();
+  });
+  test('is refused for a validator that was jailed meanwhile, as Assess would refuse it', () => {
+    const refusal = check({ verdict: 'inactive', isSilent: true });
+    expect(assessRequest(makeAssessInput({ verdict: 'inactive' }))).toMatchObject({
+      code: refusal?.code,
+      sentence: `${refusal?.message}.`,
+    });
   });
   test.each<[Partial<HolderObservation>, string, string]>([
     [{ verdict: 'healthy' }, 'Recovered', 'hub-1 signs again'],

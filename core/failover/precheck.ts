@@ -8,6 +8,7 @@ import { isHolderDown, type WaitsFor } from '../watch/halted-chain.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import { parseFailureMessage } from './failure-cause.ts';
 import type { Plan } from './plan.ts';
+import { explainNoDuties } from './preconditions.ts';
 
 /**
  * The rules of the last check before a term is taken. Taking the term stops the holder, so the
@@ -145,6 +146,8 @@ export const checkStillFailing = (
   if (verdict === 'healthy' || verdict === 'suspect') {
     return new BatonError('Recovered', `${validator} signs again`, { fix });
   }
+  if (verdict === 'inactive')
+    return new BatonError('Unobservable', explainNoDuties(validator), { fix });
   if (verdict === 'halted' && waitsFor !== 'validator') {
     const message = `the chain has halted, and nothing shows that it waits for ${validator}`;
     return new BatonError('ChainHalted', message, { fix });

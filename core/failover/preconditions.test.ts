@@ -20,7 +20,6 @@ import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { precondition, type Precondition } from './precondition.ts';
 import { checkRequest } from './preconditions.ts';
-import { explainNotReady } from './standby.ts';
 
 /** Every precondition, as `baton explain` shows it. */
 
@@ -325,15 +324,6 @@ describe('a holder that has relinquished its term', () => {
     expect(findRow('distress', gaveUp(distress))).toBe(
       `distress | ${birch} | ${distress} | none | closed`,
     );
-    expect(
-      explainNotReady({
-        config: makeConfig(),
-        node: birch,
-        report: makeReport({ distress }),
-        head: null,
-        build: undefined,
-      }),
-    ).toBe(`its guard reports: ${distress}`);
   });
   test('must have relinquished the current term', () => {
     const input = {
@@ -528,7 +518,7 @@ describe('single preconditions of a request', () => {
     [
       'verdict',
       'Unobservable',
-      { verdict: 'inactive' },
+      { verdict: 'unobservable' },
       'Too few vantages show whether the validator signs, so Baton assumes that it does.',
       'baton status hub-1',
     ],

@@ -126,6 +126,10 @@ const refuseIfAwaitingDuty = ({ config, awaitsDuty, request }: AssessInput): Ref
       )
     : null;
 
+/** Its code is `Unobservable`, with which the state machines of earlier releases can end. */
+export const explainNoDuties = (validator: string): string =>
+  `${validator} is jailed or outside the active set, so another node could not sign either`;
+
 const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionResult[] => {
   const { config, verdict, history, nowMs } = input;
   const unsettled = listUnsettledMoves(input, lease);
@@ -140,7 +144,9 @@ const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionRe
   const ago = `${Math.round(agoMs / 1_000)} s ago`;
   const unobservable = refuse(
     'Unobservable',
-    'Too few vantages show whether the validator signs, so Baton assumes that it does.',
+    verdict === 'inactive'
+      ? `${explainNoDuties(config.id)}.`
+      : 'Too few vantages show whether the validator signs, so Baton assumes that it does.',
     `baton status ${config.id}`,
   );
   const alive = refuse(

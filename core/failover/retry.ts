@@ -1,7 +1,5 @@
-import type { ValidatorConfig } from '../config/config.ts';
 import type { ExecutionName, NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import type { NodeReport } from '../safety/report.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { dayMs, epochMs } from '../safety/time.ts';
 import {
@@ -12,16 +10,16 @@ import {
   isByWatch,
   isDenied,
 } from './attempts.ts';
+import { isPlacementKnown } from './placement.ts';
 import { coolDownAfter, listCountedFailovers } from './preconditions.ts';
-import { explainNotReady } from './standby.ts';
+import { getReadiness, moveKinds, type ValidatorState } from './standby.ts';
 
 /**
  * When Watch tries again after an execution that did not restore the validator. Watch acts on this
  * plan and `baton status` prints it, so the two cannot disagree.
  */
 
-export interface RetryFacts {
-  readonly config: ValidatorConfig;
+export interface RetryFacts extends ValidatorState {
   readonly lease: Lease;
   /** Newest first. */
   readonly attempts: readonly Attempt[];
@@ -32,11 +30,6 @@ export interface RetryFacts {
    * the caller knows it.
    */
   readonly outage: { readonly beganMs: number; readonly first?: ExecutionName } | null;
-  readonly reports: Readonly<Record<string, NodeReport | undefined>>;
-  /** Nodes whose guards were not seen reporting. */
-  readonly silent: readonly NodeId[];
-  readonly quarantined: readonly NodeId[];
-  readonly head: number | null;
 }
 
 export type RetryPlan =
@@ -152,21 +145,10 @@ const findHold = (
   return getEndReason(after) === 'DryRun' ? { state: 'dry-run', after } : undefined;
 };
 
-/** Whether the node could take the key, as far as its report shows. */
-export const isNodeReady = (facts: Omit<RetryFacts, 'outage'>, node: NodeId): boolean => {
-  const { config, lease, reports, head } = facts;
-  const obstacle = explainNotReady({
-    config,
-    node,
-    head,
-    report: reports[node],
-    build: reports[lease.holder]?.build,
-    silent: facts.silent.includes(node),
-    quarantined: facts.quarantined.includes(node),
-    isHolder: node === lease.holder,
-  });
-  return obstacle === null && (node !== lease.holder || isMidMove(lease));
-};
+/** Whether the node is known to be able to take the key. */
+export const isNodeReady = (facts: Omit<RetryFacts, 'outage'>, node: NodeId): boolean =>
+  (node === facts.lease.holder ? isMidMove(facts.lease) : isPlacementKnown(facts)) &&
+  getReadiness(facts, node, moveKinds.outage).reason === null;
 
 /** True if what stopped the last attempt has visibly gone. */
 const isCleared = (facts: RetryFacts, reason: string): boolean => {

@@ -119,7 +119,7 @@ export const findDueDrills = (fleet: {
   readonly seen: readonly DrillSubject[];
   readonly unseen: readonly ValidatorId[];
   readonly running: readonly string[];
-  readonly drains?: PlacementFacts['drains'];
+  readonly drains?: NonNullable<PlacementFacts['drains']> | undefined;
   readonly nowMs: EpochMs;
 }): DrillsDue => {
   const { seen: subjects, nowMs, drains = {} } = fleet;

@@ -336,11 +336,11 @@ describe('a standby', () => {
       }).standbyNotReady,
     ).toBe(false);
   });
-  test('is not compared with the height of a holder that is silent or never reported', () => {
+  test('is compared with the last height of a silent holder, if it has reported one', () => {
     const stale = { amber: { sequence: 1, height: 1_000 } };
     expect(evaluate({ polls: [makeReports(1, stale), makeReports(2, stale)] })).toMatchObject({
       guardsSilent: [amber],
-      standbyNotReady: false,
+      standbyNotReady: true,
     });
     expect(
       evaluate({ polls: [makeReports(1, { amber: null }), makeReports(2, { amber: null })] })

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { ExcludedNodes } from '../drain/record.ts';
-import { findUnavailability, type PlacementFacts } from '../failover/placement.ts';
-import { explainNotReady } from '../failover/standby.ts';
+import type { PlacementFacts } from '../failover/placement.ts';
+import { getReadiness, moveKinds } from '../failover/standby.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
@@ -170,26 +170,16 @@ const waitingSeconds = ({ config, open }: SurveyedValidator, nowMs: EpochMs): nu
 };
 
 const hasNoReadyStandby = (surveyed: SurveyedValidator, silent: readonly NodeId[]): boolean => {
-  const { config, lease, quarantined, excluded = {} } = surveyed;
+  const { config, lease, excluded = {} } = surveyed;
   const polls = listAllSnapshots(surveyed);
-  const reports = polls.at(-1);
-  const holderReport = reports?.[lease.holder];
+  const reports = polls.at(-1) ?? {};
   // Reports differ in age. A standby's last report was made after the first poll, so it must have
   // reached the height that the holder had before that poll.
-  const head = silent.includes(lease.holder) ? null : (polls[0]?.[lease.holder]?.height ?? null);
+  const head = polls[0]?.[lease.holder]?.height ?? null;
   const standbys = config.nodes.filter(({ id }) => id !== lease.holder && !excluded[id]);
+  const state = { ...surveyed, reports, silent, head, drains: excluded, obstacle: null };
   const ready = standbys.filter(
-    ({ id }) =>
-      !silent.includes(id) &&
-      explainNotReady({
-        config,
-        node: id,
-        report: reports?.[id],
-        head,
-        build: holderReport?.build,
-        quarantined: quarantined.includes(id),
-        unavailable: findUnavailability(surveyed, lease, id, { isDown: true }),
-      }) === null,
+    ({ id }) => getReadiness(state, id, moveKinds.outage).reason === null,
   );
   return standbys.length > 0 && ready.length === 0;
 };

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { birch, makeConfig, makeReport } from '../../test/support/core.ts';
 import type { ChainConfig, ValidatorConfig } from '../config/config.ts';
-import { explainNotReady } from '../failover/standby.ts';
 import { appendProtocols, areBuildsCompatible, formatBuild } from './builds.ts';
 import {
   describeDifferentSettings,
@@ -80,28 +79,6 @@ test.each<[object, string | undefined, string[]]>([
   expect(listSettingsAgainstRelease(withChain(chain), build, { keyId: keyArn, publicKey })).toEqual(
     settings,
   );
-});
-
-describe('a standby', () => {
-  const explain = (build: string, isPlanned: boolean): string | null =>
-    explainNotReady({
-      config: base,
-      node: birch,
-      report: makeReport({ node: birch, build }),
-      head: 100,
-      build: undefined,
-      isPlanned,
-    });
-  test('that names another key is never ready', () => {
-    expect(explain(buildOf({ ...base.chain, publicKey: 'old' }), false)).toBe(
-      "its guard's file differs from the stack in chain.publicKey (correct /etc/baton/hub-1.json on that node and restart its guard)",
-    );
-  });
-  test('with another outage policy is ready for an emergency only', () => {
-    const build = buildOf(base.chain, { onControlPlaneLoss: 'hold' });
-    expect(explain(build, false)).toBeNull();
-    expect(explain(build, true)).toContain('onControlPlaneLoss');
-  });
 });
 
 test.each([

@@ -86,12 +86,15 @@ test.each<[string, string, SnapshotOverrides]>([
   expect(check(change)).toEqual({ answer: 'no', reason, next });
 });
 
+test.each([{ drains: null }, { loads: null }])('it is unknown with %o', (change) => {
+  expect(check(change)).toMatchObject({ answer: 'unknown' });
+});
+
 describe('a simulated request', () => {
   const simulate = (health: DisplayHealth, cause = hypotheticalCause, change = {}) => {
     const config = makeConfig({ policy: { mode: 'auto' } });
     const snapshot = makeSnapshot({ config, ...change });
-    const nodes = buildNodeViews(snapshot);
-    return simulateAssess(snapshot, config, { kind: 'failover', health, cause, nodes });
+    return simulateAssess(snapshot, config, { kind: 'failover', health, cause });
   };
 
   test('follows the policy, and has a plan that matches no stored configuration', () => {

@@ -1,12 +1,12 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { type Assessment, assessRequest } from '../failover/assess.ts';
 import { findOwnKeyRefusal } from '../failover/candidate.ts';
-import { findUnavailability } from '../failover/placement.ts';
+import { findUnavailability, isPlacementKnown } from '../failover/placement.ts';
 import type { Cause } from '../failover/plan.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
-import type { NodeView } from './nodes.ts';
+import { toValidatorState, type NodeView } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './signing-status.ts';
 import { replaceIdsWithNames } from '../format.ts';
@@ -31,9 +31,7 @@ export const simulateAssess = (
     kind,
     health,
     cause,
-    nodes,
   }: {
-    readonly nodes: readonly NodeView[];
     readonly kind: 'failover' | 'switchover';
     readonly health: DisplayHealth;
     readonly cause: Cause;
@@ -41,10 +39,8 @@ export const simulateAssess = (
 ): Assessment =>
   assessRequest({
     ...snapshot,
-    config,
+    ...toValidatorState(snapshot, config),
     configHash: '',
-    // Stryker disable next-line ArrayDeclaration: equivalent because an extra entry that is no node id matches no node
-    silent: nodes.flatMap(({ id, guard }) => (guard === 'silent' ? [id] : [])),
     verdict: health === 'unknown' ? 'unobservable' : health,
     paused: snapshot.pause ?? null,
     nowMs: epochMs(snapshot.atMs),
@@ -79,9 +75,9 @@ export const checkCouldMove = (
     // Stryker disable next-line ConditionalExpression,StringLiteral: equivalent because an operator's failover treats every verdict but healthy alike
     health: health === 'healthy' && snapshot.lease?.phase === 'RELEASED' ? 'failing' : health,
     cause: hypotheticalCause,
-    nodes,
   });
   if (assessment.decision === 'proceed') {
+    if (!isPlacementKnown(snapshot)) return unknown('Its machines may be drained or full.');
     const { candidate } = assessment.plan;
     return nodes.some(({ id, guard }) => id === candidate && guard === 'alive')
       ? { answer: 'yes', reason: `to ${getNodeName(snapshot, candidate)}`, next: null }

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { hasSameHeartbeat } from '../failover/fence-progress.ts';
-import { findUnavailability, type DrainState } from '../failover/placement.ts';
-import { explainNotReady } from '../failover/standby.ts';
+import type { DrainState } from '../failover/placement.ts';
+import { estimateHead, getReadiness, moveKinds, type ValidatorState } from '../failover/standby.ts';
 import { formatBuild } from '../guard/builds.ts';
 import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';
@@ -72,37 +72,32 @@ const evaluateReport = (
   };
 };
 
-const buildNodeView = (
+/** The state that Assess would see for an operator's request, as far as the table shows it. */
+export const toValidatorState = (
   snapshot: ValidatorSnapshot,
   config: ValidatorConfig,
-  { id, name }: ValidatorConfig['nodes'][number],
-): NodeView => {
-  const { reports, lease, head } = snapshot;
-  const report = reports[id];
-  const evaluated = evaluateReport(snapshot, report);
-  const quarantined = snapshot.quarantined.includes(id);
-  const build = lease && reports[lease.holder]?.build;
-  const silent = evaluated.guard === 'silent';
-  const unavailable = findUnavailability(
-    { ...snapshot, config },
-    lease,
-    id,
-    // Stryker disable next-line ObjectLiteral: equivalent because an absent isDown counts as false
-    { isDown: false },
-  );
-  const candidate = { config, node: id, report, head, build, silent, quarantined, unavailable };
-  return {
-    name,
-    id,
-    holder: id === lease?.holder,
-    quarantined,
-    drain: snapshot.drains?.[id] ?? null,
-    ...evaluated,
-    notReady: explainNotReady(candidate),
-  };
+): ValidatorState => {
+  const { lease, reports, quarantined, drains, loads, outage } = snapshot;
+  const silent = config.nodes
+    .map(({ id }) => id)
+    .filter((id) => evaluateReport(snapshot, reports[id]).guard === 'silent');
+  const facts = { config, lease, reports, silent };
+  // An idle standby reports rarely, so it is compared with an older height. Watch wakes it in an outage.
+  const head = outage?.state === 'failing' ? estimateHead(facts, outage) : snapshot.head;
+  return { ...facts, head, quarantined, drains, loads, obstacle: null };
 };
 
 export const buildNodeViews = (snapshot: ValidatorSnapshot): NodeView[] => {
-  const { config } = snapshot;
-  return config?.nodes.map((node) => buildNodeView(snapshot, config, node)) ?? [];
+  const { config, reports, lease } = snapshot;
+  if (!config) return [];
+  const state = toValidatorState(snapshot, config);
+  return config.nodes.map(({ id, name }) => ({
+    name,
+    id,
+    holder: id === lease?.holder,
+    quarantined: state.quarantined.includes(id),
+    drain: state.drains?.[id] ?? null,
+    ...evaluateReport(snapshot, reports[id]),
+    notReady: getReadiness(state, id, moveKinds.manual).reason,
+  }));
 };

@@ -4,7 +4,8 @@ import { formatUtc } from '../safety/time.ts';
 import { isUnfinished } from '../reconcile/executions.ts';
 import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
-import type { NodeView } from './nodes.ts';
+import { findObstacle } from '../failover/stuck-standby.ts';
+import { toValidatorState, type NodeView } from './nodes.ts';
 import type { DisplayHealth } from './signing-status.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 
@@ -47,8 +48,11 @@ export const getOutlook = (
   const ongoing = getOngoingOutage(snapshot.outage);
   const plan = planRetry({
     ...snapshot,
-    config,
+    ...toValidatorState(snapshot, config),
     lease,
+    obstacle: isMidMove(lease)
+      ? null
+      : findObstacle({ head: ongoing?.head ?? null, upgradeHeight: null }, ongoing),
     outage: health === 'healthy' ? null : { beganMs: ongoing?.beganMs ?? atMs },
     silent: nodes.filter(({ guard }) => guard !== 'alive').map(({ id }) => id),
   });

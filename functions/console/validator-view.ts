@@ -105,7 +105,7 @@ const previewAssessments = (
     },
   ] as const;
   return cases.map(({ when, ...scenario }) => {
-    const assessment = simulateAssess(snapshot, config, { ...scenario, nodes: row.nodes });
+    const assessment = simulateAssess(snapshot, config, scenario);
     if (assessment.decision === 'refused') {
       return {
         when,

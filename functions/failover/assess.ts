@@ -8,7 +8,7 @@ import { hashPlanBasis, createAttempt, type Attempt } from '../../core/failover/
 import { getActivePause } from '../../core/failover/pause.ts';
 import type { PlacementFacts } from '../../core/failover/placement.ts';
 import { isStillPlanned } from '../../core/failover/planned-move.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { estimateHead, getReadiness, moveKinds } from '../../core/failover/standby.ts';
 import { findObstacle } from '../../core/failover/stuck-standby.ts';
 import { findUnsettledMove } from '../../core/failover/unsettled.ts';
 import { reportsUnitDead } from '../../core/compat/legacy-text.ts';
@@ -118,16 +118,13 @@ const waitForCandidates = (
     return wakeAndWaitForReports(deps, { config, nodes, watched, isPatient }, signal);
   }
   const node = lease.candidate;
-  const isEnough = (reports: Reports, silent: readonly NodeId[]): boolean =>
-    !silent.includes(node) &&
-    (node === lease.holder || drains[node] === undefined) &&
-    explainNotReady({
-      config,
-      node,
-      report: reports[node],
-      head: Math.max(...nodes.map((id) => reports[id]?.height ?? 0)),
-      build: reports[lease.holder]?.build,
-    }) === null;
+  const isEnough = (reports: Reports, silent: readonly NodeId[]): boolean => {
+    const facts = { config, lease, reports, silent };
+    // This only ends the wait. The candidate has its place, and the assessment reads the rest.
+    const rest = { drains, loads: {}, quarantined: [], obstacle: null };
+    const head = estimateHead({ ...facts, silent: [] }, undefined);
+    return getReadiness({ ...facts, ...rest, head }, node, moveKinds.manual).reason === null;
+  };
   return wakeAndWaitForReports(deps, { config, nodes, watched: eligible, isEnough }, signal);
 };
 

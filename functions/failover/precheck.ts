@@ -11,7 +11,7 @@ import {
   wouldStopHolder,
   type ReleaseFailure,
 } from '../../core/failover/precheck.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { explainNotReady, moveKinds } from '../../core/failover/standby.ts';
 import { findObstacle, type Obstacle } from '../../core/failover/stuck-standby.ts';
 import { requireNoOwnKey, type ReleaseFacts } from '../../core/failover/own-key.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -88,6 +88,7 @@ const requireReadyCandidate = async (
   {
     config,
     plan,
+    lease,
     silent,
     obstacle = null,
   }: Move & { readonly silent: readonly string[]; readonly obstacle?: Obstacle | null },
@@ -100,17 +101,11 @@ const requireReadyCandidate = async (
     findQuarantined(deps, config.id, [candidate], signal),
   ]);
   const fix = `baton doctor ${config.id}`;
-  const reason = explainNotReady({
-    config,
-    node: candidate,
-    report: reports[candidate],
-    head,
-    build: undefined,
-    silent: silent.includes(candidate),
-    quarantined: quarantined.length > 0,
-    obstacle,
-    isPlanned: plan.kind === 'switchover',
-  });
+  const reason = explainNotReady(
+    { config, lease, reports, silent, quarantined, head, obstacle },
+    candidate,
+    plan.kind === 'switchover' ? moveKinds.planned : moveKinds.none,
+  );
   if (reason !== null) {
     const message = `${nodeName(config, candidate)} is not ready: ${reason}`;
     throw new BatonError('CandidateNotReady', message, { fix });

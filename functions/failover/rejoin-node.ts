@@ -9,7 +9,7 @@ import {
   getCurrentFault,
   type Quarantine,
 } from '../../core/failover/quarantine.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { estimateHead, explainNotReady, moveKinds } from '../../core/failover/standby.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
@@ -111,9 +111,9 @@ export const startUnits = async (
 };
 
 /** Its height is compared with the other nodes', so that Rejoin needs no vantage. */
-const explainUnfit = ({ config, node }: RejoinAttempt, reports: Reports): string | null => {
-  const head = Math.max(...Object.values(reports).map((report) => report?.height ?? 0));
-  return explainNotReady({ config, node, report: reports[node], head, build: undefined });
+const explainUnfit = ({ config, lease, node }: RejoinAttempt, reports: Reports): string | null => {
+  const facts = { config, lease, reports, silent: [], quarantined: [], obstacle: null };
+  return explainNotReady({ ...facts, head: estimateHead(facts, undefined) }, node, moveKinds.none);
 };
 
 const readAllReports = (

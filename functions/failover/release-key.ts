@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { explainNotReady } from '../../core/failover/standby.ts';
+import { explainNotReady, moveKinds } from '../../core/failover/standby.ts';
 import { requireNoOwnKey } from '../../core/failover/own-key.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';
 import { attemptId } from '../../core/safety/ids.ts';
@@ -86,14 +86,13 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   );
   requireNoOwnKey({ config, lease, reports }, 'EvidenceRefused');
   const head = await deps.chains.getHead(config, signal);
-  const reason = explainNotReady({
-    config,
-    node: input.candidate,
-    report,
-    head,
-    build: undefined,
-    quarantined: quarantined.length > 0,
-  });
+  // Assess has watched the candidate's reports and progress. Nobody signs now, so this does not.
+  const facts = { config, lease, quarantined, head, silent: [], obstacle: null };
+  const reason = explainNotReady(
+    { ...facts, reports: { [candidate.id]: report } },
+    candidate.id,
+    moveKinds.none,
+  );
   if (reason !== null) {
     throw new BatonError('CandidateNotReady', `${candidate.name} is not ready: ${reason}`, {
       fix: retryCommand,

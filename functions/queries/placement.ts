@@ -119,10 +119,11 @@ export const readPlacement = async (
   config: ValidatorConfig,
   lease: Lease | undefined,
   signal: AbortSignal,
+  readLoads = createLoadReader(sources, signal),
 ): Promise<PlacementFacts> => {
   const [drains, loads] = await Promise.all([
     sources.records.drains.readExcluded(signal),
-    createLoadReader(sources, signal)(config, listStandbyIds(config, lease)),
+    readLoads(config, listStandbyIds(config, lease)),
   ]);
   return { drains, loads };
 };

@@ -162,6 +162,7 @@ export const readValidator = async (
     before: options.before,
     polls: reports ? [reports] : [],
     quarantined: quarantined ?? [],
+    loads: null,
     readErrors: errors,
   };
 };

@@ -149,7 +149,7 @@ export const buildSnapshot = async (
     ...reading,
     pause: reading.paused ? reading.pause : undefined,
     frozen: facts.frozen,
-    drains: facts.excluded,
+    drains: facts.drainRecord && facts.excluded,
     watchAlive: facts.watchAlive,
     restored: facts.table.next !== undefined,
     attempts,
@@ -180,7 +180,7 @@ export const readSnapshots = async (
     const { config, lease, readErrors } = own;
     const loads =
       config && (await tryRead(readErrors, readLoads(config, listStandbyIds(config, lease))));
-    const reading = { ...own, loads };
+    const reading = { ...own, loads: loads ?? null };
     return buildSnapshot(sources, { reading, facts, withHistory: validators.length === 1 }, signal);
   });
   return { ...facts, all };

@@ -1,8 +1,10 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { findObstacle } from '../../core/failover/stuck-standby.ts';
 import { alertMs } from '../../core/guard/pace.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
+import { isMidMove } from '../../core/safety/resumption.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Observed } from '../../core/reconcile/decide.ts';
 import { isUnfinished, listOpenExecutions } from '../../core/reconcile/executions.ts';
@@ -194,6 +196,7 @@ export const observe = async (
     ].join(' '),
     samples: probe.samples,
     head: probe.result.head,
+    obstacle: lease && isMidMove(lease) ? null : findObstacle(probe.result, before.outage?.record),
     holderDown: holder?.down === true,
     requested,
     executions,

@@ -1,8 +1,11 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getEndReason, hasYielded } from '../../core/failover/attempts.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
+import { unknownPlacement } from '../../core/failover/placement.ts';
 import { findSilentNodes } from '../../core/fleet/survey.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
+import { isMidMove } from '../../core/safety/resumption.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Observed } from '../../core/reconcile/decide.ts';
 import {
@@ -12,6 +15,7 @@ import {
   type ExecutionStatus,
 } from '../../core/reconcile/executions.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { readPlacement } from '../queries/placement.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { readReports, type Reports } from '../queries/reports.ts';
 
@@ -19,7 +23,15 @@ import { readReports, type Reports } from '../queries/reports.ts';
 
 export type Stored = Pick<
   Observed,
-  'lease' | 'paused' | 'attempts' | 'history' | 'reports' | 'silent' | 'quarantined'
+  | 'lease'
+  | 'paused'
+  | 'attempts'
+  | 'history'
+  | 'reports'
+  | 'silent'
+  | 'quarantined'
+  | 'drains'
+  | 'loads'
 >;
 
 export const nothingStored: Stored = {
@@ -30,6 +42,7 @@ export const nothingStored: Stored = {
   reports: {},
   silent: [],
   quarantined: [],
+  ...unknownPlacement,
 };
 
 export const readIsPaused = async (
@@ -70,7 +83,16 @@ export const readStored = async (
   ]);
   const unchanged = findSilentNodes(nodes, [previousReports, reports]);
   const silent = nodes.filter((node) => !previousReports[node] || unchanged.includes(node));
-  return { lease, paused, attempts, history, reports, silent, quarantined };
+  // Only a retry depends on the machines, and a first failover must not wait for these reads.
+  const last = attempts.find((attempt) => !hasYielded(attempt));
+  const awaitsCandidate =
+    (lease && isMidMove(lease)) || (last && getEndReason(last) === 'CandidateNotReady');
+  const placement = awaitsCandidate
+    ? await readPlacement(deps, config, lease, signal).catch(
+        logAndReturn(`Reading the machines of ${validator}`, unknownPlacement),
+      )
+    : unknownPlacement;
+  return { lease, paused, attempts, history, reports, silent, quarantined, ...placement };
 };
 
 /** Each status with the time of its lookup. */

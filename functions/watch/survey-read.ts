@@ -56,7 +56,7 @@ export const readAll = async (
   );
   return readings.map((reading) => ({
     ...reading,
-    loads: reading.config && getLoads(occupancy, reading.config),
+    loads: reading.config ? getLoads(occupancy, reading.config) : null,
   }));
 };
 

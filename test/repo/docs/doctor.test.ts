@@ -58,6 +58,9 @@ const reading: ValidatorReading = {
   fenceTest: { value: undefined },
   vault: null,
   quarantined: { value: [] },
+  placement: { value: { drains: {}, loads: {} } },
+  head: null,
+  outage: undefined,
   reports: { value: { before: makeReportsAt(1), after: makeReportsAt(2) } },
 };
 const stack = checkFleet(
