@@ -15,7 +15,7 @@ import { readKeyFile } from './key-files.ts';
 /**
  * Where the guard keeps key files that are in its way and that it did not write:
  * STATE/set-aside/N/ORIGINAL-PATH. Only root can read them, so no client loads them.
- * infra/documents/fence.yaml uses the same layout.
+ * infra/scripts/fence.sh uses the same layout.
  */
 
 export const getSetAsideFolder = (stateDir: string): string => join(stateDir, 'set-aside');

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import * as z from 'zod';
 
 /**
- * Determines what a unit launches, and so what must be stopped before a proof. infra/documents/fence.yaml
+ * Determines what a unit launches, and so what must be stopped before a proof. infra/scripts/workload.sh
  * applies the same rule in shell; test/integration/documents/stop-cases.ts checks both.
  */
 

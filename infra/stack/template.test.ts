@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { documentNames, getDocumentFile, renderDocument } from './documents.ts';
 import { readYaml } from '../../local/template/read.ts';
 import { getArn, ref, sub, when } from './helpers/cloudformation.ts';
 import { toYaml } from './helpers/to-yaml.ts';
@@ -10,6 +11,13 @@ test('template.yaml is current: if this fails, run `npm run template`', () => {
     renderTemplate(),
   );
 });
+
+test.each(documentNames)(
+  '%s.yaml is current: edit infra/scripts/, then `npm run template`',
+  (name) => {
+    expect(readFileSync(getDocumentFile(name), 'utf8')).toBe(renderDocument(name));
+  },
+);
 
 test('a logical id that is defined twice is rejected', () => {
   const group = { Topic: { Type: 'AWS::SNS::Topic', Properties: {} } } as const;

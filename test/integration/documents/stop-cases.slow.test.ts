@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ensureStopped } from '../../../chains/node.ts';
@@ -150,15 +150,4 @@ test('a unit that an older fence masked is identified by the command that the fe
   node.state(`${unit}.masked`);
   writeFileSync(statePath('program'), 'docker\ndocker run --name vc image\n');
   expectOutcome(findCase('a container that is paused'), node.run('fence').last['reason']);
-});
-
-test('fence and inspect share one block', () => {
-  const [fence, inspect] = ['fence', 'inspect'].map(
-    (name) =>
-      /# --- What the unit launches.*# --- End of the shared block/s.exec(
-        readFileSync(join(import.meta.dirname, `../../../infra/documents/${name}.yaml`), 'utf8'),
-      )?.[0],
-  );
-  expect(inspect).toContain('list_containers');
-  expect(inspect).toBe(fence);
 });
