@@ -289,7 +289,7 @@ export const fullParts: readonly CiPart[] = [
   {
     name: 'planted',
     description: 'every planted bug',
-    needs: ['shellcheck', 'systemd'],
+    needs: [],
     jobs: [alone(npm('planted'))],
   },
   {

@@ -20,7 +20,7 @@ export interface Edit {
   readonly nth?: readonly [position: number, total: number];
 }
 
-/** A search or test file that must fail with the bug, and pass without it. */
+/** A search that must fail with the bug, and pass without it. */
 export type Catcher =
   | {
       readonly kind: 'explore';
@@ -28,8 +28,7 @@ export type Catcher =
       readonly quick: boolean;
       readonly maxStates?: number | undefined;
     }
-  | { readonly kind: 'sim'; readonly args: readonly string[] }
-  | { readonly kind: 'test'; readonly file: string };
+  | { readonly kind: 'sim'; readonly args: readonly string[] };
 
 export const edit = (file: string, find: string, replace: string, nth?: Edit['nth']): Edit => ({
   file,
@@ -48,7 +47,6 @@ export const full = (scope: string, maxStates?: number): Catcher => ({
   maxStates,
 });
 export const sim = (...args: string[]): Catcher => ({ kind: 'sim', args });
-export const test = (file: string): Catcher => ({ kind: 'test', file });
 
 export const exploreArgs = (catcher: Extract<Catcher, { kind: 'explore' }>): string[] => [
   ...(catcher.quick ? ['--quick'] : []),
@@ -67,8 +65,6 @@ export const formatCommand = (catcher: Catcher): string => {
       return `npm run explore -- ${exploreArgs(catcher).join(' ')}`;
     case 'sim':
       return `npm run sim -- ${catcher.args.map(quoteArg).join(' ')}`;
-    case 'test':
-      return `npx vitest run ${catcher.file}`;
   }
 };
 

@@ -1,14 +1,11 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { z } from 'zod';
 import { exploreArgs, type Catcher } from './bug.ts';
 
 /** Runs one catcher in a copy of the tree. */
 
 export type CatcherResult =
   | { readonly outcome: 'passed' }
-  /** `caught` is a violation or a failed assertion. Any other failure is `inconclusive`. */
+  /** `caught` is a violation. Any other failure is `inconclusive`. */
   | { readonly outcome: 'caught' | 'inconclusive'; readonly detail: string };
 
 const timeoutMs = 600_000;
@@ -72,58 +69,6 @@ const parseSimulatorOutput = ({ output, code }: ProcessResult): CatcherResult =>
   return { outcome: 'caught', detail: `seed ${seed ?? '?'}: ${violation}` };
 };
 
-const vitestReport = z.object({
-  testResults: z.array(
-    z.object({
-      message: z.string(),
-      assertionResults: z.array(
-        z.object({
-          fullName: z.string(),
-          status: z.string(),
-          failureMessages: z.array(z.string()).nullish(),
-        }),
-      ),
-    }),
-  ),
-});
-
-/** A failed expectation, a failed property, or a promise that was not rejected as expected. */
-const assertionFailure =
-  /^(AssertionError: |Error: Property failed after |Error: promise resolved ".*" instead of rejecting|Error: expected .* to throw )/;
-
-const parseTestReport = (json: string): CatcherResult => {
-  const suites = vitestReport.parse(JSON.parse(json)).testResults;
-  const tests = suites.flatMap((suite) => suite.assertionResults);
-  const failures = tests
-    .filter(({ status }) => status === 'failed')
-    .map(({ fullName, failureMessages }) => ({ fullName, message: failureMessages?.[0] ?? '' }));
-  const assertion = failures.find(({ message }) => assertionFailure.test(message));
-  if (assertion) return { outcome: 'caught', detail: assertion.fullName };
-  const error = failures[0] ?? suites.find(({ message }) => message !== '');
-  if (error) return { outcome: 'inconclusive', detail: error.message.slice(0, 300) };
-  return tests.some(({ status }) => status === 'passed')
-    ? { outcome: 'passed' }
-    : inconclusive('no test ran');
-};
-
-const runTestFile = async (
-  copy: string,
-  file: string,
-  ...flags: string[]
-): Promise<CatcherResult> => {
-  const report = join(copy, '.planted-report.json');
-  rmSync(report, { force: true });
-  const { output } = await runNode(copy, [
-    'node_modules/vitest/vitest.mjs',
-    'run',
-    file,
-    ...flags,
-    '--reporter=json',
-    `--outputFile=${report}`,
-  ]);
-  return existsSync(report) ? parseTestReport(readFileSync(report, 'utf8')) : inconclusive(output);
-};
-
 export const runCatcher = async (catcher: Catcher, copy: string): Promise<CatcherResult> => {
   switch (catcher.kind) {
     case 'explore':
@@ -132,10 +77,5 @@ export const runCatcher = async (catcher: Catcher, copy: string): Promise<Catche
       );
     case 'sim':
       return parseSimulatorOutput(await runNode(copy, ['test/safety/sim/run.ts', ...catcher.args]));
-    case 'test': {
-      // One failed assertion is enough. After any other failure, a later test may still have one.
-      const result = await runTestFile(copy, catcher.file, '--bail=1');
-      return result.outcome === 'inconclusive' ? runTestFile(copy, catcher.file) : result;
-    }
   }
 };

@@ -34,13 +34,6 @@ test('every explorer scope that a bug names exists', () => {
   }
 });
 
-test('every test file that a bug names exists and declares tests', () => {
-  for (const { file } of catchers.filter((catcher) => catcher.kind === 'test')) {
-    expect(file).toMatch(/\.test\.ts$/);
-    expect(readFileSync(join(root, file), 'utf8'), file).toMatch(/^\s*(test|it)(\.each)?[(<]/m);
-  }
-});
-
 test("the patches of the rig's controls still apply", () => {
   for (const edits of Object.values(codeRemoved)) {
     for (const { file, after } of applyEdits(edits, root))

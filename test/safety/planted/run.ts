@@ -130,7 +130,6 @@ console.log(
     caught: caught.length,
     explorer: countCaughtBy('explore'),
     simulator: countCaughtBy('sim'),
-    tests: countCaughtBy('test'),
     seconds: Math.round((systemClock.monotonicMs() - startedMs) / 1_000),
   }),
 );

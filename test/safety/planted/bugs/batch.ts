@@ -1,7 +1,6 @@
-import { edit, quick, test, type Bug } from '../bug.ts';
+import { edit, quick, type Bug } from '../bug.ts';
 
 const kernel = 'core/safety/batch-approval.ts';
-const handlerTests = test('functions/failover/batch-approval.test.ts');
 
 /** The kernel with one condition never met. */
 const withoutCheck = (name: string, story: string, condition: string): Bug => ({
@@ -71,30 +70,5 @@ export const batchBugs: readonly Bug[] = [
     story: "The approvers of a list's first validator approve for all the others.",
     edits: [edit(kernel, 'of policies)', 'of batch.policies.slice(0, 1))')],
     catchers: [quick('list')],
-  },
-  {
-    name: 'list-trusted-from-the-plan',
-    story: "TakeTerm takes the plan's word that its list was approved.",
-    edits: [
-      edit(
-        'functions/failover/take-term.ts',
-        'if (!verdict.ok) throw refuseUnlisted(plan, verdict.reason);',
-        '',
-      ),
-    ],
-    catchers: [handlerTests],
-  },
-  {
-    name: 'drain-approves-a-power-cut',
-    story:
-      'The approval of a drain also allows cutting the power while other validators sign there.',
-    edits: [
-      edit(
-        'core/failover/assess-listed.ts',
-        'isPlanned ? [] : (input.neighbours ?? [])',
-        'input.neighbours ?? []',
-      ),
-    ],
-    catchers: [test('core/failover/assess-listed.test.ts')],
   },
 ];

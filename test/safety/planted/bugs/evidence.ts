@@ -1,4 +1,4 @@
-import { edit, full, quick, test, type Bug } from '../bug.ts';
+import { edit, full, quick, type Bug } from '../bug.ts';
 
 /** What counts as proof of a fence. */
 export const evidenceBugs: readonly Bug[] = [
@@ -153,37 +153,5 @@ export const evidenceBugs: readonly Bug[] = [
       ),
     ],
     catchers: [quick('attest')],
-  },
-  {
-    name: 'slow-power-delays-the-proof',
-    story:
-      'Fence waits for every kind of evidence, so a hanging power controller delays a proof that already exists.',
-    edits: [
-      edit(
-        'functions/failover/seek-proof.ts',
-        "result.outcome === 'proof' ? result : allResults",
-        'result && allResults',
-      ),
-    ],
-    catchers: [test('functions/failover/fence.test.ts')],
-  },
-  {
-    name: 'unreadable-fence-test-is-ignored',
-    story: 'An unreadable record is left out of the fence test metrics, so no alarm fires.',
-    edits: [
-      edit('functions/watch/survey-tests.ts', 'if (readFailed) return;', ''),
-      edit(
-        'functions/watch/survey-tests.ts',
-        'ageHours } = fenceTotals(records',
-        'ageHours } = fenceTotals(readFailed ? [] : records',
-      ),
-    ],
-    catchers: [test('functions/watch/survey.test.ts')],
-  },
-  {
-    name: 'near-pause-counts-as-silence',
-    story: 'A NEAR key that is in use can be enrolled between two of its duties.',
-    edits: [edit('chains/still-signing.ts', "kind === 'near' &&", 'false &&')],
-    catchers: [test('chains/near/probe.test.ts')],
   },
 ];

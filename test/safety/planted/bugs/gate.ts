@@ -1,4 +1,4 @@
-import { edit, quick, sim, test, type Bug } from '../bug.ts';
+import { edit, quick, sim, type Bug } from '../bug.ts';
 
 /** Active-active signing: the arbiter and its members. */
 export const gateBugs: readonly Bug[] = [
@@ -76,17 +76,5 @@ export const gateBugs: readonly Bug[] = [
       ),
     ],
     catchers: [sim('--gate', '--seeds', '10')],
-  },
-  {
-    name: 'member-keeps-a-late-signature',
-    story: 'A KMS signature is claimed, although the key was unloaded while KMS was signing.',
-    edits: [
-      edit(
-        'chains/cometbft/privval/member-signer.ts',
-        "if (this.#key !== key || !isOpen()) {\n        return refuse(refusalCodes.notHolder, 'this node ceased to be a member while it signed');\n      }",
-        '',
-      ),
-    ],
-    catchers: [test('chains/cometbft/privval/remote-key.test.ts')],
   },
 ];

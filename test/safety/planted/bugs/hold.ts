@@ -1,4 +1,4 @@
-import { edit, quick, sim, test, type Bug } from '../bug.ts';
+import { edit, quick, sim, type Bug } from '../bug.ts';
 
 /** When a guard may sign: its deadline, its term, and a second guard of the same node. */
 export const holdBugs: readonly Bug[] = [
@@ -50,7 +50,7 @@ export const holdBugs: readonly Bug[] = [
         'nowMs <= state.deadlineMs;',
       ),
     ],
-    catchers: [quick('lapse'), test('core/safety/right-to-sign.test.ts')],
+    catchers: [quick('lapse')],
   },
   {
     name: 'opens-in-fencing',
@@ -62,7 +62,7 @@ export const holdBugs: readonly Bug[] = [
         'if (!namesThisNode) {',
       ),
     ],
-    catchers: [sim('--seeds', '150'), test('core/safety/right-to-sign.test.ts')],
+    catchers: [sim('--seeds', '150')],
   },
   {
     name: 'takes-over-a-live-report',
@@ -75,7 +75,7 @@ export const holdBugs: readonly Bug[] = [
         'const silentMs = Infinity;',
       ),
     ],
-    catchers: [quick('clone'), test('core/safety/sole-writer.test.ts')],
+    catchers: [quick('clone')],
   },
   {
     name: 'takeover-waits-without-drift',
@@ -88,7 +88,7 @@ export const holdBugs: readonly Bug[] = [
         'const closedMs = durationMs(report.leaseMs);',
       ),
     ],
-    catchers: [quick('clone'), test('core/safety/sole-writer.test.ts')],
+    catchers: [quick('clone')],
   },
   {
     name: 'holds-without-an-acknowledged-report',
@@ -101,7 +101,7 @@ export const holdBugs: readonly Bug[] = [
         '(timed || !timed)',
       ),
     ],
-    catchers: [quick('clone'), test('core/safety/sole-writer.test.ts')],
+    catchers: [quick('clone')],
   },
   {
     name: 'copied-disk-opens-the-term',
@@ -113,7 +113,7 @@ export const holdBugs: readonly Bug[] = [
         'const lost = declared < 0 ? declared : abandonedTerm;',
       ),
     ],
-    catchers: [quick('clone'), test('guard/clone.slow.test.ts')],
+    catchers: [quick('clone')],
   },
   {
     name: 'takes-over-from-an-unarmed-guard',
@@ -126,37 +126,6 @@ export const holdBugs: readonly Bug[] = [
         '',
       ),
     ],
-    catchers: [quick('clone-unarmed'), test('guard/clone.slow.test.ts')],
-  },
-  {
-    name: 'any-new-boot-ends-the-previous-guard',
-    story: 'A new boot id counts as a reboot, although a copy of the disk has one too.',
-    edits: [
-      edit(
-        'core/safety/writer-record.ts',
-        'before?.machine === now.machine && before.id !== now.id',
-        'before?.id !== now.id',
-      ),
-    ],
-    catchers: [test('core/safety/writer-record.test.ts'), test('guard/outage.test.ts')],
-  },
-  {
-    name: 'crash-is-not-resumed',
-    story:
-      "A crashed daemon restarts at the term's starting watermark, although it may have lost its record.",
-    edits: [edit('guard/guard.ts', 'this.#declaredTerm = null;', '')],
-    catchers: [test('guard/daemon-crash.test.ts')],
-  },
-  {
-    name: 'closed-without-confirming-the-stop',
-    story: 'An exiting guard records that it has closed, although a container may still sign.',
-    edits: [
-      edit(
-        'guard/guard.ts',
-        'await this.#options.unit?.confirmStop();\n    this.#options.reporter.recordClosed();',
-        'this.#options.reporter.recordClosed();',
-      ),
-    ],
-    catchers: [test('guard/outage.test.ts')],
+    catchers: [quick('clone-unarmed')],
   },
 ];

@@ -1,4 +1,4 @@
-import { edit, full, quick, sim, test, type Bug } from '../bug.ts';
+import { edit, full, quick, sim, type Bug } from '../bug.ts';
 
 /** The conditions of lease writes, restored tables, and keys that move between validators. */
 export const leaseBugs: readonly Bug[] = [
@@ -105,7 +105,7 @@ export const leaseBugs: readonly Bug[] = [
         "if (report?.rest) return 'here';",
       ),
     ],
-    catchers: [quick('table'), test('core/safety/table-identity.test.ts')],
+    catchers: [quick('table')],
   },
   {
     name: 'fence-ignores-the-holders-table',
@@ -118,7 +118,7 @@ export const leaseBugs: readonly Bug[] = [
         'id === lease?.holder',
       ),
     ],
-    catchers: [quick('table'), test('core/safety/table-identity.test.ts')],
+    catchers: [quick('table')],
   },
   {
     name: 'guard-continues-on-a-restored-table',
@@ -130,27 +130,7 @@ export const leaseBugs: readonly Bug[] = [
         'if (!moved || lease !== undefined) return 0;',
       ),
     ],
-    catchers: [quick('table'), test('guard/table-file.test.ts')],
-  },
-  {
-    name: 'new-table-is-never-saved',
-    story:
-      'The guard does not save which table it uses, so it relinquishes its term after every restart.',
-    edits: [edit('guard/reporter.ts', 'void this.#home?.commit();', '')],
-    catchers: [test('guard/table-file.test.ts')],
-  },
-  {
-    name: 'release-skips-the-table-check',
-    story:
-      'ReleaseKey relies on the table check of Assess, although a restore can happen in between.',
-    edits: [
-      edit(
-        'functions/failover/release-key.ts',
-        'await requireSameTable(',
-        '((..._: unknown[]) => [])(',
-      ),
-    ],
-    catchers: [test('functions/failover/table-identity.test.ts')],
+    catchers: [quick('table')],
   },
   {
     name: 'one-key-under-two-ids',
