@@ -16,7 +16,6 @@ type Report = Pick<NodeReport, 'distress'> | undefined;
 const parseCode = (text: string): string | null => /^(\w+):/.exec(text)?.[1] ?? null;
 
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
-  // Stryker disable next-line StringLiteral: equivalent because no text without a colon has a code
   parseCode(report?.distress ?? '') === code;
 
 /** The nodes whose guards report that their active-active membership is void. */
@@ -72,9 +71,7 @@ export const parseCommand = (next: string): readonly string[] =>
 
 /** The nodes in the message of an Assess that did not return `nodes` yet. */
 export const parsePlanNodes = (message: string): { name: string; id: NodeId }[] => {
-  // Stryker disable next-line StringLiteral: equivalent because no text without parentheses names a node
   const plan = /^Plan: .*?(?= Reason: |$)/s.exec(message)?.[0] ?? '';
-  // Stryker disable next-line StringLiteral: equivalent because every match has a name
   return [...plan.matchAll(/([a-z0-9-]+) \(([\w-]+)\)/g)].flatMap(([, name = '', text]) => {
     const id = nodeId.safeParse(text).data;
     return id ? [{ name, id }] : [];
@@ -86,7 +83,6 @@ export const parseEnding = (
   message: string,
 ): { what: string; who: string | null; next: string | null } => {
   const [, what = message, who = null, next = null] =
-    // Stryker disable next-line Regex,ArrayDeclaration: equivalent because ^ only saves time before .*, and the first element is skipped
     /^(.*) Who may sign now: (.*)\. Next: (.*) \(execution [\w.-]+\)$/s.exec(message) ?? [];
   return { what, who, next };
 };

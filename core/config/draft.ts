@@ -12,7 +12,6 @@ export const hasPrincipal = ({ principal }: { readonly principal: string }): boo
   !principal.startsWith(placeholderPrincipal);
 
 const listNodes = (validator: unknown): unknown[] =>
-  // Stryker disable next-line ArrayDeclaration: equivalent because an entry that is no record never makes a draft
   isRecord(validator) && Array.isArray(validator['nodes']) ? validator['nodes'] : [];
 
 export const isDraft = (validator: unknown): boolean =>

@@ -68,7 +68,6 @@ class Scanner {
   #unexpected(expected: string): SyntaxProblem {
     const next = this.#peek();
     const [, message = `expected ${expected}`, fix = 'Fix the value, and run the command again.'] =
-      // Stryker disable next-line ArrayDeclaration: equivalent because the first element is skipped
       knownMistakes.find(([pattern]) => pattern.test(next)) ?? [];
     return new SyntaxProblem(this.#offset, message, fix);
   }

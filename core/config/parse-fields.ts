@@ -43,7 +43,6 @@ const describeExpected: z.core.$ZodErrorMap = (issue) => {
         : undefined;
     case 'unrecognized_keys':
       return issue.inst instanceof z.ZodObject ? Object.keys(issue.inst.shape).join(separator) : '';
-    // Stryker disable next-line ConditionalExpression: equivalent because an empty case returns undefined too
     default:
       return undefined;
   }
@@ -84,7 +83,6 @@ const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h
 /** For a number that was written as text: `"2"`, `15_000` or `15s`. */
 const suggestNumber = (text: string, name: string): string | undefined => {
   const digits = text.replaceAll(/(?<=\d)[_,' ](?=\d{3}(?!\d))/g, '');
-  // Stryker disable next-line ArrayDeclaration: equivalent because the first element is skipped
   const [, amount, unit] = /^(\d+(?:\.\d+)?) ?(?:(ms|s|m|h)(?:ec|in)?)?$/.exec(digits) ?? [];
   if (amount === undefined) return undefined;
   if (unit === undefined) return `Write ${amount}, without quotes.`;

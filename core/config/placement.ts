@@ -47,7 +47,6 @@ export const parseLabel = (text: string): Label => {
   if (parsed.success) return parsed.data;
   const shown = JSON.stringify(truncate(text, maxShownLength));
   const isPair = rest.length === 1;
-  // Stryker disable next-line OptionalChaining: equivalent because a failed parse has at least one issue
   const expected = isPair ? parsed.error.issues[0]?.message : 'expected one KEY=VALUE';
   throw new BatonError('InputInvalid', `--label is ${shown}: ${expected}`, {
     field: '--label',

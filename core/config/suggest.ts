@@ -7,7 +7,6 @@ const simplify = (word: string): string => word.toLowerCase().replaceAll(/[^a-z0
 /** The insertions, deletions, replacements and swaps of neighbours that turn one into the other. */
 const countEdits = (from: string, to: string): number => {
   const rows = [Array.from({ length: to.length + 1 }, (_, column) => column)];
-  // Stryker disable next-line OptionalChaining: equivalent because only rows that exist are read
   const read = (row: number, column: number): number => rows[row]?.[column] ?? Infinity;
   for (let row = 1; row <= from.length; row += 1) {
     const cells = [row];

@@ -26,7 +26,6 @@ const listValidators = (value: unknown): readonly unknown[] =>
 const createPathFormatter =
   (value: unknown) =>
   (path: FieldPath): string => {
-    // Stryker disable next-line StringLiteral: equivalent because a list has no entry under any word
     const [list, index = '', ...rest] = path;
     const id = validatorId.safeParse(readPath(value, ['validators', index, 'id'])).data;
     if (list !== 'validators' || id === undefined) return joinPath(path);

@@ -61,10 +61,7 @@ export const isDrainMove = (execution: string): boolean =>
 export const isReportedByDrain = ({ execution, end }: Attempt, lease: Lease | undefined): boolean =>
   isDrainMove(execution) &&
   lease?.claim !== execution &&
-  ['ApprovalInvalid', 'PlanChanged', 'Refused'].includes(
-    // Stryker disable next-line StringLiteral: equivalent because any name outside the list gives the same result
-    end?.name ?? '',
-  );
+  ['ApprovalInvalid', 'PlanChanged', 'Refused'].includes(end?.name ?? '');
 
 export const isSettledByMove = (
   lease: Lease | undefined,

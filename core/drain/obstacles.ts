@@ -77,12 +77,7 @@ const checkPrepared = ({ config }: Tenant, { drain }: Scope): Finding | null => 
 
 /** The members whose last report shows them signing, on machines that nobody is about to reboot. */
 export const listReadyPeers = (
-  {
-    config,
-    reports = {},
-    // Stryker disable next-line ArrayDeclaration: equivalent because an entry that is no node id silences no node
-    silent = [],
-  }: Tenant,
+  { config, reports = {}, silent = [] }: Tenant,
   { drain, excluded }: Scope,
 ): NodeId[] =>
   config.nodes
@@ -111,12 +106,7 @@ const explainHolder = ({ config }: Tenant, holder: NodeId, { drain, plan }: Cont
 
 /** Once the machine is safe to reboot, the approval would come too late. */
 const checkFailover = ({ config, failsOverTo }: Tenant, { drain }: Scope): Finding | null => {
-  if (
-    // Stryker disable next-line ConditionalExpression: equivalent because no machine has the id undefined
-    failsOverTo === undefined ||
-    !isOn(drain, failsOverTo)
-  )
-    return null;
+  if (failsOverTo === undefined || !isOn(drain, failsOverTo)) return null;
   return {
     code: 'MoveUnderWay',
     message: `${config.id} is down, and its failover to ${nodeName(config, failsOverTo)} waits for an approval.`,

@@ -102,10 +102,8 @@ export const assessListedMove = (input: AssessInput, state: BatchState | undefin
   if (input.request.kind === 'switchover') {
     return typeof listed === 'string' ? refuseMove(input, listed) : listed;
   }
-  // Stryker disable next-line ConditionalExpression,StringLiteral: equivalent because a string has no `decision`, so the typeof check only narrows the type
   if (typeof listed !== 'string' && listed.decision === 'proceed') return listed;
   const ordinary = assessRequest(input);
-  // Stryker disable next-line ConditionalExpression: equivalent because a refusal has no `approvalRequired`, so the check of `decision` only narrows the type
   const wouldAsk = ordinary.decision === 'proceed' && ordinary.approvalRequired;
   return wouldAsk && state?.record?.state === 'denied' ? refuseDenied(input) : ordinary;
 };

@@ -167,7 +167,6 @@ export const assessRequest = (input: AssessInput): Assessment => {
       : null;
   const resumes = planResumption(input, lease);
   const isApproved =
-    // Stryker disable next-line ConditionalExpression: equivalent because null is no node of the lease, so the check for it only narrows the type
     resumes !== undefined && candidate !== null && isAlreadyApproved(lease, candidate);
   // Stopping a holder that is only restarting would turn minutes of downtime into hours.
   const isCostly =

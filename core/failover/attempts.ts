@@ -144,7 +144,6 @@ export const repeatsEarlierEnd = (attempts: readonly Attempt[], execution: strin
 /** A retry that moved no key, and that no operator answered, is worth no entry of its own. */
 const isFoldable = ({ execution, move, end }: Attempt): boolean =>
   isRetry(execution) &&
-  // Stryker disable next-line OptionalChaining: equivalent because only an attempt that has ended is compared with a retry
   end?.answeredBy.length === 0 &&
   !endsAfterRelease.includes(end.name) &&
   move?.unsettled === undefined;

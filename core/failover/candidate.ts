@@ -72,7 +72,6 @@ const getTier = (input: AssessInput, lease: Lease, node: NodeId): (typeof tiers)
   const isApproved = isAlreadyApproved(lease, node);
   if (node === lease.holder) return isApproved ? 'approved-holder' : 'holder';
   const isDraining = input.drains?.[node] !== undefined;
-  // Stryker disable next-line StringLiteral: equivalent because an unknown tier ranks first, as 'approved-candidate' does
   if (isApproved) return isDraining ? 'approved-draining' : 'approved-candidate';
   if (node === input.request.onward?.first) return 'failed';
   return isDraining ? 'draining' : 'standby';
@@ -84,7 +83,6 @@ const compareCandidates = (
 ): ((a: NodeId, b: NodeId) => number) => {
   const { config, reports, request } = input;
   const failedFirst = request.kind === 'failover' ? request.onward?.first : undefined;
-  // Stryker disable next-line ConditionalExpression: equivalent because an undefined node has no site to avoid
   const leaving = failedFirst === undefined ? [lease.holder] : [lease.holder, failedFirst];
   const compare = compareNodes(config, { leaving, reports });
   const rank = (node: NodeId): number => tiers.indexOf(getTier(input, lease, node));
@@ -191,7 +189,6 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       };
     }),
   );
-  // Stryker disable next-line OptionalChaining: equivalent because the standby that is found has `unavailable`
   const next = standbys.find(({ unavailable }) => unavailable)?.unavailable?.next ?? statusCommand;
   const refusal = restriction?.refusal ?? refuse('CandidateNotReady', notReadyMessage, next);
   const chosen = toResult(

@@ -68,5 +68,4 @@ export const isDrill = (execution: string, way?: DrillLeg): boolean => {
 };
 
 export const parseValidatorFromExecution = (execution: string): string =>
-  // Stryker disable next-line Regex: equivalent because a name has no line break, so `.*` reaches its end without `$`
   execution.replace(/\.t\d+\..*$/, '');

@@ -62,9 +62,7 @@ export type Incident = z.infer<typeof incident>;
 export const getMachineId = (
   node: NodeId,
   neighbours: readonly Pick<Neighbour, 'node'>[],
-): NodeId =>
-  // Stryker disable next-line EqualityOperator: equivalent because either of two equal ids is the same minimum
-  neighbours.reduce((min, other) => (other.node < min ? other.node : min), node);
+): NodeId => neighbours.reduce((min, other) => (other.node < min ? other.node : min), node);
 
 /** Watchers that find the same loss create the same id. */
 export const createIncident = (

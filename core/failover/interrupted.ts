@@ -52,7 +52,6 @@ export interface Restriction {
 
 /** What only an operator may do about an unfinished term, or null if any node may get the key. */
 export const findRestriction = (input: AssessInput, lease: Lease): Restriction | null => {
-  // Stryker disable next-line ArrayDeclaration: equivalent because an entry without an execution or an end restricts nothing
   const { config, request, attempts = [] } = input;
   if (request.cause.kind === 'operator') return null;
   if (isHeldByWatermark(input, lease)) {

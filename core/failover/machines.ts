@@ -40,7 +40,6 @@ const toSortedSet = <T extends string>(values: readonly T[]): T[] =>
 const findMostUsedName = (nodes: readonly MachineNode[]): string => {
   const groups = [...Map.groupBy(nodes, ({ node }) => node.name)];
   const [mostUsed] = groups.toSorted(
-    // Stryker disable next-line EqualityOperator: equivalent because no two groups have the same name
     ([nameA, a], [nameB, b]) => b.length - a.length || (nameA < nameB ? -1 : 1),
   );
   return (mostUsed as [string, MachineNode[]])[0];
@@ -76,7 +75,6 @@ export const listMachines = (fleet: Fleet): Machine[] => {
   const findRoot = (key: string): string => {
     let root = key;
     while (parents.has(root)) root = parents.get(root) as string;
-    // Stryker disable next-line ConditionalExpression,CallExpression: equivalent because shortening the path only saves time
     if (root !== key) parents.set(key, root);
     return root;
   };
@@ -105,7 +103,6 @@ const findMachine = (machines: readonly Machine[], nameOrId: string): Machine =>
   if (named.length > 1) {
     const uses = named.map(({ id, nodes }) => {
       const user = nodes.find(({ node }) => node.name === nameOrId);
-      // Stryker disable next-line OptionalChaining: equivalent because each of these machines has a node of that name
       return `${id} for ${user?.validator}`;
     });
     const message = `${nameOrId} is the name of ${named.length} machines: ${formatList(uses)}`;

@@ -36,7 +36,6 @@ export const hasValidWindow = ({
   notAfter,
 }: z.output<typeof moveRequest>): boolean => {
   if (notBefore === undefined && notAfter === undefined) return true;
-  // Stryker disable next-line ConditionalExpression,LogicalOperator: equivalent because a missing time would parse as NaN, which fails the comparison below too
   if (notBefore === undefined || notAfter === undefined || to === undefined) return false;
   return kind === 'switchover' && Date.parse(notBefore) < Date.parse(notAfter);
 };

@@ -63,7 +63,6 @@ export const findSharedMachines = (fleet: Fleet): SharedMachine[] => {
     ({ key }) => key,
   );
   return nodes.flatMap(({ validator, node, keys }) => {
-    // Stryker disable next-line ArrayDeclaration: equivalent because `users` has an entry for every key
     const all = keys.flatMap((key) => users.get(key) ?? []).map((user) => user.validator);
     const neighbours = [...new Set(all)].filter((id) => id !== validator).toSorted();
     return node.power !== false && neighbours.length > 0 ? [{ validator, node, neighbours }] : [];
@@ -110,9 +109,7 @@ const hasFailed = ({ config, lease, verdict, isPrepared }: Neighbour): boolean =
   if (isPrepared) return verdict === 'failing';
   // The chain shows the other members' signatures, and the verdict after a release is the previous
   // holder's.
-  // Stryker disable next-line OptionalChaining: equivalent because a validator that may sign here, and is neither prepared nor a member, has a lease
   if (config.custody === 'gate' || lease?.phase === 'RELEASED') return false;
-  // Stryker disable next-line OptionalChaining: equivalent because such a validator has a lease here too
   return verdict === 'failing' || (verdict === 'halted' && lease?.phase === 'FENCING');
 };
 

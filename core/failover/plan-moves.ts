@@ -139,7 +139,6 @@ const listConsidered = (planner: Planner, config: ValidatorConfig, holder: NodeI
 };
 
 const refuseNoStandby = ({ goal, getMachine }: Planner, { id }: ValidatorConfig): Obstruction => {
-  // Stryker disable next-line ConditionalExpression,StringLiteral: equivalent because a return has no `to`, so the check only narrows the type
   const to = goal.kind === 'return' ? undefined : goal.to;
   return {
     code: 'NoStandby',
@@ -157,7 +156,6 @@ const listTargets = (
   subject: MoveSubject,
   lease: Lease,
 ): NodeId[] | Obstruction => {
-  // Stryker disable next-line ArrayDeclaration: equivalent because a text that is no node id matches no node
   const { config, reports = {}, silent = [], quarantined = [], head = null } = subject;
   const { goal, drains } = planner;
   const move = goal.kind === 'lost-machine' ? moveKinds.outage : moveKinds.planned;
@@ -173,7 +171,6 @@ const listTargets = (
   const ready = standbys.filter(({ reason }) => reason === null).map(({ node }) => node);
   if (ready.length > 0) return ready;
   const reasons = standbys.map(({ node, reason }) => `${nodeName(config, node)}: ${reason}`);
-  // Stryker disable next-line OptionalChaining: equivalent because there is at least one standby here
   const drained = standbys.every(({ unavailable }) => unavailable) && standbys[0]?.unavailable;
   return {
     code: drained ? 'Drained' : 'NotReady',
@@ -192,17 +189,13 @@ export const planMoves = (
   drains: PlacementFacts['drains'],
 ): MovePlan => {
   const { getMachine, listHeld } = getFleetOccupancy(fleet);
-  // Stryker disable next-line ArrayDeclaration: equivalent because only machines are looked up in this set
   const leaving = new Set(goal.kind === 'return' ? [] : goal.nodes.map(getMachine));
   leaving.delete(undefined);
   const isLeaving = (node: NodeId): boolean => leaving.has(getMachine(node));
   const planner = { goal, drains, getMachine, isLeaving };
 
   const subjects = fleet
-    .toSorted(
-      // Stryker disable next-line EqualityOperator: equivalent because no two validators have the same id
-      (a, b) => (a.config.id < b.config.id ? -1 : 1),
-    )
+    .toSorted((a, b) => (a.config.id < b.config.id ? -1 : 1))
     .flatMap((subject) => {
       const source = findSource(planner, subject);
       if (source === undefined) return [];
@@ -212,10 +205,8 @@ export const planMoves = (
       return [{ config: subject.config, lease, source, targets }];
     });
   const getHeld = (machine: Machine | undefined): number => listHeld(machine).length;
-  // Stryker disable next-line OptionalChaining: equivalent because every target is a node of the fleet, and so has a machine
   const getCapacity = (machine: Machine | undefined): number => machine?.capacity ?? Infinity;
   const places = assignPlaces(
-    // Stryker disable next-line ArrayDeclaration: equivalent because the place of a blocked validator is never used
     subjects.map(({ targets }) => (Array.isArray(targets) ? targets.map(getMachine) : [])),
     (machine) => getCapacity(machine) - getHeld(machine),
   );

@@ -89,7 +89,6 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   }
   const fenced = [{ node, lease }, ...input.neighbours].find(isBeingFenced);
   if (fenced) {
-    // Stryker disable next-line OptionalChaining: equivalent because a validator that is being fenced has a lease
     return { action: 'wait', reason: `the fence of ${fenced.lease?.validator} needs it to be off` };
   }
   const next = input.fencedNext;

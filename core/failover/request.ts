@@ -21,7 +21,6 @@ const moveOperatorRequest = z.strictObject({
  */
 const hasOperatorEpisode = ({ execution, move }: z.output<typeof moveOperatorRequest>): boolean => {
   const [, validator, episode] =
-    // Stryker disable next-line ArrayDeclaration: equivalent because the first element of the match is never read
     /^(.+)\.t\d+\.(by-hand|lower-floor|drill-real)-[a-z0-9-]+$/.exec(execution) ?? [];
   return validator === move.validator && (episode !== 'drill-real' || move.kind === 'switchover');
 };

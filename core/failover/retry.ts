@@ -85,7 +85,6 @@ const isDeniedInOutage = (attempt: Attempt, outage: RetryFacts['outage']): boole
   outage !== null &&
   isByWatch(attempt) &&
   isDenied(attempt) &&
-  // Stryker disable next-line OptionalChaining: equivalent because an attempt that was denied has an end
   (attempt.end?.atMs ?? 0) >= outage.beganMs - denialMarginMs;
 
 /** The attempts at the current outage or unfinished term, newest first. */
@@ -103,7 +102,6 @@ export const listCurrentAttempts = (
   const joinedIndex =
     attempts[firstIndex]?.end?.name === 'Joined'
       ? attempts.findIndex(
-          // Stryker disable next-line EqualityOperator: equivalent because the first execution joined another, so it has yielded
           (attempt, index) => index > firstIndex && attempt.move && !hasYielded(attempt),
         )
       : -1;
@@ -137,7 +135,6 @@ const findHold = (
   if (!after) return undefined;
   const isOfThisOutage =
     lease.phase === 'HELD' ||
-    // Stryker disable next-line UnaryOperator: equivalent because an attempt without an end is neither a denial nor a dry run
     (after.end?.atMs ?? -Infinity) >= outage.beganMs ||
     isDeniedInOutage(after, outage);
   if (!isOfThisOutage) return undefined;

@@ -25,7 +25,6 @@ export const findObstacle = (
   if (outage?.state === 'healthy' || outage?.backMs !== null || outage.from === null) return null;
   // The holder may have voted on one more block than the chain shows.
   const height = outage.from + 1;
-  // Stryker disable next-line ConditionalExpression: equivalent because null compares as 0, which is above no height
   return head !== null && head > height + slackBlocks ? { kind: 'outage', height } : null;
 };
 

@@ -38,7 +38,6 @@ export const encodeTakeoverWait = (writer: string, { beat, remainingMs }: Takeov
 export const getTakeoverWait = (
   report: Pick<NodeReport, 'rival'> | undefined,
 ): TakeoverWait | null => {
-  // Stryker disable next-line StringLiteral,ArrayDeclaration: equivalent because only 32 hex digits match, and the first element is skipped
   const [, beat, remaining] = pattern.exec(report?.rival ?? '') ?? [];
   if (remaining === undefined) return null;
   return {

@@ -147,7 +147,6 @@ const holdsSlot = (attempt: Attempt, lease: Lease): boolean =>
  * be refused for the cool-down, and page operators about a validator that signs.
  */
 const predatesMove = ({ config, history, beganMs, nowMs }: Observed, lease: Lease): boolean => {
-  // Stryker disable next-line UnaryOperator: equivalent because either infinity is outside the window
   const settledMs = history.find(({ execution }) => execution === lease.claim)?.atMs ?? -Infinity;
   const windowMs = config.policy.verdict.window * config.timing.probeMs;
   return lease.phase === 'HELD' && beganMs < settledMs && Math.abs(nowMs - settledMs) < windowMs;
@@ -160,21 +159,17 @@ const decideStart = (observed: Observed, lease: Lease): Decision => {
   const plan = planRetry({ ...observed, lease, outage: first ? { beganMs, first } : null });
   if (plan.state === 'denied') return wait('Denied', `An approver denied ${plan.after.execution}.`);
   if (plan.state === 'dry-run') return wait('DryRun', 'The stack is deployed as a dry run.');
-  // Stryker disable next-line ConditionalExpression: equivalent because the plan of a first try has no earlier attempt
   const after = plan.state === 'retry' ? plan.after : undefined;
   const ending = after && `${after.execution} ended as ${getEndReason(after)}`;
-  // Stryker disable next-line ConditionalExpression: equivalent because the plan of a first try has no time to wait for
   if (plan.state === 'retry' && nowMs < plan.atMs) {
     return wait('BackingOff', `${ending}. The next try is at ${formatUtc(plan.atMs)}.`);
   }
 
   const name = findUnusedName(
-    // Stryker disable next-line ConditionalExpression: equivalent because in any other phase the ended owner of the term is an earlier attempt
     first && !after && phase === 'HELD'
       ? first
       : retryName({
           ...lease,
-          // Stryker disable next-line OptionalChaining: equivalent because only a first failover has no earlier attempt
           after: after?.execution ?? claim,
         }),
     lease,

@@ -103,7 +103,6 @@ const findFailure = ({ batch, drain }: ObservedDrain, { moves }: DrainProgress):
   const next = getRetryCommand(drain);
   const failed = moves.find(({ state }) => state === 'failed');
   if (failed) {
-    // Stryker disable next-line StringLiteral: equivalent because every failed move has a message
     const reason = endWithPeriod(failed.message ?? 'no reason was recorded');
     return { message: `The move of ${failed.validator} did not succeed: ${reason}`, next };
   }
@@ -156,7 +155,6 @@ const findRepair = (observed: ObservedDrain, { moves }: DrainProgress): DrainSte
       ? listUnrecordedEnds(
           {
             lease,
-            // Stryker disable next-line ArrayDeclaration: equivalent because an entry that is no attempt matches no execution
             attempts: known ? [known] : [],
           },
           ended,
@@ -174,7 +172,6 @@ const decideTurn = ({ drain, nowMs }: ObservedDrain, progress: DrainProgress): D
   if (!isTurnDue(progress) || (isSameWave && nowMs - drain.advancedAtMs < 1_000)) {
     return { kind: 'wait', reason: 'Moving' };
   }
-  // Stryker disable next-line OptionalChaining: equivalent because the callback runs only if there is a first element
   const inWave = rest.filter(({ wave }) => wave === rest[0]?.wave);
   const turn = inWave.slice(0, maxStartsPerSecond);
   return {

@@ -27,12 +27,7 @@ type WithdrawalFacts = Omit<RetryFacts, 'outage'> &
 const needsNoAttestation = ({ config, lease, reports, nowMs }: WithdrawalFacts): boolean =>
   acceptsEvidence(config.policy, 'attested') &&
   acceptsEvidence(config.policy, 'relinquished') &&
-  proveRelinquished(
-    lease,
-    reports[lease.holder],
-    // Stryker disable next-line ObjectLiteral: equivalent because the time only stamps the evidence, which is not used
-    { atMs: nowMs },
-  ).outcome === 'proof';
+  proveRelinquished(lease, reports[lease.holder], { atMs: nowMs }).outcome === 'proof';
 
 /**
  * An interrupted move needs approval only to go to a third node. Assess may not agree that another

@@ -104,7 +104,6 @@ const listRuns = (events: readonly StepEvent[]): StepRun[] => {
     if (event.error !== undefined) current.failure = event;
     if (event.type === 'TaskSucceeded') current.failure = undefined;
     if (event.type === 'TaskStateExited') {
-      // Stryker disable next-line StringLiteral: equivalent because any text that is not JSON counts as an empty output
       current.output = event.output ?? '';
       current = undefined;
     }
@@ -112,14 +111,7 @@ const listRuns = (events: readonly StepEvent[]): StepRun[] => {
   return [...runs.values()];
 };
 
-const explainFailure = (
-  state: string,
-  {
-    // Stryker disable next-line StringLiteral: equivalent because only an event with an error is kept as a failure
-    error = '',
-    cause = '',
-  }: StepEvent,
-): CheckOutcome => {
+const explainFailure = (state: string, { error = '', cause = '' }: StepEvent): CheckOutcome => {
   const refusal = stackWideRefusals[error];
   if (refusal) return refusal;
   const name = functionOf[state] ?? state;
@@ -149,7 +141,6 @@ const explainRun = ({ state, failure, output }: StepRun): CheckOutcome => {
   const result = tryParseJson(stepOutput, output);
   if (output === undefined || result?.state === 'pending') return outOfTime(state);
   const message = result?.sentence ?? `${state} finished.`;
-  // Stryker disable next-line StringLiteral: equivalent because any state outside the table gives no reason
   const reason = result?.code ?? unexpectedResults[result?.state ?? ''];
   if (reason === undefined) return passed(message);
   return stackWideRefusals[reason] ?? failed(reason, message, fixUnknown);

@@ -72,7 +72,6 @@ export const checkCouldMove = (
   const assessment = simulateAssess(snapshot, config, {
     kind: 'failover',
     // For a holder that signs in an unsettled term, Assess would not look at the standbys.
-    // Stryker disable next-line ConditionalExpression,StringLiteral: equivalent because an operator's failover treats every verdict but healthy alike
     health: health === 'healthy' && snapshot.lease?.phase === 'RELEASED' ? 'failing' : health,
     cause: hypotheticalCause,
   });
@@ -93,13 +92,7 @@ export const checkCouldMove = (
     return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
   const standbys = nodes.filter(({ holder }) => !holder);
   const isUnavailable = ({ id }: NodeView): boolean =>
-    findUnavailability(
-      { ...snapshot, config },
-      snapshot.lease,
-      id,
-      // Stryker disable next-line ObjectLiteral: equivalent because an absent isDown counts as false
-      { isDown: false },
-    ) !== null;
+    findUnavailability({ ...snapshot, config }, snapshot.lease, id, { isDown: false }) !== null;
   if (standbys.every(isUnavailable)) {
     return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
   }

@@ -40,7 +40,6 @@ const isOutdated = ({ config, dutyHealth, appliedMs = 0 }: DutySubject, nowMs: n
 };
 
 const hasUnsentAlert = (subject: DutySubject, nowMs: number): boolean => {
-  // Stryker disable next-line StringLiteral: equivalent because an unknown verdict holds back no alert, just like a healthy one
   const { config, dutyHealth, paused, verdict = 'healthy' } = subject;
   return listFiring(dutyHealth?.record ?? emptyHealthRecord, nowMs).some(
     ({ type, severity, notified, dueMs }) =>

@@ -152,7 +152,6 @@ const describeStall = (
   ].filter(Boolean);
   const command = watermarkAdvice ?? couldMove.next ?? chooseCommand(validator, last, outlook);
   const isOnlyUnsettled =
-    // Stryker disable next-line OptionalChaining: equivalent because there is an outlook only if there is a lease
     outlook?.isAutomatic && health === 'healthy' && lease?.phase === 'RELEASED';
   const level = snapshot.pause || isOnlyUnsettled ? warn : act;
   return {
@@ -256,7 +255,6 @@ const listNodeFindings = (
     const text = `${name} is in quarantine: ${obstacle}. If you know that it works:`;
     return isMoving ? [] : [warn('short of a standby', text, `baton readmit ${validator} ${name}`)];
   }
-  // Stryker disable next-line OptionalChaining: equivalent because only a lease makes a node the holder
   if (node.holder && (isMoving || lease?.phase !== 'HELD' || evaluation.health === 'failing')) {
     return [];
   }
@@ -283,7 +281,6 @@ const listNodeFindings = (
     ];
   }
   const isArmed = current.armed && current.armedTerm === lease?.releasedTerm;
-  // Stryker disable next-line OptionalChaining: equivalent because there are nodes only if there is a configuration
   if (!lease || isArmed || config?.policy.onControlPlaneLoss === 'hold') return [];
   return [
     warn(

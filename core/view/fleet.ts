@@ -75,7 +75,6 @@ export const buildCards = (all: readonly ValidatorStatus[]): Card[] => {
   );
   return [...groups.values()].flatMap((members): Card[] => {
     const [first, ...others] = members;
-    // Stryker disable next-line OptionalChaining: equivalent because every group has a first member
     const concern = first?.remarks[0]?.concern;
     if (!concern || members.length < minGroupSize) {
       return members.map((status) => ({ title: null, members: [status] }));

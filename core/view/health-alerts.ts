@@ -74,7 +74,6 @@ export interface PlannedAlert {
 }
 
 const getRank = (severity: Severity | undefined): number =>
-  // Stryker disable next-line ConditionalExpression: equivalent because indexOf also returns -1 for undefined
   severity === undefined ? -1 : severities.indexOf(severity);
 
 /** Networks without a chain id, such as Ethereum's, differ in their genesis. */
@@ -153,7 +152,6 @@ const planFiring = (key: string, members: readonly Member[], nowMs: number): Pla
   const worst = findMax(firing, 'severity');
   if (worst === undefined) return [];
   const { type, severity } = worst.condition;
-  // Stryker disable next-line OptionalChaining: equivalent because the worst firing member is one of the members, so there is a maximum
   const sent = findMax(members, 'notified')?.condition.notified;
   const isNew = getRank(severity) > getRank(sent);
   const notified = isNew ? severity : sent;
@@ -178,7 +176,6 @@ const planFiring = (key: string, members: readonly Member[], nowMs: number): Pla
 const planResolved = (key: string, members: readonly Member[], nowMs: number): PlannedAlert[] => {
   const alerted = members.filter(({ condition }) => condition.notified !== undefined);
   const isOver = ({ condition: { clearedMs } }: Member): boolean =>
-    // Stryker disable next-line ConditionalExpression: equivalent because subtracting undefined gives NaN, which fails the comparison
     clearedMs !== undefined && nowMs - clearedMs >= resolveAfterMs;
   const worst = findMax(alerted, 'notified');
   if (worst === undefined || !alerted.every(isOver)) return [];

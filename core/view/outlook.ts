@@ -30,7 +30,6 @@ const findBlocker = ({ pause, frozen, watchAlive }: ValidatorSnapshot): Outlook 
 const describePlan = (plan: RetryPlan, nowMs: number, condition: string): Outlook => {
   if (plan.state === 'denied') return stopped('an approver denied the failover');
   if (plan.state === 'dry-run') return stopped('the stack is deployed as a dry run');
-  // Stryker disable next-line ConditionalExpression: equivalent because only a retry has a time that could be later
   const isLater = plan.state === 'retry' && plan.atMs > nowMs;
   const when = isLater ? `at ${formatUtc(plan.atMs)}` : 'now';
   const verb = plan.state === 'retry' ? 'tries again' : 'starts an execution';

@@ -31,7 +31,6 @@ export const updateProblems = (
   const problems = Object.fromEntries(
     Object.entries(before).filter(([, { page }]) => page !== undefined && !isClear),
   );
-  // Stryker disable next-line ArrayDeclaration: equivalent because an entry without a concern is skipped
   for (const { concern } of status.paused ? [] : status.remarks) {
     if (concern in pagesAfterMs) problems[concern] = before[concern] ?? { sinceMs: nowMs };
   }
@@ -71,7 +70,6 @@ const buildPage = (
   const { validator, chain } = status;
   const { concern } = finding;
   // Deterministic, so that a page that is resent after a lost note has the same key.
-  // Stryker disable next-line OptionalChaining: equivalent because a page is built only for a noted problem
   const page = hashJson([validator, concern, problems[concern]?.sinceMs]).slice(0, 32);
   const message = formatPage(status, finding);
   if (members.length === 1) {

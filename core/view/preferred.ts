@@ -43,7 +43,6 @@ export const summarizeAway = (
 ): AwaySummary | null => {
   const away = all.filter((status) => status.away !== null);
   if (away.length === 0) return null;
-  // Stryker disable next-line OptionalChaining: equivalent because the validators that are not away were filtered out
   const ready = away.filter((status) => status.away?.notReady === null).length;
   const subject = pluralize(
     away.length,

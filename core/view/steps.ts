@@ -16,15 +16,7 @@ interface Step extends StepView {
   threw: boolean;
 }
 
-const describeFailure = (
-  state: string,
-  {
-    type,
-    // Stryker disable next-line StringLiteral: equivalent because it is called only for an event with an error
-    error = '',
-    cause = '',
-  }: HistoryEvent,
-): string =>
+const describeFailure = (state: string, { type, error = '', cause = '' }: HistoryEvent): string =>
   type === 'ExecutionFailed' ? `${error}: ${cause}` : describeStateFailure(state, error, cause);
 
 /**

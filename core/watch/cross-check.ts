@@ -117,7 +117,6 @@ const discardIfBehindNodes = (
 export const hasPassedUpgrade = (report: NodeReport, upgradeHeight: number): boolean =>
   report.synced &&
   report.distress === null &&
-  // Stryker disable next-line ConditionalExpression: equivalent because null is neither at nor above any height
   report.height !== null &&
   (report.height > upgradeHeight ||
     (report.height === upgradeHeight && checksAppliedBlock(report.build)));
@@ -180,7 +179,6 @@ const addHolderReport = (
     ...blind,
     observation: 'failing',
     waitsFor: witness.waitsFor ?? null,
-    // Stryker disable next-line OptionalChaining: equivalent because a holder that reports itself down has a report
     sentence: `${blind.sentence} The holder's guard counts in its place, and reports: ${guards.holder?.distress ?? 'it does not sign.'}`,
   };
   return views.map((view) => (view === blind ? replacement : view));

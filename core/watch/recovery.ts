@@ -41,12 +41,7 @@ export const isAwaitingDuty = (
   },
 ): boolean => {
   const { holder, lastMissed, nowMs } = seen;
-  if (
-    !outage ||
-    !holder ||
-    // Stryker disable next-line ConditionalExpression: equivalent because undefined is never at or below a head
-    lastMissed === undefined
-  ) {
+  if (!outage || !holder || lastMissed === undefined) {
     return false;
   }
   const recovery = outage.recoveries?.[holder.node];

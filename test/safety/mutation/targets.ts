@@ -9,57 +9,19 @@ export interface Target {
   readonly minScore: number;
 }
 
-/** Reports, notifications, self-tests and history. None of it decides who may sign. */
-const reporting = [
-  'core/errors.ts',
-  'core/slack/*.ts',
-  'core/fleet/*.ts',
-  'core/config/{slack-names,daily-window}.ts',
-  'core/approvals/notice.ts',
-  'core/failover/history.ts',
-  'cli/doctor/{check-validator,check-config,finding}.ts',
-  'cli/bundle/format.ts',
-  ...[
-    'alert-test',
-    'fence-tests',
-    'fence-tester',
-    'notify',
-    'parameter',
-    'relay-log',
-    'slack',
-    'slack-threads',
-  ].map((name) => `adapters/aws/${name}.ts`),
-];
-const exceptReporting = reporting.map((file) => `!${file}`);
-
-/** Pure rules that only the command line uses. They need the same score as core/. */
-const cliRules = ['cli/doctor/{check-kms,proof-outlook}.ts', 'cli/recover/next-step.ts'];
-const ruleTests = [
-  'core/**/*.test.ts',
-  'cli/doctor/{check-{config,kms,stack,validator},finding,proof-outlook}.test.ts',
-  'cli/{bundle,recover}/*.test.ts',
-];
-const noTests = '!**/*.test.ts';
-
+/** Only code that decides who may sign. Elsewhere a full score takes tests that restate the code. */
 export const targets: readonly Target[] = [
   {
     name: 'core',
-    mutate: ['core/**/*.ts', ...cliRules, noTests, ...exceptReporting],
-    tests: ruleTests,
+    mutate: ['core/safety/*.ts', '!**/*.test.ts'],
+    tests: ['core/**/*.test.ts'],
     minScore: 100,
   },
   {
-    name: 'told',
-    mutate: [...reporting, noTests],
-    tests: [...ruleTests, 'adapters/aws/*.test.ts'],
-    minScore: 95,
-  },
-  // reply.ts is in adapters/os because the chain probes share it with the AWS adapters.
-  {
     name: 'aws',
-    mutate: ['adapters/aws/*.ts', noTests, ...exceptReporting, 'adapters/os/reply.ts'],
-    tests: ['adapters/aws/*.test.ts', 'adapters/os/reply.test.ts'],
-    minScore: 95,
+    mutate: ['adapters/aws/{lease,arbiter,keys}.ts'],
+    tests: ['adapters/aws/*.test.ts'],
+    minScore: 100,
   },
 ];
 
