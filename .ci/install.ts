@@ -27,8 +27,6 @@ const call = (file: string, expression: string): string =>
 
 /** Built once into .cache, before two jobs could build it at the same time. */
 const caches = {
-  actionlint:
-    'GOBIN="$PWD/.cache/bin" go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12',
   cometbft: call('local/testnet/binary.ts', 'cometbftBinary(console.log)'),
   rootfs: call('test/system/rig/rootfs.ts', 'rootfs()'),
   venv: call('test/infra/deploy/tools.ts', 'ensureVenv(process.cwd(), console.log)'),

@@ -8,8 +8,6 @@ export interface CiJob {
   readonly command: string;
   /** Its share of the machine. Default: 1. Use 0 for a download, and Infinity to run alone. */
   readonly cores?: number;
-  /** It has no timers, so it yields the CPU to the integration tests, which have. */
-  readonly lowPriority?: boolean;
   /** It runs vitest, whose tests are counted one by one. */
   readonly vitest?: boolean;
   /** Default: 0. A control must end with the code that reports a violation. */
@@ -51,14 +49,13 @@ const execute = async (
 ): Promise<{ exitCode: number | null; output: string }> => {
   const reporters = ` --reporter=minimal --reporter=json --outputFile.json='${path}.json'`;
   const script = job.vitest === true ? command + reporters : command;
-  const nice = ['nice', '-n', job.lowPriority === true ? '10' : '0'];
   rmSync(`${path}.json`, { force: true });
   // A file, because a process that outlives the job would hold a pipe open.
   const log = openSync(`${path}.log`, 'w');
   // timeout passes each signal on to all processes of the job.
   const child = spawn(
     'timeout',
-    ['--kill-after=10', String(timeoutSeconds), ...nice, 'bash', '-o', 'pipefail', '-c', script],
+    ['--kill-after=10', String(timeoutSeconds), 'bash', '-o', 'pipefail', '-c', script],
     { stdio: ['ignore', log, log] },
   );
   closeSync(log);

@@ -1,28 +1,34 @@
 import { availableParallelism } from 'node:os';
 import { systemClock } from '../adapters/os/clock.ts';
 import { installStages, isCache } from './install.ts';
-import { defaultParts, fullParts, type CiPart } from './parts.ts';
+import { defaultParts, fullParts, requestParts, type CiPart } from './parts.ts';
+import { openProgress } from './progress.ts';
 import { runParts, summarize } from './runner.ts';
 
-const usage = `Usage: .ci/run [--full | PART...]
+const usage = `Usage: .ci/run [--resume] [--full] [PART...]
 
 Without arguments it runs the default parts. Each part installs what it needs.
 
-  --full  the default parts, then all others
-  --list  list the parts`;
+  --full    the default parts, then all others except the benchmarks
+  --resume  leave out the jobs that have passed on exactly these files
+  --list    list the parts
+  --matrix  print the names of the selected parts as JSON, and run nothing`;
 
-const allParts = [...defaultParts, ...fullParts];
+const flags = ['--full', '--resume', '--list', '--matrix', '--help'];
+const allParts = [...defaultParts, ...fullParts, ...requestParts];
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 const listParts = (parts: readonly CiPart[]): string =>
   parts.map(({ name, description }) => `  ${name.padEnd(14)} ${description}`).join('\n');
 
 const selectParts = (args: readonly string[]): readonly CiPart[] => {
-  if (args.includes('--full')) return allParts;
-  return args.length === 0 ? defaultParts : allParts.filter(({ name }) => args.includes(name));
+  const selected = allParts.filter(
+    (part) => args.includes(part.name) || (args.includes('--full') && !requestParts.includes(part)),
+  );
+  return selected.length === 0 ? defaultParts : selected;
 };
 
-const run = async (parts: readonly CiPart[]): Promise<number> => {
+const run = async (parts: readonly CiPart[], resumes: boolean): Promise<number> => {
   const npmMs = Number(process.env['BATON_CI_NPM_SECONDS'] ?? 0) * 1_000;
   const startMs = systemClock.monotonicMs() - npmMs;
   const interrupt = new AbortController();
@@ -30,7 +36,7 @@ const run = async (parts: readonly CiPart[]): Promise<number> => {
   const options = {
     cores: Math.max(2, availableParallelism()),
     logFolder: '.cache/ci',
-    timeoutSeconds: parts.some((part) => fullParts.includes(part)) ? 6 * 3_600 : 30 * 60,
+    timeoutSeconds: parts.every((part) => defaultParts.includes(part)) ? 30 * 60 : 6 * 3_600,
     signal: interrupt.signal,
     print,
   };
@@ -41,7 +47,7 @@ const run = async (parts: readonly CiPart[]): Promise<number> => {
   const caching = runParts([{ name: 'install', jobs: caches }], options);
   const results = await runParts(
     parts.map((part) => (part.needs.some(isCache) ? { ...part, ready: caching } : part)),
-    options,
+    { ...options, progress: openProgress('.cache/ci/passed', { resumes }) },
   );
   // An installation can fail the run, but is no test.
   const installed = [...packages, ...(await caching)].map((job) => ({ ...job, passed: 0 }));
@@ -60,7 +66,7 @@ const run = async (parts: readonly CiPart[]): Promise<number> => {
 
 const main = async (args: readonly string[]): Promise<number> => {
   const names = allParts.map(({ name }) => name);
-  const unknown = args.find((arg) => ![...names, '--full', '--list', '--help'].includes(arg));
+  const unknown = args.find((arg) => ![...names, ...flags].includes(arg));
   if (unknown !== undefined) {
     const kind = unknown.startsWith('-') ? 'option' : 'part';
     process.stderr.write(`Unknown ${kind} "${unknown}". The parts are: ${names.join(', ')}.\n`);
@@ -70,7 +76,10 @@ const main = async (args: readonly string[]): Promise<number> => {
   if (args.includes('--help')) print(usage);
   else if (args.includes('--list')) {
     print(`Default:\n${listParts(defaultParts)}\nWith --full:\n${listParts(fullParts)}`);
-  } else return run(selectParts(args));
+    print(`Only by name:\n${listParts(requestParts)}`);
+  } else if (args.includes('--matrix')) {
+    print(JSON.stringify(selectParts(args).map(({ name }) => name)));
+  } else return run(selectParts(args), args.includes('--resume'));
   return 0;
 };
 

@@ -17,7 +17,6 @@ export interface CiPart extends JobGroup {
 const npm = (script: string, args = ''): string =>
   `npm run --silent ${script} -- ${args}`.trimEnd();
 const alone = (command: string): CiJob => ({ command, cores: Infinity });
-const lowPriority = (command: string): CiJob => ({ command, lowPriority: true });
 const explore = (args: string): CiJob => ({ command: npm('explore', args) });
 const sim = (args: string): CiJob => ({ command: npm('sim', args) });
 
@@ -66,16 +65,21 @@ const rigNeeds: readonly CiNeed[] = [
 
 export const defaultParts: readonly CiPart[] = [
   {
-    name: 'test',
-    description: 'the unit tests and one simulated failover',
-    needs: ['systemd'],
-    jobs: [{ ...alone('npm test --'), vitest: true }],
+    name: 'lint',
+    description:
+      'eslint, the import rules, prettier, shellcheck and actionlint, on source and tests',
+    needs: ['shellcheck'],
+    jobs: [
+      { command: npm('lint') },
+      { command: "git ls-files -z -- .ci/run '*.sh' | xargs -0 shellcheck" },
+      { command: 'go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12' },
+    ],
   },
   {
-    name: 'integration',
-    description: 'the tests across folders, against local services',
-    needs: ['systemd'],
-    jobs: [{ ...alone(npm('test:integration')), vitest: true }],
+    name: 'types',
+    description: 'the types of the source, for Node 24 and Node 20',
+    needs: [],
+    jobs: [{ command: npm('types') }, { command: npm('types:node20') }],
   },
   {
     name: 'explore',
@@ -107,28 +111,23 @@ export const defaultParts: readonly CiPart[] = [
     jobs: [{ command: npm('fuzz', '--inputs 2000') }],
   },
   {
+    name: 'test',
+    description: 'the unit tests and one simulated failover',
+    needs: ['systemd'],
+    jobs: [{ ...alone('npm test --'), vitest: true }],
+  },
+  {
+    name: 'integration',
+    description: 'the tests across folders, against local services',
+    needs: ['systemd'],
+    jobs: [{ ...alone(npm('test:integration')), vitest: true }],
+  },
+  {
     name: 'slow',
     description: 'the tests that need Java, CometBFT or many seconds',
     needs: ['openjdk-17-jre-headless', 'shellcheck', 'cometbft'],
     // These tests often wait, so three workers leave a core for the parts below.
     jobs: [{ command: 'vitest run --project slow --maxWorkers 3', vitest: true }],
-  },
-  {
-    name: 'lint',
-    description:
-      'eslint, the import rules, prettier, shellcheck and actionlint, on source and tests',
-    needs: ['shellcheck', 'actionlint'],
-    jobs: [
-      lowPriority(npm('lint')),
-      lowPriority("git ls-files -z -- .ci/run '*.sh' | xargs -0 shellcheck"),
-      lowPriority('.cache/bin/actionlint'),
-    ],
-  },
-  {
-    name: 'types',
-    description: 'the types of the source, for Node 24 and Node 20',
-    needs: [],
-    jobs: [lowPriority(npm('types')), lowPriority(npm('types:node20'))],
   },
   {
     name: 'deploy',
@@ -267,6 +266,22 @@ export const fullParts: readonly CiPart[] = [
     ],
   },
   {
+    name: 'planted',
+    description: 'every planted bug',
+    needs: [],
+    jobs: [alone(npm('planted'))],
+  },
+  {
+    name: 'mutate',
+    description: 'every target of mutation testing, without static mutants',
+    needs: [],
+    jobs: targets.map(({ name }) => alone(npm('mutate', `--only ${name} --without-static`))),
+  },
+];
+
+/** Their results depend on the machine, so they run only when they are named. */
+export const requestParts: readonly CiPart[] = [
+  {
     name: 'bench',
     description: 'the short form of each benchmark',
     needs: [...rigNeeds, 'cometbft'],
@@ -285,17 +300,5 @@ export const fullParts: readonly CiPart[] = [
         output: /"skipped":\{\}/,
       },
     ],
-  },
-  {
-    name: 'planted',
-    description: 'every planted bug',
-    needs: [],
-    jobs: [alone(npm('planted'))],
-  },
-  {
-    name: 'mutate',
-    description: 'every target of mutation testing, without static mutants',
-    needs: [],
-    jobs: targets.map(({ name }) => alone(npm('mutate', `--only ${name} --without-static`))),
   },
 ];

@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../adapters/os/clock.ts';
 import { runJob, type CiJob, type JobResult } from './job.ts';
+import type { Progress } from './progress.ts';
 
 /** Starts the jobs in order, as cores become free. A failure stops no other job. */
 
@@ -18,6 +19,7 @@ export interface RunnerOptions {
   readonly timeoutSeconds: number;
   readonly signal: AbortSignal;
   readonly print: (text: string) => void;
+  readonly progress?: Progress;
 }
 
 export interface FinishedJob extends JobResult {
@@ -39,13 +41,15 @@ const formatTime = (ms: number): string => {
 
 export const runParts = async (
   parts: readonly JobGroup[],
-  { cores, logFolder, timeoutSeconds, signal, print }: RunnerOptions,
+  { cores, logFolder, timeoutSeconds, signal, print, progress }: RunnerOptions,
 ): Promise<FinishedJob[]> => {
   mkdirSync(logFolder, { recursive: true });
   const finish = async (part: string, job: CiJob, index: number): Promise<FinishedJob> => {
     const path = join(logFolder, `${part}-${index + 1}`);
     const startMs = systemClock.monotonicMs();
-    const result = await runJob(job, { path, timeoutSeconds, signal });
+    const result =
+      progress?.find(job.command) ?? (await runJob(job, { path, timeoutSeconds, signal }));
+    if (!signal.aborted) progress?.record(job.command, result);
     const endMs = systemClock.monotonicMs();
     const status = result.failed === 0 ? 'ok' : 'FAILED';
     print(`== ${part}: ${job.command}: ${status}, ${formatTime(endMs - startMs)}`);

@@ -9,7 +9,11 @@ on:
   workflow_dispatch:
     inputs:
       full:
-        description: Run every part (takes hours)
+        description: Run every part except the benchmarks
+        type: boolean
+        default: false
+      bench:
+        description: Run the benchmarks
         type: boolean
         default: false
 
@@ -21,9 +25,37 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  select:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (github.event_name == 'schedule' || inputs.full) && 360 || 90 }}
+    timeout-minutes: 15
+    outputs:
+      parts: ${{ steps.parts.outputs.parts || '[""]' }}
+    env:
+      FULL: ${{ (github.event_name == 'schedule' || inputs.full) && '--full' || '' }}
+      BENCH: ${{ inputs.bench && 'bench' || '' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      # Otherwise one job, whose part is empty, runs the default parts.
+      - id: parts
+        if: env.FULL || env.BENCH
+        run: |
+          parts=$(.ci/run --matrix ${FULL:+"$FULL"} ${BENCH:+"$BENCH"})
+          echo "parts=$parts" >>"$GITHUB_OUTPUT"
+
+  ci:
+    needs: select
+    name: ${{ matrix.part || 'ci' }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.select.outputs.parts) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ matrix.part && 360 || 90 }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -38,7 +70,7 @@ jobs:
           go-version: stable
           cache: false
       - name: Install micromamba, from which the rig gets Docker Compose
-        if: github.event_name == 'schedule' || inputs.full
+        if: matrix.part == 'rig-tests'
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -47,12 +79,12 @@ jobs:
       # Root is needed to install packages and to boot the rig's machines.
       - name: Run .ci/run
         env:
-          FULL: ${{ (github.event_name == 'schedule' || inputs.full) && '--full' || '' }}
-        run: sudo env "PATH=$PATH" .ci/run ${FULL:+"$FULL"}
+          PART: ${{ matrix.part }}
+        run: sudo env "PATH=$PATH" .ci/run ${PART:+"$PART"}
       - name: Keep the logs
         if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: logs
+          name: logs-${{ matrix.part || 'ci' }}
           path: .cache/ci/**/*.log
           include-hidden-files: true

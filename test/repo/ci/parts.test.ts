@@ -3,20 +3,19 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { installStages } from '../../../.ci/install.ts';
-import { defaultParts, fullParts } from '../../../.ci/parts.ts';
+import { defaultParts, fullParts, requestParts } from '../../../.ci/parts.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { controls, scopes } from '../../safety/model/scopes.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 
-const allParts = [...defaultParts, ...fullParts];
+const allParts = [...defaultParts, ...fullParts, ...requestParts];
 const findPart = (name: string) => allParts.find((part) => part.name === name);
 
 const node = (file: string, args: string[], options = {}) =>
   spawnSync(process.execPath, [join(root, file), ...args], { encoding: 'utf8', ...options });
 
 /** Runs CI with an npm that records its arguments, and fails for those that match `failing`. */
-const ci = (args: string[], failing = 'nothing') => {
-  const cwd = tempDirForTest('ci-');
+const ci = (args: string[], failing = 'nothing', cwd = tempDirForTest('ci-')) => {
   writeFileSync(join(cwd, 'calls'), '');
   writeFileSync(
     join(cwd, 'npm'),
@@ -30,9 +29,9 @@ const ci = (args: string[], failing = 'nothing') => {
 };
 
 describe('.ci/run', () => {
-  test('starts with the quick tests and the searches', () => {
+  test('starts with lint and types, and runs the searches and the quick tests', () => {
     expect(defaultParts.map(({ name }) => name).join(' ')).toBe(
-      'test integration explore sim fuzz slow lint types deploy rig hand-over drill tarball',
+      'lint types explore sim fuzz test integration slow deploy rig hand-over drill tarball',
     );
   });
 
@@ -47,6 +46,30 @@ describe('.ci/run', () => {
     expect(status).toBe(1);
   });
 
+  test('--resume repeats only what has not passed on these files', () => {
+    const cwd = tempDirForTest('ci-');
+    const sh = (script: string) => expect(spawnSync('sh', ['-ec', script], { cwd }).status).toBe(0);
+    const resume = () => ci(['types', '--resume'], 'nothing', cwd).calls.length;
+    // Without git, nothing shows that the files are the same.
+    expect([resume(), resume()]).toEqual([2, 2]);
+    sh(`printf 'calls\\nnpm\\n.cache\\n' >.gitignore; touch tracked; git init -q; git add .
+      git -c user.name=ci -c user.email=ci@example.org commit -qm files`);
+    expect([resume(), resume()]).toEqual([2, 0]);
+    expect(ci(['types'], 'node20 --', cwd)).toMatchObject({ status: 1, calls: { length: 2 } });
+    expect([resume(), resume()]).toEqual([1, 0]);
+    for (const change of ['echo 1 >tracked', 'echo 1 >new', 'echo 2 >new']) {
+      sh(change);
+      expect(resume()).toBe(2);
+    }
+  });
+
+  test('--full leaves out only the benchmarks, unless they are named', () => {
+    const select = (...args: string[]): unknown => JSON.parse(ci(['--matrix', ...args]).stdout);
+    const names = allParts.map(({ name }) => name);
+    expect(select('--full')).toEqual(names.filter((name) => name !== 'bench'));
+    expect(select('--full', 'bench')).toEqual(names);
+  });
+
   test('runs only the named parts', () => {
     const { status, stdout, calls } = ci(['types', 'fuzz']);
     expect(calls.map((call) => call.split(' ')[2]).sort()).toEqual([
@@ -58,7 +81,7 @@ describe('.ci/run', () => {
   });
 
   test.each([
-    ['explorer', 'Unknown part "explorer". The parts are: test, integration,'],
+    ['explorer', 'Unknown part "explorer". The parts are: lint, types,'],
     ['--quick', 'Unknown option "--quick".'],
     ['', 'Unknown part "".'],
   ])('refuses "%s" before it runs anything', (arg, message) => {
