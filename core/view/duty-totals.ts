@@ -65,10 +65,7 @@ export const computeDutyTotals = (
 ): DutyTotals => {
   const unpaused = subjects.filter(({ paused }) => !paused);
   const levels = unpaused.flatMap(({ config, dutyHealth }) =>
-    dutyHealth
-      ? [summarizeHealth({ config, record: dutyHealth.record }, nowMs).level]
-      : // Stryker disable next-line ArrayDeclaration: equivalent because only the levels critical and warning are counted
-        [],
+    dutyHealth ? [summarizeHealth({ config, record: dutyHealth.record }, nowMs).level] : [],
   );
   return {
     DutyHealthCritical: levels.filter((level) => level === 'critical').length,

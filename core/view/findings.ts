@@ -136,8 +136,7 @@ const describeStall = (
   // fail back.
   const watermarkAdvice =
     unfinished?.phase === 'RELEASED'
-      ? // Stryker disable next-line OptionalChaining,StringLiteral: equivalent because an attempt without an end never has watermark advice
-        tried.find(({ end }) => isWatermarkAdvice(end?.next ?? ''))?.end?.next
+      ? tried.find(({ end }) => isWatermarkAdvice(end?.next ?? ''))?.end?.next
       : undefined;
   const holder = nodes.find((node) => node.holder);
   const distress = holder?.current?.distress;

@@ -118,10 +118,8 @@ export const describeOutage = ({ config, outage }: HealthFacts, nowMs: number): 
   if (!missed) return since;
   // Only on CometBFT is each block one duty.
   return config?.chain.kind === 'cometbft'
-    ? // Stryker disable next-line OptionalChaining: equivalent because only a recorded outage has missed anything
-      `${since} Blocks missed after height ${outage?.from}: ${missed}.`
-    : // Stryker disable next-line OptionalChaining: equivalent because only a recorded outage has missed anything
-      `${since} The chain has advanced by ${missed}, from ${outage?.from} to ${outage?.head}.`;
+    ? `${since} Blocks missed after height ${outage?.from}: ${missed}.`
+    : `${since} The chain has advanced by ${missed}, from ${outage?.from} to ${outage?.head}.`;
 };
 
 /** The status line above a pending request. It omits health unless Watch has recorded an outage. */
