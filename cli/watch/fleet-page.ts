@@ -54,13 +54,13 @@ const getSearchText = (row: HealthSummary): string =>
 const renderLink = ({ validator }: HealthSummary): Html =>
   link(mode, { page: 'validator', validator }, validator);
 
-interface Finding {
+interface ValidatorCondition {
   readonly row: HealthSummary;
   readonly condition: ConditionSummary;
 }
 
 /** The worst first. Validators of a chain share a card if they are many, or have the same message. */
-const groupFindings = (rows: readonly HealthSummary[]): Finding[][] => {
+const groupFindings = (rows: readonly HealthSummary[]): ValidatorCondition[][] => {
   const findings = rows
     .toSorted(byName)
     .flatMap((row) =>
@@ -80,7 +80,7 @@ const groupFindings = (rows: readonly HealthSummary[]): Finding[][] => {
   );
 };
 
-const renderCard = (findings: readonly Finding[], nowMs: number): Html | null => {
+const renderCard = (findings: readonly ValidatorCondition[], nowMs: number): Html | null => {
   const [first] = findings;
   if (!first) return null;
   const { row, condition } = first;

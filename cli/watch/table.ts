@@ -130,14 +130,14 @@ const renderRows = (
   return [paint(titles.join(gap).trimEnd().slice(0, columns), 'dim', style), ...rows];
 };
 
-interface Finding {
+interface AlertBlock {
   readonly names: string[];
   readonly title: string;
   readonly color: Color;
   readonly paragraphs: readonly string[];
 }
 
-const toFinding = (condition: ConditionSummary, nowMs: number): Omit<Finding, 'names'> => {
+const toFinding = (condition: ConditionSummary, nowMs: number): Omit<AlertBlock, 'names'> => {
   const { title, severity, message, action, sinceMs, muted } = condition;
   if (muted) return { title: `${title} (muted)`, color: 'dim', paragraphs: [] };
   const age = nowMs - sinceMs < 60_000 ? '' : `, for ${formatDuration(nowMs - sinceMs)}`;
@@ -149,9 +149,9 @@ const toFinding = (condition: ConditionSummary, nowMs: number): Omit<Finding, 'n
 };
 
 /** Validators with the same finding share one entry. */
-const listFindings = (summaries: readonly HealthSummary[], nowMs: number): Finding[] => {
-  const findings = new Map<string, Finding>();
-  const add = (name: string, key: string, finding: Omit<Finding, 'names'>): void => {
+const listFindings = (summaries: readonly HealthSummary[], nowMs: number): AlertBlock[] => {
+  const findings = new Map<string, AlertBlock>();
+  const add = (name: string, key: string, finding: Omit<AlertBlock, 'names'>): void => {
     const known = findings.get(key) ?? { ...finding, names: [] };
     known.names.push(name);
     findings.set(key, known);
@@ -185,7 +185,7 @@ const listFindings = (summaries: readonly HealthSummary[], nowMs: number): Findi
 
 const maxNames = 3;
 
-const renderTitle = ({ names, title, color }: Finding, { columns, style }: Layout): string => {
+const renderTitle = ({ names, title, color }: AlertBlock, { columns, style }: Layout): string => {
   const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : '';
   const line = `${names.slice(0, maxNames).join(', ')}${more}: ${title}`;
   return paint(clip(line, columns, style), color, style);
@@ -193,7 +193,7 @@ const renderTitle = ({ names, title, color }: Finding, { columns, style }: Layou
 
 /** Shows the first findings in full, and as many of the others by title as there is room for. */
 const renderFindings = (
-  findings: readonly Finding[],
+  findings: readonly AlertBlock[],
   layout: Layout,
   maxLines: number,
 ): string[] => {

@@ -63,9 +63,9 @@ export const needsDetails = (
 ): boolean =>
   !isPrepared && (config.custody === 'gate' || (lease !== undefined && isOn(drain, lease.holder)));
 
-type Finding = Omit<DrainObstacle, 'validator'>;
+type ObstacleCause = Omit<DrainObstacle, 'validator'>;
 
-const checkPrepared = ({ config }: Tenant, { drain }: Scope): Finding | null => {
+const checkPrepared = ({ config }: Tenant, { drain }: Scope): ObstacleCause | null => {
   const signer = config.nodes.find(({ name }) => name === config.holder);
   if (!signer || !isOn(drain, signer.id)) return null;
   return {
@@ -85,7 +85,7 @@ export const listReadyPeers = (
     .filter((id) => !isOn(drain, id) && excluded[id] === undefined && !silent.includes(id))
     .filter((id) => reports[id]?.signing === true && reports[id].synced);
 
-const checkMember = (tenant: Tenant, scope: Scope): Finding | null => {
+const checkMember = (tenant: Tenant, scope: Scope): ObstacleCause | null => {
   if (listReadyPeers(tenant, scope).length > 0) return null;
   const { id } = tenant.config;
   return {
@@ -96,7 +96,11 @@ const checkMember = (tenant: Tenant, scope: Scope): Finding | null => {
 };
 
 /** The planner knows why a validator cannot move, such as a pause or a full machine. */
-const explainHolder = ({ config }: Tenant, holder: NodeId, { drain, plan }: Context): Finding => {
+const explainHolder = (
+  { config }: Tenant,
+  holder: NodeId,
+  { drain, plan }: Context,
+): ObstacleCause => {
   const signs = `${config.id} signs on ${nodeName(config, holder)}.`;
   const blocked = plan.blocked.find(({ validator }) => validator === config.id);
   return blocked
@@ -105,7 +109,7 @@ const explainHolder = ({ config }: Tenant, holder: NodeId, { drain, plan }: Cont
 };
 
 /** Once the machine is safe to reboot, the approval would come too late. */
-const checkFailover = ({ config, failsOverTo }: Tenant, { drain }: Scope): Finding | null => {
+const checkFailover = ({ config, failsOverTo }: Tenant, { drain }: Scope): ObstacleCause | null => {
   if (failsOverTo === undefined || !isOn(drain, failsOverTo)) return null;
   return {
     code: 'MoveUnderWay',
@@ -114,7 +118,7 @@ const checkFailover = ({ config, failsOverTo }: Tenant, { drain }: Scope): Findi
   };
 };
 
-const checkLease = (tenant: Tenant, scope: Context): Finding | null => {
+const checkLease = (tenant: Tenant, scope: Context): ObstacleCause | null => {
   const { config, lease } = tenant;
   if (!lease || isEnded(lease)) return null;
   const isHolder = isOn(scope.drain, lease.holder);
@@ -130,7 +134,7 @@ const checkLease = (tenant: Tenant, scope: Context): Finding | null => {
   return { code: 'MoveUnderWay', message, next };
 };
 
-const checkTenant = (tenant: Tenant, scope: Context): Finding | null => {
+const checkTenant = (tenant: Tenant, scope: Context): ObstacleCause | null => {
   if (tenant.isPrepared) return checkPrepared(tenant, scope);
   if (tenant.config.custody === 'gate') return checkMember(tenant, scope);
   return checkLease(tenant, scope) ?? checkFailover(tenant, scope);

@@ -48,7 +48,7 @@ export type MoveGoal = (
   readonly validators?: readonly ValidatorId[] | undefined;
 };
 
-export interface PlannedMove {
+export interface ProposedMove {
   readonly validator: ValidatorId;
   readonly from: NodeId;
   readonly to: NodeId;
@@ -79,7 +79,7 @@ export interface BlockedMove {
 
 export interface MovePlan {
   /** Both lists are sorted by validator. One that need not move is in neither. */
-  readonly moves: readonly PlannedMove[];
+  readonly moves: readonly ProposedMove[];
   readonly blocked: readonly BlockedMove[];
 }
 
@@ -211,7 +211,7 @@ export const planMoves = (
     (machine) => getCapacity(machine) - getHeld(machine),
   );
 
-  const moves: PlannedMove[] = [];
+  const moves: ProposedMove[] = [];
   const blocked: BlockedMove[] = [];
   for (const [index, { config, lease, source, targets }] of subjects.entries()) {
     const validator = config.id;

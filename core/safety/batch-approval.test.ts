@@ -9,9 +9,9 @@ import {
 import { alex, amber, birch, cedar, makeConfig, robin, sam } from '../../test/support/core.ts';
 import { hashJson } from '../canonical.ts';
 import type { ApprovalRecord } from './approval.ts';
-import { checkBatchApproval, checkListed, type PlannedMove } from './batch-approval.ts';
+import { checkBatchApproval, checkListed, type MoveToApprove } from './batch-approval.ts';
 
-const makePlan = (options: Partial<PlannedMove> = {}): PlannedMove => ({
+const makePlan = (options: Partial<MoveToApprove> = {}): MoveToApprove => ({
   validator: 'hub-2',
   kind: 'switchover',
   cause: { by: robin },
@@ -32,7 +32,7 @@ describe('checkListed', () => {
     const state = makeBatchState(makeBatch({ kind }));
     expect(checkListed(state, makePlan({ kind: planKind, phase }), 0)).toEqual({ ok: true });
   });
-  test.each<[Partial<PlannedMove>, string]>([
+  test.each<[Partial<MoveToApprove>, string]>([
     [{ validator: 'hub-3' }, 'the list does not name hub-3'],
     [{ term: 2 }, 'the term is 2, not 1'],
     [{ holder: cedar }, `the holder is ${cedar}, not ${amber}`],

@@ -32,7 +32,7 @@ export interface StoredBatch {
   readonly record: DisplayRecord | undefined;
 }
 
-export interface PlannedMove {
+export interface MoveToApprove {
   readonly validator: string;
   readonly kind: 'failover' | 'switchover';
   readonly cause: { readonly by: string };
@@ -46,7 +46,7 @@ export interface PlannedMove {
   readonly fencesHolder?: unknown;
 }
 
-export const getMoveKind = ({ kind }: Pick<StoredBatch['batch'], 'kind'>): PlannedMove['kind'] =>
+export const getMoveKind = ({ kind }: Pick<StoredBatch['batch'], 'kind'>): MoveToApprove['kind'] =>
   kind === 'lost-machine' ? 'failover' : 'switchover';
 
 /**
@@ -55,7 +55,7 @@ export const getMoveKind = ({ kind }: Pick<StoredBatch['batch'], 'kind'>): Plann
  */
 export const checkListed = (
   { batch, hasEnded }: StoredBatch,
-  plan: PlannedMove,
+  plan: MoveToApprove,
   nowMs: number,
 ): BatchVerdict => {
   if (hasEnded) return reject('the list has ended');

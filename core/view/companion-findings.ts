@@ -3,7 +3,7 @@ import {
   type CompanionSnapshot,
   type CompanionState,
 } from '../guard/companions.ts';
-import type { Finding } from './findings.ts';
+import type { StatusFinding } from './findings.ts';
 import type { NodeView } from './nodes.ts';
 
 /** The findings about companion services. They change neither the verdict nor a node's readiness. */
@@ -30,8 +30,8 @@ const listProblems = (node: string, states: readonly CompanionState[] | null): P
 
 const toFindings = (
   problems: readonly Problem[],
-  kind: Pick<Finding, 'level' | 'concern'>,
-): Finding[] => {
+  kind: Pick<StatusFinding, 'level' | 'concern'>,
+): StatusFinding[] => {
   if (problems.length === 0) return [];
   const first = problems.find(({ unit }) => unit !== null);
   const text = `${problems.map((problem) => problem.text).join(' ')} This starts no failover.`;
@@ -46,7 +46,7 @@ const toFindings = (
 export const listCompanionFindings = (
   companions: CompanionSnapshot,
   nodes: readonly NodeView[],
-): Finding[] => {
+): StatusFinding[] => {
   // What a silent guard last reported is out of date, and its silence is a finding already.
   const problems = nodes.flatMap(({ id, name, guard }) => {
     const states = companions[id];

@@ -17,7 +17,7 @@ import { getDecisionCommands } from '../approvals/decision.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { BatchId } from '../safety/ids.ts';
 import { dayMs, formatUtc } from '../safety/time.ts';
-import type { Finding } from './findings.ts';
+import type { StatusFinding } from './findings.ts';
 import { endWithPeriod, formatDuration, formatList, pluralize } from '../format.ts';
 import type { MonitoredSnapshot } from './monitored-status.ts';
 import { buildNodeViews } from './nodes.ts';
@@ -32,7 +32,7 @@ export interface DrainView {
   readonly machines: Drain['machines'];
   /** `unknown` if the list is running and its moves could not be read. */
   readonly state: DrainState | 'unknown';
-  readonly level: Finding['level'];
+  readonly level: StatusFinding['level'];
   readonly headline: string;
   readonly notes: readonly string[];
   readonly by: string;

@@ -2,11 +2,11 @@ import type { ConditionType } from '../config/health.ts';
 import type { Severity } from '../health/reading.ts';
 import { toOneLine } from '../safety/text.ts';
 import { describeInactive, type HealthSummary } from './duty-health.ts';
-import type { Finding } from './findings.ts';
+import type { StatusFinding } from './findings.ts';
 
 /** Duty health as findings of a validator's status. */
 
-const levelBySeverity: Readonly<Record<Severity, Finding['level']>> = {
+const levelBySeverity: Readonly<Record<Severity, StatusFinding['level']>> = {
   critical: 'act',
   warning: 'look',
   info: 'note',
@@ -14,11 +14,15 @@ const levelBySeverity: Readonly<Record<Severity, Finding['level']>> = {
 
 const inactiveTypes: readonly ConditionType[] = ['Tombstoned', 'Jailed', 'Slashed', 'NotInSet'];
 
-export const isDutyFinding = ({ concern }: Finding): boolean => concern === 'in poor duty health';
+export const isDutyFinding = ({ concern }: StatusFinding): boolean =>
+  concern === 'in poor duty health';
 
-export const listDutyFindings = (duty: HealthSummary | null, isInactive: boolean): Finding[] => {
+export const listDutyFindings = (
+  duty: HealthSummary | null,
+  isInactive: boolean,
+): StatusFinding[] => {
   const conditions = duty?.conditions ?? [];
-  const findings = conditions.map(({ severity, message, action, muted }): Finding => ({
+  const findings = conditions.map(({ severity, message, action, muted }): StatusFinding => ({
     level: muted ? 'note' : levelBySeverity[severity],
     concern: 'in poor duty health',
     text: toOneLine(`${message} ${muted ? 'This alert is muted.' : action}`),

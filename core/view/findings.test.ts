@@ -24,19 +24,19 @@ import type { Attempt } from '../failover/attempts.ts';
 import { appendProtocols } from '../guard/builds.ts';
 import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { listFindings, type Concern, type Finding } from './findings.ts';
+import { listFindings, type Concern, type StatusFinding } from './findings.ts';
 import { buildValidatorStatus } from './status.ts';
 
-const list = (change: SnapshotOverrides): Finding[] => {
+const list = (change: SnapshotOverrides): StatusFinding[] => {
   const snapshot = makeSnapshot(change);
   return listFindings(snapshot, buildValidatorStatus(snapshot));
 };
 const finding = (
-  level: Finding['level'],
+  level: StatusFinding['level'],
   concern: Concern,
   text: string,
   command: string | null,
-): Finding => ({ level, concern, text, command });
+): StatusFinding => ({ level, concern, text, command });
 const reporting = (holder: Partial<NodeReport>, standby: Partial<NodeReport> = {}) => ({
   reports: {
     [amber]: makeReport(holder),
@@ -65,7 +65,7 @@ const doctor = 'baton doctor hub-1';
 const failover = 'baton failover hub-1';
 const explain = 'baton explain one';
 
-test.each<[Finding, SnapshotOverrides]>([
+test.each<[StatusFinding, SnapshotOverrides]>([
   [
     finding('act', 'unreadable', 'Cannot be read: bad lease.', doctor),
     { readErrors: { malformed: 'bad lease', unreachable: false } },
@@ -324,7 +324,7 @@ describe('a stalled validator', () => {
     expect(stall(change)?.command).toBe(command);
   });
 
-  test.each<[string, SnapshotOverrides, Finding['level']]>([
+  test.each<[string, SnapshotOverrides, StatusFinding['level']]>([
     ['is paused', { pause }, 'look'],
     ['signs, and Watch will settle its term', { ...released, verdict: 'healthy' }, 'look'],
     [

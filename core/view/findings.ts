@@ -54,7 +54,7 @@ export const runbookByConcern = {
 } as const;
 export type Concern = keyof typeof runbookByConcern;
 
-export interface Finding {
+export interface StatusFinding {
   readonly level: Exclude<Level, 'calm'>;
   readonly concern: Concern;
   readonly text: string;
@@ -75,8 +75,8 @@ export interface Evaluation {
 }
 
 const findingAt =
-  (level: Finding['level']) =>
-  (concern: Concern, text: string, command: string | null): Finding => ({
+  (level: StatusFinding['level']) =>
+  (concern: Concern, text: string, command: string | null): StatusFinding => ({
     level,
     concern,
     text,
@@ -121,7 +121,7 @@ const describeStall = (
   snapshot: ValidatorSnapshot,
   { health, couldMove, nodes }: Evaluation,
   outlook: Outlook | null,
-): Finding => {
+): StatusFinding => {
   const { validator, lease } = snapshot;
   const beganMs = getOngoingOutage(snapshot.outage)?.beganMs ?? Infinity;
   const unfinished = lease && lease.phase !== 'HELD' ? lease : undefined;
@@ -170,7 +170,10 @@ const healthConcerns = {
  * The finding that describes the overall state, or null if the validator signs and no failover is
  * running.
  */
-const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Finding | null => {
+const getMainFinding = (
+  snapshot: ValidatorSnapshot,
+  evaluation: Evaluation,
+): StatusFinding | null => {
   const {
     validator,
     readErrors,
@@ -217,7 +220,7 @@ const listStandbyFindings = (
   { validator, config }: ValidatorSnapshot,
   { couldMove }: Evaluation,
   { name, current }: NodeView & { readonly current: NodeReport },
-): Finding[] => {
+): StatusFinding[] => {
   if (!config || couldMove.answer === 'no') return [];
   const differences = listDifferentSettings(config, current.build);
   const doctor = `baton doctor ${validator}`;
@@ -237,7 +240,7 @@ const listNodeFindings = (
   snapshot: ValidatorSnapshot,
   evaluation: Evaluation,
   node: NodeView,
-): Finding[] => {
+): StatusFinding[] => {
   const { validator, lease, config } = snapshot;
   const { name, current } = node;
   const isMoving = snapshot.running.length > 0;
@@ -293,12 +296,12 @@ const listNodeFindings = (
 const showWithdrawalMs = 3_600_000;
 
 /** Tells an approver who arrives late why nothing waits for them. */
-const listWithdrawal = ({ attempts: [last], atMs }: ValidatorSnapshot): Finding[] =>
+const listWithdrawal = ({ attempts: [last], atMs }: ValidatorSnapshot): StatusFinding[] =>
   last?.end?.name === 'Withdrawn' && atMs - last.end.atMs < showWithdrawalMs
     ? [note('recovered', `At ${formatUtc(last.end.atMs)}: ${last.end.what}`, null)]
     : [];
 
-export const describePause = (validator: string, pause: Pause): Finding => {
+export const describePause = (validator: string, pause: Pause): StatusFinding => {
   const until = pause.untilMs === undefined ? 'resume' : formatUtc(pause.untilMs);
   return note(
     'paused',
@@ -307,10 +310,13 @@ export const describePause = (validator: string, pause: Pause): Finding => {
   );
 };
 
-export const sortFindings = (findings: readonly Finding[]): Finding[] =>
+export const sortFindings = (findings: readonly StatusFinding[]): StatusFinding[] =>
   findings.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
 
-export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Finding[] => {
+export const listFindings = (
+  snapshot: ValidatorSnapshot,
+  evaluation: Evaluation,
+): StatusFinding[] => {
   const { validator, pause, lease, frozen } = snapshot;
   const { nodes, couldMove } = evaluation;
   const main = getMainFinding(snapshot, evaluation);

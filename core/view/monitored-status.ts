@@ -6,7 +6,7 @@ import { maxHealthAgeMs, type StoredHealth } from '../health/stored.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { listDutyFindings } from './duty-findings.ts';
 import { summarizeHealth } from './duty-health.ts';
-import { describePause, sortFindings, type Evaluation, type Finding } from './findings.ts';
+import { describePause, sortFindings, type Evaluation, type StatusFinding } from './findings.ts';
 import { formatDuration } from '../format.ts';
 import { describeHealth } from './signing-status.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -64,7 +64,7 @@ export const buildMonitoredStatus = (
   const record = dutyHealth?.record ?? emptyHealthRecord;
   const duty = config ? summarizeHealth({ config, record }, atMs) : null;
   const command = `baton doctor ${validator}`;
-  const unknown: Finding[] =
+  const unknown: StatusFinding[] =
     health === 'unknown'
       ? [{ level: 'look', concern: 'without duty health', text: healthWhy, command }]
       : [];

@@ -2,7 +2,7 @@ import { hashJson } from '../canonical.ts';
 import type { SurveyNote } from '../fleet/survey-notes.ts';
 import type { Notice } from '../approvals/notice.ts';
 import { commonCause, minGroupSize } from './fleet.ts';
-import { type Concern, type Finding, runbookByConcern } from './findings.ts';
+import { type Concern, type StatusFinding, runbookByConcern } from './findings.ts';
 import type { ValidatorStatus } from './status.ts';
 import { formatList } from '../format.ts';
 
@@ -50,7 +50,7 @@ export interface DuePage {
 
 export const formatPage = (
   { headline, outage }: ValidatorStatus,
-  { text, command, concern }: Finding,
+  { text, command, concern }: StatusFinding,
 ): string =>
   [
     headline,
@@ -65,7 +65,7 @@ export const formatPage = (
 const buildPage = (
   members: readonly Pageable[],
   { status, problems }: Pageable,
-  finding: Finding,
+  finding: StatusFinding,
 ): DuePage => {
   const { validator, chain } = status;
   const { concern } = finding;

@@ -14,7 +14,7 @@ import { findAway, type Away } from './preferred.ts';
 import {
   type Evaluation,
   type Level,
-  type Finding,
+  type StatusFinding,
   listFindings,
   sortFindings,
 } from './findings.ts';
@@ -53,7 +53,7 @@ export interface ValidatorStatus extends Evaluation {
   /** Its downtime. Null if there was none, or if the attempts were not read, as in a fleet view. */
   readonly lastDownMs: number | null;
   /** Worst first. */
-  readonly remarks: readonly Finding[];
+  readonly remarks: readonly StatusFinding[];
   readonly level: Level;
 }
 

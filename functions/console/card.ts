@@ -1,4 +1,4 @@
-import { type Finding, runbookByConcern } from '../../core/view/findings.ts';
+import { type StatusFinding, runbookByConcern } from '../../core/view/findings.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html, type Value } from './html.ts';
 import { type Mode, runbookLink } from './links.ts';
@@ -7,7 +7,7 @@ import { pluralize } from '../../core/format.ts';
 
 /** The contents of a card. */
 
-export const renderFinding = (mode: Mode, { text, command: line, concern }: Finding): Html =>
+export const renderFinding = (mode: Mode, { text, command: line, concern }: StatusFinding): Html =>
   html`<p>${text}</p>
     ${line !== null && html`<p>${command(line)}</p>`}
     <p class="dim">${runbookLink(mode, runbookByConcern[concern])}</p>`;
@@ -26,7 +26,7 @@ const renderLine = (label: string, content: Value): Html =>
     <dd>${content}</dd>
   </div>`;
 
-const describeNextStep = ({ concern, text, parts }: Finding): string => {
+const describeNextStep = ({ concern, text, parts }: StatusFinding): string => {
   if (parts) return parts.next;
   if (concern === 'failing over') return text;
   return concern === 'missing signatures'
@@ -34,7 +34,7 @@ const describeNextStep = ({ concern, text, parts }: Finding): string => {
     : 'Baton does not fix this by itself.';
 };
 
-const renderAction = ({ concern, command: line }: Finding): Html | string => {
+const renderAction = ({ concern, command: line }: StatusFinding): Html | string => {
   if (line === null) return 'Follow the runbook.';
   const lead = concern === 'failing over' ? 'Nothing yet. To follow it:' : 'To act now, run:';
   return html`<p>${lead}</p>

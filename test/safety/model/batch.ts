@@ -5,7 +5,7 @@ import type { ApprovalRecord, Decision } from '../../../core/safety/approval.ts'
 import {
   checkBatchApproval,
   checkListed,
-  type PlannedMove,
+  type MoveToApprove,
 } from '../../../core/safety/batch-approval.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { makeBatch, makeBatchApproval, proposeMove } from '../../support/batch.ts';
@@ -101,8 +101,8 @@ const decisionSteps = (world: World): Step<World>[] =>
   });
 
 /** The move that the list was made for, and that move with one thing changed. */
-const listPlans = (id: string, current: Validator, batch: Batch): PlannedMove[] => {
-  const plan: PlannedMove = {
+const listPlans = (id: string, current: Validator, batch: Batch): MoveToApprove[] => {
+  const plan: MoveToApprove = {
     validator: id,
     kind: 'switchover',
     cause: { by: batch.requester },
@@ -125,7 +125,7 @@ const listPlans = (id: string, current: Validator, batch: Batch): PlannedMove[] 
 const checkTakenTerm = (
   world: World,
   { configs, batches }: Fixtures,
-  taken: { readonly plan: PlannedMove; readonly record: number },
+  taken: { readonly plan: MoveToApprove; readonly record: number },
 ): string | null => {
   const { plan } = taken;
   const shown = batches[taken.record] as Batch;
