@@ -7,7 +7,7 @@ const sourceFolders = '{core,adapters,chains,functions,guard,local,infra,cli}';
 const otherKinds = '**/*.{slow,browser,prometheus,rig,package}.test.ts';
 
 /** One whole failover in the simulator. */
-const failover = ['test/safety/sim/failover.test.ts'];
+const failover = ['test/safety/sim/tests/failover.test.ts'];
 
 /** These replace the logger or the clock for the whole process, so each needs its own. */
 const isolated = ['test/safety/fuzz/fuzz.test.ts', 'test/safety/sim/**/*.test.ts'];

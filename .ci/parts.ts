@@ -1,7 +1,7 @@
 import { scenarioNames, scenarios } from '../cli/drill/scenarios.ts';
 import { controls, scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
-import { plants } from '../test/safety/sim/active-active-bugs.ts';
+import { plants } from '../test/safety/sim/active-active/bugs.ts';
 import { networks } from '../test/system/watch/networks.ts';
 import type { CiNeed } from './install.ts';
 import type { CiJob } from './job.ts';

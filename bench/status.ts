@@ -7,7 +7,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { systemClock as clock } from '../adapters/os/clock.ts';
 import { root } from '../adapters/os/installation.ts';
-import { makeLargeFleet } from '../test/support/large-fleet.ts';
+import { makeLargeFleet } from '../test/support/cli/large-fleet.ts';
 import { getRange } from './figures.ts';
 
 /**

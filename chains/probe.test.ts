@@ -2,7 +2,7 @@ import { createServer, type Server, type ServerResponse } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { makeConfig } from '../test/support/core.ts';
-import { after, unsearched } from '../test/support/probe.ts';
+import { after, unsearched } from '../test/support/chains/probe.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { toAddress } from './cometbft/identity.ts';
 import { chains } from './index.ts';

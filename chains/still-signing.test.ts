@@ -2,9 +2,9 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { probeForSignatures } from '../functions/queries/still-signing.ts';
-import { makeBeaconState, serveBeacon } from '../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../test/support/chains/beacon.ts';
 import { makeConfig } from '../test/support/core.ts';
-import { chainRoot, publicKeys } from '../test/support/ethereum.ts';
+import { chainRoot, publicKeys } from '../test/support/chains/ethereum.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { chains } from './index.ts';
 import { getRequiredSilence } from './still-signing.ts';

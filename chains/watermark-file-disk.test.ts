@@ -12,9 +12,9 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { SimDisk } from '../test/safety/sim/disk.ts';
+import { SimDisk } from '../test/safety/sim/node/disk.ts';
 import { Prng } from '../test/safety/sim/prng.ts';
-import { dir, useFolder } from '../test/support/privval.ts';
+import { dir, useFolder } from '../test/support/chains/privval.ts';
 import { realDisk, StateFile, type Disk, type SignState } from './watermark-file.ts';
 
 /**

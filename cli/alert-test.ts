@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { AlertTest } from '../adapters/aws/alert-test.ts';
+import type { AlertTest } from '../adapters/aws/stores/alert-test.ts';
 import { parseWith } from '../core/parse.ts';
 import { durationMs, formatUtc } from '../core/safety/time.ts';
 import type { Context } from './shared/context.ts';

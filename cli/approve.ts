@@ -15,7 +15,7 @@ import { describeMissingApprovals } from '../core/approvals/missing.ts';
 import { formatRequestLine, listRequestLines } from '../core/approvals/request-lines.ts';
 import { chainNotSeenPhrase, prefixNodeName } from '../core/approvals/statement.ts';
 import { parseAttestedNode } from '../core/compat/legacy-text.ts';
-import type { Batch } from '../core/failover/batch.ts';
+import type { Batch } from '../core/failover/requests/batch.ts';
 import type { ApprovalRecord, WaitingRecord } from '../core/safety/approval.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';

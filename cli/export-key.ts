@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { Retirement } from '../adapters/aws/past-configs.ts';
-import { vault } from '../adapters/aws/vault.ts';
+import type { Retirement } from '../adapters/aws/stores/past-configs.ts';
+import { vault } from '../adapters/aws/stores/vault.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { kmsKeyArn } from '../core/config/kms-key.ts';
 import { BatonError } from '../core/errors.ts';

@@ -1,4 +1,4 @@
-import type { Retirement } from '../adapters/aws/past-configs.ts';
+import type { Retirement } from '../adapters/aws/stores/past-configs.ts';
 import { getChain } from '../chains/registry.ts';
 import { getStateWriter } from '../chains/sign-states.ts';
 import { hashJson } from '../core/canonical.ts';

@@ -1,4 +1,4 @@
-import { secretsAlias } from '../adapters/aws/secrets.ts';
+import { secretsAlias } from '../adapters/aws/secrets/secrets.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';

@@ -1,7 +1,7 @@
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import { mapAll } from '../adapters/os/map-concurrently.ts';
 import { hasNodes } from '../core/config/config.ts';
-import { getActivePause, parseDuration, type Pause } from '../core/failover/pause.ts';
+import { getActivePause, parseDuration, type Pause } from '../core/failover/limits/pause.ts';
 import { getPrincipalName } from '../core/safety/approval.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { formatUtc } from '../core/safety/time.ts';

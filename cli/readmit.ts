@@ -1,5 +1,5 @@
 import { BatonError } from '../core/errors.ts';
-import { isQuarantined } from '../core/failover/quarantine.ts';
+import { isQuarantined } from '../core/failover/fencing/quarantine.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';

@@ -1,4 +1,4 @@
-import type { Retirement } from '../adapters/aws/past-configs.ts';
+import type { Retirement } from '../adapters/aws/stores/past-configs.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { isPlaceholder, minStatementLength } from '../core/approvals/statement.ts';

@@ -1,4 +1,4 @@
-import { isExported, type Retirement } from '../adapters/aws/past-configs.ts';
+import { isExported, type Retirement } from '../adapters/aws/stores/past-configs.ts';
 import { getDutyNumbering, registry } from '../chains/registry.ts';
 import { checkValidator } from '../core/config/check.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';

@@ -4,10 +4,10 @@ import {
   moveRequest,
   hasValidWindow,
   invalidWindowIssue,
-} from '../core/failover/move-request.ts';
+} from '../core/failover/requests/move-request.ts';
 import { plan, namedNode } from '../core/failover/plan.ts';
-import { precondition, maxPreconditions } from '../core/failover/precondition.ts';
-import { operatorRequest, requestResponse } from '../core/failover/request.ts';
+import { precondition, maxPreconditions } from '../core/failover/assess/check-result.ts';
+import { operatorRequest, requestResponse } from '../core/failover/requests/request.ts';
 import { decisionResponse, decisionRequest } from '../core/approvals/decision.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Driver } from '../chains/driver.ts';
 import { t } from '../test/support/core.ts';
-import { withGuard } from '../test/support/guard-harness.ts';
+import { withGuard } from '../test/support/guard/guard-harness.ts';
 
 test("a report carries the driver's current ceiling, and only the table acknowledges it", async () => {
   await withGuard({}, async (harness) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { runInstallerCommand, describeCheckedConfig } from './check.ts';
-import { thisMachine, type Machine } from './machine-facts.ts';
+import { thisMachine, type Machine } from './machine/machine-facts.ts';
 
 const { privateKey, publicKey } = generateKeyPairSync('ed25519');
 const seed = privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32);

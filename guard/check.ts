@@ -1,6 +1,6 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { LeaseStore } from '../adapters/aws/lease.ts';
+import { LeaseStore } from '../adapters/aws/stores/lease.ts';
 import { ensureStopped } from '../chains/node.ts';
 import { registry } from '../chains/registry.ts';
 import { parseSignState } from '../chains/watermark-file.ts';
@@ -8,16 +8,16 @@ import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { decodeText } from '../adapters/os/text-file.ts';
-import { connectToAws } from './aws-connection.ts';
+import { connectToAws } from './aws/aws-connection.ts';
 import { stopAfterGuard } from './companions/after-guard.ts';
 import { checkCompanionUnits } from './companions/check.ts';
 import { openCompanionUnits, setPermit } from './companions/host.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { readMarker } from './hand-over/marker.ts';
-import { thisMachine, type Machine } from './machine-facts.ts';
-import { requireSafeMachine } from './preflight.ts';
-import { listUserCommands } from './programs.ts';
-import { createValidatorUnit } from './unit-host.ts';
+import { thisMachine, type Machine } from './machine/machine-facts.ts';
+import { requireSafeMachine } from './machine/preflight.ts';
+import { listUserCommands } from './machine/programs.ts';
+import { createValidatorUnit } from './machine/unit-host.ts';
 
 /**
  * The checks that the installer runs before it writes anything: would the guard start with this

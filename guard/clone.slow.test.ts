@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
 import { birch, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
-import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
+import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
 
 /** Two guards with one node identity, on two machines. */
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
-import { makeGuardFile, guardFiles } from '../test/support/guard-files.ts';
+import { makeGuardFile, guardFiles } from '../test/support/guard/guard-files.ts';
 
 /**
  * A guard starts from the file that `baton init` writes, for each chain and custody. None of its

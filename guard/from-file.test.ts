@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { registry } from '../chains/registry.ts';
-import { makeGuardFile, guardFiles } from '../test/support/guard-files.ts';
+import { makeGuardFile, guardFiles } from '../test/support/guard/guard-files.ts';
 import { parseGuardConfig } from './config.ts';
 
 /**

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { BatonError } from '../core/errors.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { amber, birch, fencing, makeLease, run, t, v } from '../test/support/core.ts';
-import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
+import { withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
 
 /** The guard's cycle on a virtual clock. */
 

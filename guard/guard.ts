@@ -19,7 +19,7 @@ import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GateState } from './companions/supervisor.ts';
 import { KeptKey } from './kept-key.ts';
-import type { GuardStatus } from './metrics.ts';
+import type { GuardStatus } from './reporting/metrics.ts';
 import { describeOpenFailure } from './open-failure.ts';
 import {
   buildDeclaration,
@@ -27,10 +27,10 @@ import {
   isDeclarationChanged,
   type GuardOptions,
 } from './options.ts';
-import { Pacer } from './pacer.ts';
+import { Pacer } from './reporting/pacer.ts';
 import type { GuardView } from './peers/peers.ts';
-import { runReportLoop } from './report-loop.ts';
-import { isAcknowledged, type ReportFields } from './reporter.ts';
+import { runReportLoop } from './reporting/report-loop.ts';
+import { isAcknowledged, type ReportFields } from './reporting/reporter.ts';
 
 /**
  * The guard of a validator with a lease. Each cycle reads the lease, decides with

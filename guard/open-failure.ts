@@ -1,4 +1,4 @@
-import { isKmsOutage } from '../adapters/aws/keys.ts';
+import { isKmsOutage } from '../adapters/aws/kms/keys.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Distress, DistressCode } from '../core/guard/distress.ts';
 import type { GuardOptions } from './options.ts';

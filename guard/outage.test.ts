@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { getTakeoverWait } from '../core/guard/takeover-wait.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { amber, birch, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
-import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
+import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
 
 /** A holder's guard through outages of AWS, and its successor after a crash or a reboot. */
 

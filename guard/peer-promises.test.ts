@@ -6,7 +6,7 @@ import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs, monotonicMs } from '../core/safety/time.ts';
 import { getRawPublicKey } from '../adapters/os/ed25519.ts';
 import { birch, cedar, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
-import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
+import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
 import type { GuardView } from './peers/peers.ts';
 
 /**

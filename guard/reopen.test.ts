@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeLease, makeReport, t } from '../test/support/core.ts';
-import { withGuard } from '../test/support/guard-harness.ts';
+import { withGuard } from '../test/support/guard/guard-harness.ts';
 
 /**
  * The driver learns whether an earlier guard on the node opened this term, because only then may

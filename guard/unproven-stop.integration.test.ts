@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { fencing, makeReport, t } from '../test/support/core.ts';
-import { TestMemory, withGuard } from '../test/support/guard-harness.ts';
+import { TestMemory, withGuard } from '../test/support/guard/guard-harness.ts';
 
 /** A guard whose unit may have left something running. */
 

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { TableCheck } from '../adapters/aws/table.ts';
+import { TableCheck } from '../adapters/aws/stores/table.ts';
 import { localCredentials, startDynamo } from './dynamo.ts';
 
 test('a restored table has a new identity, and names its source', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { makeAlarmMessage, makeSnsMessage } from '../../test/support/sns.ts';
+import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
 import { toAlert, truncate } from './alert.ts';
 
 const id = '95df01b4-ee98-5cb9-9903-4c221d41eb5e';

@@ -6,8 +6,8 @@ import {
   hookSecret,
   oldHookSecret,
   routingKey,
-} from '../../test/support/relay.ts';
-import { makeAlarmMessage, makeSnsMessage } from '../../test/support/sns.ts';
+} from '../../test/support/alerts/relay.ts';
+import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
 import { toAlert } from './alert.ts';
 import { bindDestination, publicHosts, relaySettings, type Destination } from './index.ts';
 import { signWebhook } from './webhook.ts';

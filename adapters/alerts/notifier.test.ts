@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
-import { botToken, chat, everySecret, Receivers } from '../../test/support/relay.ts';
+import { botToken, chat, everySecret, Receivers } from '../../test/support/alerts/relay.ts';
 import { parseAlertsFile } from './alerts-file.ts';
 import type { Destination } from './index.ts';
 import { createNotifier } from './notifier.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
-import { everySecret, Receivers, type Script } from '../../test/support/relay.ts';
-import { makeAlarmMessage, makeSnsMessage } from '../../test/support/sns.ts';
+import { everySecret, Receivers, type Script } from '../../test/support/alerts/relay.ts';
+import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
 import { toAlert, type Alert } from './alert.ts';
 import { publicHosts, type Destination } from './index.ts';
 import { isAllowedUrl, post } from './post.ts';

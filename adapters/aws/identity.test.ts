@@ -1,7 +1,7 @@
 import { STSClient } from '@aws-sdk/client-sts';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { alex } from '../../test/support/core.ts';
-import { Refusal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { Refusal, createWire, type FakeResponse } from '../../test/support/chains/wire.ts';
 import { adviseOnRefusal, formatRefusal, getCallerArn } from './identity.ts';
 
 const whoAmIWith = (answer: FakeResponse): Promise<string> =>

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { durationMs, epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
-import { someSignal } from '../../test/support/wire.ts';
+import { someSignal } from '../../test/support/chains/wire.ts';
 import { setFailureLog } from '../os/failure-log.ts';
 import { findRefusal, isRefusal, poll, retry, withRetries } from './poll.ts';
 

@@ -1,6 +1,6 @@
 import { STSClient } from '@aws-sdk/client-sts';
 import { describe, expect, test } from 'vitest';
-import { createWire, Refusal, type FakeResponse } from '../../test/support/wire.ts';
+import { createWire, Refusal, type FakeResponse } from '../../test/support/chains/wire.ts';
 import { assumeRole, createRemoteClients, parseHome } from './reach.ts';
 
 const home = {

@@ -3,7 +3,7 @@ import type { RedfishPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
-import { Bmc, chassisPath, uuid } from '../../test/support/bmc.ts';
+import { Bmc, chassisPath, uuid } from '../../test/support/power/bmc.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
 import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
 import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';

@@ -4,7 +4,7 @@ import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { signWebhook } from '../alerts/webhook.ts';
 import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
-import { PowerHook, secretOne, secretTwo } from '../../test/support/power-hook.ts';
+import { PowerHook, secretOne, secretTwo } from '../../test/support/power/power-hook.ts';
 import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
 

@@ -1,10 +1,10 @@
 import type { TaskReply } from '../../local/asl/tokens.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { CloudTiming } from '../../test/safety/sim/cloud-timing.ts';
-import { namedError, type Caller, type Request } from '../../test/safety/sim/network.ts';
+import type { CloudTiming } from '../../test/safety/sim/cloud/cloud-timing.ts';
+import { namedError, type Caller, type Request } from '../../test/safety/sim/cloud/network.ts';
 import type { Prng } from '../../test/safety/sim/prng.ts';
 import type { Scheduler } from '../../test/safety/sim/scheduler.ts';
-import type { ServiceName } from '../../test/safety/sim/service-outages.ts';
+import type { ServiceName } from '../../test/safety/sim/faults/service-outages.ts';
 import { awsLatencies } from '../failover/profile.ts';
 
 /** AWS on the simulator's clock: the latencies of bench:failover, default quotas and cold starts. */

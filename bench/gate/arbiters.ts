@@ -2,7 +2,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
+import { ArbiterStore } from '../../adapters/aws/stores/arbiter.ts';
 import { requestLimits } from '../../adapters/aws/clients.ts';
 import type { ClaimDuty, ReadArbiter } from '../../chains/arbiter-client.ts';
 import {

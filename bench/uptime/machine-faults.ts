@@ -1,4 +1,4 @@
-import type { Machine } from '../../test/safety/sim/machine.ts';
+import type { Machine } from '../../test/safety/sim/node/machine.ts';
 import type { Role, Stage, UptimeEvent } from './stage.ts';
 
 /** What happens to one machine, to its daemon or to its guard. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { keysIn, type Call } from '../../test/safety/sim/clients.ts';
+import { keysIn, type Call } from '../../test/safety/sim/cloud/clients.ts';
 import { listAttempts } from '../../test/safety/sim/on-call.ts';
 import { advance, startUnattended } from '../../test/safety/sim/unattended.ts';
 import type { World } from '../../test/safety/sim/world.ts';

@@ -1,4 +1,4 @@
-import type { ServiceName } from '../../test/safety/sim/service-outages.ts';
+import type { ServiceName } from '../../test/safety/sim/faults/service-outages.ts';
 import { daemonCrash, guardCrash, machineLost, reset, returnsAfterCut } from './machine-faults.ts';
 import { services, toOutageId } from './outages.ts';
 import type { Role, Stage, UptimeEvent } from './stage.ts';

@@ -1,4 +1,4 @@
-import type { OutageKind, ServiceName } from '../../test/safety/sim/service-outages.ts';
+import type { OutageKind, ServiceName } from '../../test/safety/sim/faults/service-outages.ts';
 import type { UptimeEvent } from './stage.ts';
 
 /** Outages of AWS and of the vantages, while no move is under way. */

@@ -1,6 +1,6 @@
 import { publicKey } from '../../test/safety/sim/enrolment.ts';
-import type { Daemon } from '../../test/safety/sim/guard-run.ts';
-import type { Machine } from '../../test/safety/sim/machine.ts';
+import type { Daemon } from '../../test/safety/sim/node/guard-run.ts';
+import type { Machine } from '../../test/safety/sim/node/machine.ts';
 import { advance, createUnattended } from '../../test/safety/sim/unattended.ts';
 import type { World } from '../../test/safety/sim/world.ts';
 

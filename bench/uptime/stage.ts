@@ -1,8 +1,8 @@
-import type { Call } from '../../test/safety/sim/clients.ts';
-import type { HostFault } from '../../test/safety/sim/faults.ts';
-import type { Machine } from '../../test/safety/sim/machine.ts';
+import type { Call } from '../../test/safety/sim/cloud/clients.ts';
+import type { HostFault } from '../../test/safety/sim/faults/faults.ts';
+import type { Machine } from '../../test/safety/sim/node/machine.ts';
 import type { Neighbour } from '../../test/safety/sim/neighbour.ts';
-import type { OutageKind, ServiceName } from '../../test/safety/sim/service-outages.ts';
+import type { OutageKind, ServiceName } from '../../test/safety/sim/faults/service-outages.ts';
 import type { World } from '../../test/safety/sim/world.ts';
 
 /** What an event can do. The same definition runs with Baton and on one node without it. */

@@ -9,7 +9,7 @@ import { systemClock as clock } from '../../adapters/os/clock.ts';
 import { root } from '../../adapters/os/installation.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
-import { createCosmosChain } from '../../test/support/cosmos/chain.ts';
+import { createCosmosChain } from '../../test/support/chains/cosmos/chain.ts';
 import { vantages } from './fleet.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { BatchWriteItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { createServer } from 'node:http';
-import { itemKeys, toItem } from '../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { localCredentials, startDynamo } from '../../local/dynamo.ts';
 import { listen } from '../../local/loopback.ts';

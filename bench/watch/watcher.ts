@@ -1,6 +1,6 @@
 import { dynamo } from '../../adapters/aws/clients.ts';
-import { LeaseStore } from '../../adapters/aws/lease.ts';
-import { createRecords } from '../../adapters/aws/records.ts';
+import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
+import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { RoundCache } from '../../chains/index.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';

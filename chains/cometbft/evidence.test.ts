@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { addSuspicion } from '../../core/failover/breaker.ts';
+import { addSuspicion } from '../../core/failover/limits/breaker.ts';
 import { makeConfig, v } from '../../test/support/core.ts';
-import type { CosmosChainOptions } from '../../test/support/cosmos/chain.ts';
-import { CosmosVantage } from '../../test/support/cosmos/watcher.ts';
+import type { CosmosChainOptions } from '../../test/support/chains/cosmos/chain.ts';
+import { CosmosVantage } from '../../test/support/chains/cosmos/watcher.ts';
 import { RoundCache, type PreviousProbe } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
 

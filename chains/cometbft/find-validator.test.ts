@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { CosmosChainOptions } from '../../test/support/cosmos/chain.ts';
-import { encode, getAccountHex, toBech32 } from '../../test/support/cosmos/queries.ts';
-import { CosmosVantage } from '../../test/support/cosmos/watcher.ts';
+import type { CosmosChainOptions } from '../../test/support/chains/cosmos/chain.ts';
+import { encode, getAccountHex, toBech32 } from '../../test/support/chains/cosmos/queries.ts';
+import { CosmosVantage } from '../../test/support/chains/cosmos/watcher.ts';
 import type { FoundValidator } from '../monitor.ts';
 import { noCache } from '../round-cache.ts';
 import { findValidator } from './find-validator.ts';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
+import { dir, driverConfig, seed, useFolder, vote } from '../../test/support/chains/privval.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';

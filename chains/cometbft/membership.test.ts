@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
-import { CosmosVantage } from '../../test/support/cosmos/watcher.ts';
+import { CosmosVantage } from '../../test/support/chains/cosmos/watcher.ts';
 import { RoundCache, type PreviousProbe } from '../index.ts';
 
 const own = 5;

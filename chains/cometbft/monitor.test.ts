@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { CosmosChainOptions } from '../../test/support/cosmos/chain.ts';
-import { firstHeight, getInitialTokens } from '../../test/support/cosmos/ledger.ts';
-import { encode } from '../../test/support/cosmos/queries.ts';
-import { CosmosWatcher } from '../../test/support/cosmos/watcher.ts';
+import type { CosmosChainOptions } from '../../test/support/chains/cosmos/chain.ts';
+import { firstHeight, getInitialTokens } from '../../test/support/chains/cosmos/ledger.ts';
+import { encode } from '../../test/support/chains/cosmos/queries.ts';
+import { CosmosWatcher } from '../../test/support/chains/cosmos/watcher.ts';
 
 const own = 5;
 const minutes = (count: number): number => count * 60_000;

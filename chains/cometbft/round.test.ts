@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { consensusState, voterAddresses } from '../../test/support/cometbft-round.ts';
+import { consensusState, voterAddresses } from '../../test/support/chains/cometbft-round.ts';
 import { lacksVoteFrom, parseAwaitedRound } from './round.ts';
 
 const [east, west] = voterAddresses;

@@ -5,7 +5,7 @@ import {
   consensusState,
   voterAddresses,
   type RoundFixture,
-} from '../../test/support/cometbft-round.ts';
+} from '../../test/support/chains/cometbft-round.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';

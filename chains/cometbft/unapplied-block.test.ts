@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { consensusState } from '../../test/support/cometbft-round.ts';
+import { consensusState } from '../../test/support/chains/cometbft-round.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { UnappliedBlock } from './unapplied-block.ts';
 

@@ -6,8 +6,8 @@ import {
   consensusState,
   voterAddresses,
   type RoundFixture,
-} from '../../test/support/cometbft-round.ts';
-import { makeStatus } from '../../test/support/cometbft-rpc.ts';
+} from '../../test/support/chains/cometbft-round.ts';
+import { makeStatus } from '../../test/support/chains/cometbft-rpc.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { at } from '../../test/support/core.ts';
 import { VoteReplay } from './vote-replay.ts';

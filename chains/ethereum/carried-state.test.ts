@@ -11,9 +11,9 @@ import {
   publicKeys,
   startingWatermark,
   useEthereumFolder,
-} from '../../test/support/ethereum.ts';
-import { TestClient, token } from '../../test/support/keymanager.ts';
-import { atEpoch, signerNode, writeExport } from '../../test/support/transfer.ts';
+} from '../../test/support/chains/ethereum.ts';
+import { TestClient, token } from '../../test/support/chains/keymanager.ts';
+import { atEpoch, signerNode, writeExport } from '../../test/support/chains/transfer.ts';
 import { StateFile } from '../watermark-file.ts';
 import { getCarriedFile } from './carried-state.ts';
 import { node } from './config.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { runDuring } from '../../test/support/guard-harness.ts';
+import { runDuring } from '../../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { ClientKeeper } from './client-keeper.ts';

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { formatDistress } from '../../core/guard/distress.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../test/support/chains/beacon.ts';
 import {
   chainRoot,
   startingWatermark,
@@ -13,8 +13,8 @@ import {
   publicKeys,
   secrets,
   useEthereumFolder,
-} from '../../test/support/ethereum.ts';
-import { TestClient, token } from '../../test/support/keymanager.ts';
+} from '../../test/support/chains/ethereum.ts';
+import { TestClient, token } from '../../test/support/chains/keymanager.ts';
 import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../test/support/chains/beacon.ts';
 import { t } from '../../test/support/core.ts';
 import {
   makeBlockRequest,
@@ -16,7 +16,7 @@ import {
   makeSelectionRequest,
   useEthereumFolder,
   makeVoteRequest,
-} from '../../test/support/ethereum.ts';
+} from '../../test/support/chains/ethereum.ts';
 import type { Driver } from '../driver.ts';
 import { registry } from '../registry.ts';
 import { StateFile } from '../watermark-file.ts';

@@ -15,8 +15,8 @@ import {
   publicKeys,
   startingWatermark,
   useEthereumFolder,
-} from '../../test/support/ethereum.ts';
-import { clientNames, writeClientFolders } from '../../test/support/ethereum-layouts.ts';
+} from '../../test/support/chains/ethereum.ts';
+import { clientNames, writeClientFolders } from '../../test/support/chains/ethereum-layouts.ts';
 import { recordImport } from './import-record.ts';
 import { KeystoreFolders } from './keymanager-folders.ts';
 import { sealKeystore } from './keystore.ts';

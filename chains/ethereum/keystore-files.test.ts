@@ -7,8 +7,8 @@ import {
   password,
   testKeys,
   writeClientFolders,
-} from '../../test/support/ethereum-layouts.ts';
-import { pbkdf2Keystore, vector } from '../../test/support/keystore.ts';
+} from '../../test/support/chains/ethereum-layouts.ts';
+import { pbkdf2Keystore, vector } from '../../test/support/chains/keystore.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { hashKeySet } from './key-set.ts';
 import { openKeystore, sealKeystore } from './keystore.ts';

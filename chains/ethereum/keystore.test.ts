@@ -3,7 +3,7 @@ import {
   pbkdf2Keystore as pbkdf2,
   scryptKeystore as scrypt,
   vector,
-} from '../../test/support/keystore.ts';
+} from '../../test/support/chains/keystore.ts';
 import { openKeystore, sealKeystore } from './keystore.ts';
 
 const { password, publicKey, secret } = vector;

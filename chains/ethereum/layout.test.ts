@@ -17,16 +17,16 @@ import {
   writeClientFolders,
   writeFile,
   type ClientFolders,
-} from '../../test/support/ethereum-layouts.ts';
+} from '../../test/support/chains/ethereum-layouts.ts';
 import {
   chainRoot,
   folder,
   publicKeys,
   startingWatermark,
   useEthereumFolder,
-} from '../../test/support/ethereum.ts';
-import { createLaunchSite } from '../../test/support/launch-host.ts';
-import { makeInvocation, makeLaunch } from '../../test/support/launch.ts';
+} from '../../test/support/chains/ethereum.ts';
+import { createLaunchSite } from '../../test/support/guard/launch-host.ts';
+import { makeInvocation, makeLaunch } from '../../test/support/guard/launch.ts';
 import type { DriverConfig } from '../driver.ts';
 import type { ClientLaunch, Invocation } from '../launch.ts';
 import type { ClientLayout, LayoutContext } from '../layout.ts';

@@ -16,7 +16,7 @@ import {
   useEthereumFolder,
   makeVoteRequest,
   type TestVote,
-} from '../../test/support/ethereum.ts';
+} from '../../test/support/chains/ethereum.ts';
 import { StateFile } from '../watermark-file.ts';
 import { FakeArbiter } from '../../test/support/fake-arbiter.ts';
 import type { EthereumNode } from './config.ts';

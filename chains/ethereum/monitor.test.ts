@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { ConditionType } from '../../core/config/health.ts';
 import type { HealthReading } from '../../core/health/reading.ts';
-import { replay } from '../../test/support/beacon.ts';
+import { replay } from '../../test/support/chains/beacon.ts';
 import { makeConfig } from '../../test/support/core.ts';
-import { epochSlot, MainnetNode } from '../../test/support/ethereum-mainnet.ts';
+import { epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
 import {
   firstEpoch,
   genesisMs,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { epochSlot, MainnetNode } from '../../test/support/ethereum-mainnet.ts';
+import { epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
 import { BeaconChain, slotMs } from '../../test/system/watch/ethereum-chain.ts';
 
 const signal = new AbortController().signal;

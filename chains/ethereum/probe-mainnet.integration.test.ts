@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
-import { dutySlot, epochSlot, MainnetNode } from '../../test/support/ethereum-mainnet.ts';
-import { after } from '../../test/support/probe.ts';
+import { dutySlot, epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
+import { after } from '../../test/support/chains/probe.ts';
 import { firstEpoch } from '../../test/system/watch/ethereum-chain.ts';
 import { listKeys, toChainConfig } from '../../test/system/watch/ethereum-network.ts';
 import { RoundCache } from '../index.ts';

@@ -2,12 +2,12 @@ import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
-import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../test/support/chains/beacon.ts';
 import { makeConfig } from '../../test/support/core.ts';
-import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
+import { chainRoot, publicKeys } from '../../test/support/chains/ethereum.ts';
 import { chains } from '../index.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
-import { after, unsearched } from '../../test/support/probe.ts';
+import { after, unsearched } from '../../test/support/chains/probe.ts';
 import recorded from './fixtures/prysm.json' with { type: 'json' };
 
 /**

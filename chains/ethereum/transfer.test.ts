@@ -10,15 +10,15 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../test/support/ethereum.ts';
-import { makeInvocation, makeLaunch } from '../../test/support/launch.ts';
+import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../test/support/chains/ethereum.ts';
+import { makeInvocation, makeLaunch } from '../../test/support/guard/launch.ts';
 import {
   atEpoch,
   carryTwice,
   makeTransferContext,
   signerNode,
   writeExport,
-} from '../../test/support/transfer.ts';
+} from '../../test/support/chains/transfer.ts';
 import type { TransferContext } from '../transfer.ts';
 import { readCarriedWatermark } from './carried-state.ts';
 import { transfer } from './transfer.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
-import { after, unsearched } from '../../test/support/probe.ts';
+import { after, unsearched } from '../../test/support/chains/probe.ts';
 import {
   encodeList,
   encodeNumber,

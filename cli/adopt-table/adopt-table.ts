@@ -1,4 +1,4 @@
-import { describeRestore } from '../../adapters/aws/table.ts';
+import { describeRestore } from '../../adapters/aws/stores/table.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';

@@ -7,7 +7,7 @@ import {
   type Frozen,
   frozenEffectMessage,
   suspicion,
-} from '../../core/failover/breaker.ts';
+} from '../../core/failover/limits/breaker.ts';
 import { parseWith } from '../../core/parse.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';

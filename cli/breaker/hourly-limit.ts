@@ -7,7 +7,7 @@ import {
   liftedUntil,
   listRecentStarts,
   getNotifiedCause,
-} from '../../core/failover/hourly-limit.ts';
+} from '../../core/failover/limits/hourly-limit.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';

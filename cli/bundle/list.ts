@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { batch } from '../../core/failover/batch.ts';
+import { batch } from '../../core/failover/requests/batch.ts';
 import { displayRecord } from '../../core/safety/approval.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
 import type { Context } from '../shared/context.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Execution, FullEvent, WorkflowEvent } from '../../adapters/aws/workflow.ts';
+import type { Execution, FullEvent, WorkflowEvent } from '../../adapters/aws/workflow/workflow.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { redactUrls } from '../../core/config/vantage.ts';
 import { plan as planSchema } from '../../core/failover/plan.ts';

@@ -6,12 +6,12 @@ import {
   type DynamoDBClient,
 } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
-import { AlertTests } from '../../adapters/aws/alert-test.ts';
-import { Approvals } from '../../adapters/aws/approvals.ts';
-import { FenceTests } from '../../adapters/aws/fence-tests.ts';
-import { itemKeys, surveyMayLag } from '../../adapters/aws/items.ts';
-import { LeaseStore } from '../../adapters/aws/lease.ts';
-import { createRecords } from '../../adapters/aws/records.ts';
+import { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
+import { Approvals } from '../../adapters/aws/stores/approvals.ts';
+import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
+import { itemKeys, surveyMayLag } from '../../adapters/aws/stores/items.ts';
+import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
+import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { defaultFilter } from '../../functions/console/search-form.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { hasNodes, type MonitoredConfig, type ValidatorConfig } from '../../core/config/config.ts';

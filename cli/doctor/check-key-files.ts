@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
-import { formatHandOver } from '../../core/failover/own-key.ts';
+import { formatHandOver } from '../../core/failover/readiness/own-key.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../shared/context.ts';
 import { diagnose, diagnoseUnobserved, fail, ok, type Diagnosis, type Finding } from './finding.ts';

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { describeSharing, findSharedMachines } from '../../core/failover/neighbours.ts';
+import { describeSharing, findSharedMachines } from '../../core/failover/fencing/neighbours.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import type { Finding } from './finding.ts';
 

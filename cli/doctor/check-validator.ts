@@ -1,13 +1,13 @@
 import type { ChainTable } from '../../core/config/chain-rules.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { unknownPlacement, type PlacementFacts } from '../../core/failover/placement.ts';
+import { unknownPlacement, type PlacementFacts } from '../../core/failover/placement/placement.ts';
 import {
   estimateHead,
   explainNotReady,
   getReadiness,
   moveKinds,
   type ValidatorState,
-} from '../../core/failover/standby.ts';
+} from '../../core/failover/readiness/standby.ts';
 import {
   listFailedFences,
   describeFences,
@@ -17,7 +17,7 @@ import {
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import { pluralize } from '../../core/format.ts';
 import { areBuildsCompatible, formatBuild } from '../../core/guard/builds.ts';
-import { awaitsHandOver } from '../../core/failover/own-key.ts';
+import { awaitsHandOver } from '../../core/failover/readiness/own-key.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';

@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
-import { unknownPlacement } from '../../core/failover/placement.ts';
+import { getActivePause } from '../../core/failover/limits/pause.ts';
+import { unknownPlacement } from '../../core/failover/placement/placement.ts';
 import { findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -10,7 +10,7 @@ import { describe, expect, test } from 'vitest';
 import { LambdaClient } from '@aws-sdk/client-lambda';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, cedar } from '../../test/support/core.ts';
-import { someSignal } from '../../test/support/wire.ts';
+import { someSignal } from '../../test/support/chains/wire.ts';
 import type { StackReader } from './stack-reader.ts';
 import { createStackReader } from './stack-reader-aws.ts';
 

@@ -1,4 +1,4 @@
-import type { SecretsStatus } from '../../adapters/aws/secrets.ts';
+import type { SecretsStatus } from '../../adapters/aws/secrets/secrets.ts';
 import type { NamedSite } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Observed } from './finding.ts';

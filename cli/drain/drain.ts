@@ -1,7 +1,7 @@
 import { parseLabel } from '../../core/config/placement.ts';
 import { findDrain, type Drain, type DrainRecord } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
-import { selectMachines, type Machine } from '../../core/failover/machines.ts';
+import { selectMachines, type Machine } from '../../core/failover/placement/machines.ts';
 import { withBatchedReads } from '../shared/batched-reads.ts';
 import { parseFreeText, type Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';

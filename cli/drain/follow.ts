@@ -10,7 +10,7 @@ import {
 } from '../../core/drain/progress.ts';
 import { findDrain, type DrainRecord } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
-import { getMoveExecution } from '../../core/failover/batch.ts';
+import { getMoveExecution } from '../../core/failover/requests/batch.ts';
 import {
   listUnrecordedEnds,
   toExecutionStatus,

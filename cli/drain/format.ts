@@ -1,7 +1,7 @@
 import { describePolicies } from '../../core/approvals/missing.ts';
 import type { MoveProgress } from '../../core/drain/moves.ts';
 import { formatMachineNames } from '../../core/drain/record.ts';
-import type { BatchMove } from '../../core/failover/batch.ts';
+import type { BatchMove } from '../../core/failover/requests/batch.ts';
 import { maySelfApprove } from '../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { endWithPeriod, formatList, pluralize } from '../../core/format.ts';

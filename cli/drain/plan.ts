@@ -4,13 +4,13 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getExcludedNodes, type Drain } from '../../core/drain/record.ts';
 import { listWaveNumbers } from '../../core/drain/waves.ts';
-import { createBatch, type Batch, type BatchMove } from '../../core/failover/batch.ts';
+import { createBatch, type Batch, type BatchMove } from '../../core/failover/requests/batch.ts';
 import {
   planMoves,
   type MoveGoal,
   type MovePlan,
   type MoveSubject,
-} from '../../core/failover/plan-moves.ts';
+} from '../../core/failover/placement/plan-moves.ts';
 import { batchId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { findObstacles } from '../../core/view/drains.ts';

@@ -1,6 +1,6 @@
 import { listRunningDrains } from '../../core/drain/record.ts';
-import type { Batch } from '../../core/failover/batch.ts';
-import { findPreferredNode } from '../../core/failover/placement.ts';
+import type { Batch } from '../../core/failover/requests/batch.ts';
+import { findPreferredNode } from '../../core/failover/placement/placement.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
 import { withBatchedReads } from '../shared/batched-reads.ts';

@@ -1,6 +1,6 @@
-import { RouteMissing } from '../../adapters/aws/approvals-endpoint.ts';
+import { RouteMissing } from '../../adapters/aws/workflow/approvals-endpoint.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { DrainRequest, RequestResponse } from '../../core/failover/request.ts';
+import type { DrainRequest, RequestResponse } from '../../core/failover/requests/request.ts';
 import type { Context } from '../shared/context.ts';
 
 /** An earlier release has no such route, does not know the request, or allows only a short body. */

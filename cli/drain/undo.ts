@@ -6,8 +6,8 @@ import {
   listRunningDrains,
   type Drain,
 } from '../../core/drain/record.ts';
-import { listPreferredNodes } from '../../core/failover/placement.ts';
-import { selectMachines } from '../../core/failover/machines.ts';
+import { listPreferredNodes } from '../../core/failover/placement/placement.ts';
+import { selectMachines } from '../../core/failover/placement/machines.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { formatMachinesAre, nameList } from '../../core/view/drains.ts';
 import { formatList } from '../../core/format.ts';

@@ -5,7 +5,7 @@ import {
   precondition,
   maxPreconditions,
   type Precondition,
-} from '../../core/failover/precondition.ts';
+} from '../../core/failover/assess/check-result.ts';
 import { tryParseJson } from '../../core/parse.ts';
 
 /** Formats the preconditions that Assess checked. */

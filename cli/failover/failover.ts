@@ -1,6 +1,6 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { isRefusal } from '../../adapters/aws/poll.ts';
-import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
+import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow/workflow.ts';
 import { wasWithdrawn, type Ending } from '../../core/failover/history.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';

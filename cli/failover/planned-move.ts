@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { getUpcomingMove, type PlannedMove } from '../../core/failover/planned-move.ts';
+import { getUpcomingMove, type PlannedMove } from '../../core/failover/requests/planned-move.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { nodeLabel, type Context } from '../shared/context.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clearance, suspicion } from '../../core/failover/breaker.ts';
+import { clearance, suspicion } from '../../core/failover/limits/breaker.ts';
 import { count, ms, text } from './fields.ts';
 
 /** What `--json` prints about alerts and the breaker. */

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { policy } from '../../core/config/config.ts';
-import { pauseRecord } from '../../core/failover/pause.ts';
-import { plannedMove } from '../../core/failover/planned-move.ts';
-import { precondition } from '../../core/failover/precondition.ts';
+import { pauseRecord } from '../../core/failover/limits/pause.ts';
+import { plannedMove } from '../../core/failover/requests/planned-move.ts';
+import { precondition } from '../../core/failover/assess/check-result.ts';
 import { fenceResult } from '../../core/fleet/fence-test.ts';
 import { approvalRecord } from '../../core/safety/approval.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';

@@ -1,10 +1,10 @@
-import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
-import type { HybridActivation, FoundMachine } from '../../adapters/aws/machine-setup.ts';
+import { sha256Hex } from '../../adapters/aws/deployment/install-bucket.ts';
+import type { HybridActivation, FoundMachine } from '../../adapters/aws/deployment/machine-setup.ts';
 import { withRetries } from '../../adapters/aws/poll.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import { awaitsHandOver, describeKeyState, getKeyState } from '../../core/failover/own-key.ts';
+import { awaitsHandOver, describeKeyState, getKeyState } from '../../core/failover/readiness/own-key.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isEnded } from '../../core/safety/lease.ts';
 import { type Context, requireYes } from '../shared/context.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
+import { chainRoot, publicKeys } from '../../test/support/chains/ethereum.ts';
 import { v as id } from '../../test/support/core.ts';
 import { listChainDifferences } from './chain-differences.ts';
 

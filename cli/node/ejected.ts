@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { create, extract } from 'tar';
 import { parse } from 'yaml';
 import { buffer } from 'node:stream/consumers';
-import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
+import { sha256Hex } from '../../adapters/aws/deployment/install-bucket.ts';
 import { BatonError } from '../../core/errors.ts';
 import { version } from '../../adapters/os/installation.ts';
 import { setupFailed } from './step.ts';

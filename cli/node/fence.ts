@@ -1,8 +1,8 @@
 import { withRetries } from '../../adapters/aws/poll.ts';
-import { explainCommand } from '../../adapters/aws/ssm-command.ts';
+import { explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { NodeConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { Admin } from './admin.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { withRetries } from '../../adapters/aws/poll.ts';
-import { type CommandResult, explainCommand } from '../../adapters/aws/ssm-command.ts';
+import { type CommandResult, explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import { formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../adapters/os/clock.ts';

@@ -9,7 +9,7 @@ import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import { toPreparedConfig } from '../../adapters/aws/monitored-records.ts';
+import { toPreparedConfig } from '../../adapters/aws/stores/monitored-records.ts';
 import type { Context } from '../shared/context.ts';
 import { writeAtomically } from '../shared/files.ts';
 import {

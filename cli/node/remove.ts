@@ -4,7 +4,7 @@ import { checkValidator } from '../../core/config/check.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
-import { getKeyState } from '../../core/failover/own-key.ts';
+import { getKeyState } from '../../core/failover/readiness/own-key.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { listPrepared } from '../../functions/queries/monitored.ts';

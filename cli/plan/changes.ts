@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Vault } from '../../adapters/aws/vault.ts';
+import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';

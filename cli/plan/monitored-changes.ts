@@ -1,4 +1,4 @@
-import { toPreparedConfig } from '../../adapters/aws/monitored-records.ts';
+import { toPreparedConfig } from '../../adapters/aws/stores/monitored-records.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
 import { hashJson } from '../../core/canonical.ts';

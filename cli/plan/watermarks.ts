@@ -1,4 +1,4 @@
-import type { Vault } from '../../adapters/aws/vault.ts';
+import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';

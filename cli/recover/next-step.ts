@@ -1,7 +1,7 @@
 import { findStackRole, parseSessionRole, type StackRole } from '../../core/config/roles.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ErrorCode } from '../../core/errors.ts';
-import type { Unavailability } from '../../core/failover/placement.ts';
+import type { Unavailability } from '../../core/failover/placement/placement.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';

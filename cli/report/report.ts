@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { ExecutionSummary } from '../../adapters/aws/workflow.ts';
+import type { ExecutionSummary } from '../../adapters/aws/workflow/workflow.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Attempt } from '../../core/failover/attempts.ts';
 import { isDrill } from '../../core/failover/execution-names.ts';

@@ -1,4 +1,4 @@
-import type { Vault } from '../../adapters/aws/vault.ts';
+import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { openEndpoint } from '../../chains/index.ts';
 import { findKeyFormat } from '../../chains/key-formats.ts';
 import type { Endpoint } from '../../chains/round-cache.ts';

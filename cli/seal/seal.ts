@@ -1,4 +1,4 @@
-import type { Vault } from '../../adapters/aws/vault.ts';
+import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { parseConfig as ethereumConfig } from '../../chains/ethereum/config.ts';
 import { BatonError } from '../../core/errors.ts';

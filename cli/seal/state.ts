@@ -1,4 +1,4 @@
-import type { Vault } from '../../adapters/aws/vault.ts';
+import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { condenseInterchange } from '../../chains/ethereum/condense-interchange.ts';
 import { describeInterchange } from '../../chains/ethereum/interchange.ts';
 import { getDutyNumbering } from '../../chains/registry.ts';

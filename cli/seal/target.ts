@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import type { Vault } from '../../adapters/aws/vault.ts';
+import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { findKeyFormat } from '../../chains/key-formats.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { requireNodesInFile } from '../../core/config/monitored.ts';

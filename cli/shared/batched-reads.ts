@@ -1,8 +1,8 @@
-import { Approvals } from '../../adapters/aws/approvals.ts';
-import { BatchReads } from '../../adapters/aws/batch.ts';
-import { FenceTests } from '../../adapters/aws/fence-tests.ts';
-import { LeaseStore } from '../../adapters/aws/lease.ts';
-import { createRecords } from '../../adapters/aws/records.ts';
+import { Approvals } from '../../adapters/aws/stores/approvals.ts';
+import { BatchReads } from '../../adapters/aws/stores/batch.ts';
+import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
+import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
+import { createRecords } from '../../adapters/aws/stores/records.ts';
 import type { Context } from './context.ts';
 
 /** For commands that read the items of many validators. */

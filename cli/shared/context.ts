@@ -1,26 +1,26 @@
 import { z } from 'zod';
-import { AlertTests } from '../../adapters/aws/alert-test.ts';
-import { Approvals } from '../../adapters/aws/approvals.ts';
-import { ApprovalsEndpoint, RouteMissing } from '../../adapters/aws/approvals-endpoint.ts';
-import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
-import { executeRequest } from '../../adapters/aws/execute-request.ts';
+import { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
+import { Approvals } from '../../adapters/aws/stores/approvals.ts';
+import { ApprovalsEndpoint, RouteMissing } from '../../adapters/aws/workflow/approvals-endpoint.ts';
+import { ArbiterStore } from '../../adapters/aws/stores/arbiter.ts';
+import { executeRequest } from '../../adapters/aws/workflow/execute-request.ts';
 import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../../adapters/aws/clients.ts';
-import { FenceTester } from '../../adapters/aws/fence-tester.ts';
-import { FenceTests } from '../../adapters/aws/fence-tests.ts';
-import { LimitRecords } from '../../adapters/aws/hourly-limit.ts';
+import { FenceTester } from '../../adapters/aws/fencing/fence-tester.ts';
+import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
+import { LimitRecords } from '../../adapters/aws/stores/hourly-limit.ts';
 import { getCallerArn } from '../../adapters/aws/identity.ts';
-import type { Table } from '../../adapters/aws/items.ts';
-import { Keys } from '../../adapters/aws/keys.ts';
-import { KmsKeys } from '../../adapters/aws/kms-key.ts';
-import { LeaseStore } from '../../adapters/aws/lease.ts';
-import { MemberStore } from '../../adapters/aws/members.ts';
-import { Notify } from '../../adapters/aws/notify.ts';
+import type { Table } from '../../adapters/aws/stores/items.ts';
+import { Keys } from '../../adapters/aws/kms/keys.ts';
+import { KmsKeys } from '../../adapters/aws/kms/kms-key.ts';
+import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
+import { MemberStore } from '../../adapters/aws/stores/members.ts';
+import { Notify } from '../../adapters/aws/messaging/notify.ts';
 import { createRemoteClients, type Home, parseHome } from '../../adapters/aws/reach.ts';
-import { createRecords, type Records } from '../../adapters/aws/records.ts';
-import { StackSecrets } from '../../adapters/aws/secrets.ts';
-import { TableCheck } from '../../adapters/aws/table.ts';
-import { resolveFromParameters } from '../../adapters/aws/vantage-secrets.ts';
-import { Workflow } from '../../adapters/aws/workflow.ts';
+import { createRecords, type Records } from '../../adapters/aws/stores/records.ts';
+import { StackSecrets } from '../../adapters/aws/secrets/secrets.ts';
+import { TableCheck } from '../../adapters/aws/stores/table.ts';
+import { resolveFromParameters } from '../../adapters/aws/secrets/vantage-secrets.ts';
+import { Workflow } from '../../adapters/aws/workflow/workflow.ts';
 import { createChains, createConnect, type Chains } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -30,7 +30,7 @@ import {
   type OperatorRequest,
   type RequestResponse,
   type RequestClient,
-} from '../../core/failover/request.ts';
+} from '../../core/failover/requests/request.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { DecisionClient } from '../../core/approvals/decision.ts';
 import { unreservedValidatorId } from '../../core/config/config.ts';

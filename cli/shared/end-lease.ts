@@ -1,5 +1,5 @@
 import { withRetries } from '../../adapters/aws/poll.ts';
-import type { Retirement } from '../../adapters/aws/past-configs.ts';
+import type { Retirement } from '../../adapters/aws/stores/past-configs.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';

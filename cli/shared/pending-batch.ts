@@ -1,6 +1,6 @@
 import { hashJson } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Batch } from '../../core/failover/batch.ts';
+import type { Batch } from '../../core/failover/requests/batch.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { formatMoveGroup, groupMoves } from '../../core/view/batch.ts';

@@ -1,7 +1,7 @@
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
 import { parseLabel } from '../../core/config/placement.ts';
 import { BatonError } from '../../core/errors.ts';
-import { listValidatorsOn, selectMachines } from '../../core/failover/machines.ts';
+import { listValidatorsOn, selectMachines } from '../../core/failover/placement/machines.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { listMonitored, listWithNodes } from '../../functions/queries/monitored.ts';
 import { requireAnyConfig, requireNodesConfig } from '../../functions/queries/validator.ts';

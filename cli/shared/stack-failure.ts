@@ -1,5 +1,5 @@
 import type { CloudFormationClient } from '@aws-sdk/client-cloudformation';
-import { findFailureCause } from '../../adapters/aws/stack-events.ts';
+import { findFailureCause } from '../../adapters/aws/deployment/stack-events.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { failed, type CheckOutcome } from '../../core/self-test/check.ts';
 import { isAboutKey, logKeyDenied } from '../../core/self-test/log-key.ts';

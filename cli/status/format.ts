@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { PlannedMove } from '../../core/failover/planned-move.ts';
+import type { PlannedMove } from '../../core/failover/requests/planned-move.ts';
 import { maxHealthAgeMs } from '../../core/health/stored.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { formatDowntime } from '../../core/view/downtime.ts';

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { hasNodes, type ValidatorConfig } from '../../core/config/config.ts';
-import { getUpcomingMove } from '../../core/failover/planned-move.ts';
+import { getUpcomingMove } from '../../core/failover/requests/planned-move.ts';
 import { describeFences } from '../../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

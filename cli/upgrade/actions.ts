@@ -1,6 +1,6 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { compareNodes, findUnavailability } from '../../core/failover/placement.ts';
-import { explainNotReady, moveKinds } from '../../core/failover/standby.ts';
+import { compareNodes, findUnavailability } from '../../core/failover/placement/placement.ts';
+import { explainNotReady, moveKinds } from '../../core/failover/readiness/standby.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

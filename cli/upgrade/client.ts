@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
+import { sha256Hex } from '../../adapters/aws/deployment/install-bucket.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 

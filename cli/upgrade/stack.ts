@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { LambdaClient } from '@aws-sdk/client-lambda';
 import { requestLimits } from '../../adapters/aws/clients.ts';
-import { pinStable } from '../../adapters/aws/stable-alias.ts';
+import { pinStable } from '../../adapters/aws/deployment/stable-alias.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Admin } from '../node/admin.ts';
 import { rerunHint, setupFailed, runStep } from '../node/step.ts';

@@ -1,7 +1,7 @@
 import { chainLabel } from '../../core/config/config.ts';
 import { notEnrolledError } from '../../core/config/monitored.ts';
 import { BatonError } from '../../core/errors.ts';
-import { parseDuration } from '../../core/failover/pause.ts';
+import { parseDuration } from '../../core/failover/limits/pause.ts';
 import { canaryWatcher, homeVantage } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { listWithNodes } from '../../functions/queries/monitored.ts';

@@ -3,7 +3,7 @@ import type { HttpRequest } from '../../chains/http.ts';
 import type { ChainMonitor } from '../../chains/monitor.ts';
 import { monitors } from '../../chains/monitors.ts';
 import type { BatonError } from '../../core/errors.ts';
-import { PlainCometbft } from '../../test/support/plain-cometbft.ts';
+import { PlainCometbft } from '../../test/support/chains/plain-cometbft.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { discover, graceMs } from './discover.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { createChains, type Chains } from '../../chains/index.ts';
 import { noDutyDue } from '../../chains/probe.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { PlainCometbft } from '../../test/support/plain-cometbft.ts';
+import { PlainCometbft } from '../../test/support/chains/plain-cometbft.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { parseFleet } from './fleet.ts';
 import { watchOnce } from './once.ts';

@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { parseDuration } from '../../core/failover/pause.ts';
+import { parseDuration } from '../../core/failover/limits/pause.ts';
 import { parseListenAddress, type ListenAddress } from '../../core/listen-address.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 

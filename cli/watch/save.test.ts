@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { root } from '../../adapters/os/installation.ts';
-import { PlainCometbft } from '../../test/support/plain-cometbft.ts';
+import { PlainCometbft } from '../../test/support/chains/plain-cometbft.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import type { Entry } from './discover.ts';

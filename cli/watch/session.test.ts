@@ -5,7 +5,7 @@ import type { Recipient } from '../../adapters/alerts/notifier.ts';
 import { createChains, type Chains } from '../../chains/index.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { PlainCometbft } from '../../test/support/plain-cometbft.ts';
+import { PlainCometbft } from '../../test/support/chains/plain-cometbft.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { watchJson, type WatchEvent } from '../json/watch.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { PlainCometbft } from '../../test/support/plain-cometbft.ts';
+import { PlainCometbft } from '../../test/support/chains/plain-cometbft.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { parseFleet } from './fleet.ts';
 import { createTurnScheduler } from './turns.ts';

@@ -13,7 +13,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { BatonError } from '../errors.ts';
-import { assessRequest } from '../failover/assess.ts';
+import { assessRequest } from '../failover/assess/assess.ts';
 import { epochMs } from '../safety/time.ts';
 import { checkValidator } from './check.ts';
 

@@ -1,5 +1,5 @@
 import type { Attempt } from '../failover/attempts.ts';
-import { getMoveExecution, type Batch, type BatchMove } from '../failover/batch.ts';
+import { getMoveExecution, type Batch, type BatchMove } from '../failover/requests/batch.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { Drain } from './record.ts';

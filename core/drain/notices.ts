@@ -1,6 +1,6 @@
 import type { Notice } from '../approvals/notice.ts';
 import { hashJson } from '../canonical.ts';
-import { getMoveExecution, type Batch } from '../failover/batch.ts';
+import { getMoveExecution, type Batch } from '../failover/requests/batch.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import { dayMs } from '../safety/time.ts';
 import { endWithPeriod, formatDuration, formatList, pluralize } from '../format.ts';

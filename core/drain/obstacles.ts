@@ -4,7 +4,7 @@ import {
   planMoves,
   type MovePlan,
   type MoveSubject,
-} from '../failover/plan-moves.ts';
+} from '../failover/placement/plan-moves.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import { endClaim, isEnded } from '../safety/lease.ts';
 import { getRetryCommand, type Drain, type ExcludedNodes } from './record.ts';

@@ -1,5 +1,5 @@
 import { isPending } from '../approvals/decision.ts';
-import type { Batch } from '../failover/batch.ts';
+import type { Batch } from '../failover/requests/batch.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { EpochMs } from '../safety/time.ts';
 import { listMoveProgress, type MoveFacts, type MoveProgress } from './moves.ts';

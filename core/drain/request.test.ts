@@ -3,7 +3,7 @@ import { amber, birch, cedar, makeConfig, makeLease, t, v } from '../../test/sup
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import type { NodeConfig } from '../config/config.ts';
 import type { BatonError } from '../errors.ts';
-import type { BatchMove } from '../failover/batch.ts';
+import type { BatchMove } from '../failover/requests/batch.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import { noDrains } from './record.ts';
 import { checkMove, findDrainToJoin, requireRoom, resolveMachines } from './request.ts';

@@ -1,8 +1,8 @@
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { BatonError } from '../errors.ts';
-import type { Batch, BatchMove } from '../failover/batch.ts';
-import type { StartRequest } from '../failover/request.ts';
-import { indexMachines, listMachines, type Fleet } from '../failover/machines.ts';
+import type { Batch, BatchMove } from '../failover/requests/batch.ts';
+import type { StartRequest } from '../failover/requests/request.ts';
+import { indexMachines, listMachines, type Fleet } from '../failover/placement/machines.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { formatMachineNames, getRetryCommand, type Drain, type DrainRecord } from './record.ts';

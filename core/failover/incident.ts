@@ -16,8 +16,8 @@ import { toOneLine } from '../safety/text.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import type { Attempt } from './attempts.ts';
 import { failoverName, isStartedInTerm } from './execution-names.ts';
-import { hasSameHeartbeat } from './fence-progress.ts';
-import type { Neighbour } from './neighbours.ts';
+import { hasSameHeartbeat } from './fencing/fence-progress.ts';
+import type { Neighbour } from './fencing/neighbours.ts';
 
 /**
  * An incident is the loss of a machine that holds several validators: one of them is down, and none

@@ -10,9 +10,9 @@ import {
   isByWatch,
   isDenied,
 } from './attempts.ts';
-import { isPlacementKnown } from './placement.ts';
-import { coolDownAfter, listCountedFailovers } from './preconditions.ts';
-import { getReadiness, moveKinds, type ValidatorState } from './standby.ts';
+import { isPlacementKnown } from './placement/placement.ts';
+import { coolDownAfter, listCountedFailovers } from './assess/preconditions.ts';
+import { getReadiness, moveKinds, type ValidatorState } from './readiness/standby.ts';
 
 /**
  * When Watch tries again after an execution that did not restore the validator. Watch acts on this

@@ -1,7 +1,7 @@
 import type { Policy, ValidatorConfig } from '../config/config.ts';
 import { findOpenWindow } from '../config/daily-window.ts';
 import { drillName, isDrill } from '../failover/execution-names.ts';
-import type { PlacementFacts } from '../failover/placement.ts';
+import type { PlacementFacts } from '../failover/placement/placement.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeConfig, v } from '../../test/support/core.ts';
-import { makeInspectOutput } from '../../test/support/remote-power.ts';
+import { makeInspectOutput } from '../../test/support/power/remote-power.ts';
 import {
   listFailedFences,
   fenceTestRecord,

@@ -1,10 +1,10 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { formatLabel, listLabels } from '../config/placement.ts';
-import { assignPlaces } from '../failover/assign-places.ts';
-import { getFleetOccupancy } from '../failover/capacity.ts';
+import { assignPlaces } from '../failover/placement/assign-places.ts';
+import { getFleetOccupancy } from '../failover/placement/capacity.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import type { Machine, MachineNode } from '../failover/machines.ts';
+import type { Machine, MachineNode } from '../failover/placement/machines.ts';
 import { formatList, pluralize } from '../format.ts';
 
 /** What `baton plan` and `baton doctor` warn about in the labels and capacities of a fleet. */

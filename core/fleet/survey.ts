@@ -1,11 +1,11 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { ExcludedNodes } from '../drain/record.ts';
-import type { PlacementFacts } from '../failover/placement.ts';
-import { getReadiness, moveKinds } from '../failover/standby.ts';
+import type { PlacementFacts } from '../failover/placement/placement.ts';
+import { getReadiness, moveKinds } from '../failover/readiness/standby.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { findReleaseObstacle } from '../failover/own-key.ts';
+import { findReleaseObstacle } from '../failover/readiness/own-key.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { dayMs, durationMs, type EpochMs } from '../safety/time.ts';
 import type { VerdictState } from '../watch/verdict.ts';

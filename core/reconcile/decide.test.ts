@@ -13,7 +13,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { refusalCodes } from '../failover/assess-input.ts';
+import { refusalCodes } from '../failover/assess/assess-input.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { retryName } from '../failover/execution-names.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';

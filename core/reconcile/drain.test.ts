@@ -23,7 +23,7 @@ import {
 } from '../drain/record.ts';
 import { listWaveSizes } from '../drain/waves.ts';
 import type { Attempt } from '../failover/attempts.ts';
-import type { Frozen } from '../failover/breaker.ts';
+import type { Frozen } from '../failover/limits/breaker.ts';
 import type { BatchId, ValidatorId } from '../safety/ids.ts';
 import { epochMs, formatUtc } from '../safety/time.ts';
 import {

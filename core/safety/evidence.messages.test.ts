@@ -14,7 +14,7 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { long } from '../../test/support/schema.ts';
-import { deriveFenceNonce } from '../failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../failover/fencing/fence-nonce.ts';
 import type { Decision } from './approval.ts';
 import {
   proveAttested,

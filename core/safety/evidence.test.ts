@@ -13,7 +13,7 @@ import {
   sam,
   t,
 } from '../../test/support/core.ts';
-import { deriveFenceNonce } from '../failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../failover/fencing/fence-nonce.ts';
 import {
   acceptsEvidence,
   proveAttested,

@@ -43,7 +43,7 @@ export type WriteReply =
   | { readonly outcome: 'unknown' }
   | { readonly outcome: 'refused'; readonly found: NodeReport | undefined };
 
-/** The reference model of the condition that adapters/aws/report.ts sends to DynamoDB. */
+/** The reference model of the condition that adapters/aws/stores/report.ts sends to DynamoDB. */
 export const meetsReportCondition = (
   stored: NodeReport | undefined,
   condition: ReportCondition,

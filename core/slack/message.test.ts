@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { alex, makeApproval, run, sam } from '../../test/support/core.ts';
-import { blocks as asSlackTakesThem } from '../../test/support/slack.ts';
+import { blocks as asSlackTakesThem } from '../../test/support/alerts/slack.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { falseAttestationWarning } from '../watch/still-signing.ts';

@@ -6,7 +6,7 @@ import {
   signRequest,
   signingSecret,
   makeSubmission,
-} from '../../test/support/slack.ts';
+} from '../../test/support/alerts/slack.ts';
 import { BatonError } from '../errors.ts';
 import {
   encodeButtonValue,

@@ -3,7 +3,7 @@ import { joinRequestText, maxRequestLength } from '../request-text.ts';
 import { endWithPeriod, pluralize } from '../format.ts';
 import { nodeName } from '../config/config.ts';
 import { truncateText } from '../failover/attempts.ts';
-import type { Batch } from '../failover/batch.ts';
+import type { Batch } from '../failover/requests/batch.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 

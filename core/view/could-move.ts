@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import { type Assessment, assessRequest } from '../failover/assess.ts';
-import { findOwnKeyRefusal } from '../failover/candidate.ts';
-import { findUnavailability, isPlacementKnown } from '../failover/placement.ts';
+import { type Assessment, assessRequest } from '../failover/assess/assess.ts';
+import { findOwnKeyRefusal } from '../failover/assess/candidate.ts';
+import { findUnavailability, isPlacementKnown } from '../failover/placement/placement.ts';
 import type { Cause } from '../failover/plan.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';

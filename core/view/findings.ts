@@ -1,7 +1,7 @@
 import { isDrainMove } from '../drain/moves.ts';
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
-import type { Pause } from '../failover/pause.ts';
-import { formatHandOver, getKeyState } from '../failover/own-key.ts';
+import type { Pause } from '../failover/limits/pause.ts';
+import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';

@@ -1,6 +1,6 @@
 import { chainLabel, type MonitoredConfig, type ValidatorConfig } from '../config/config.ts';
 import { addNodesCommand } from '../config/monitored.ts';
-import type { Pause } from '../failover/pause.ts';
+import type { Pause } from '../failover/limits/pause.ts';
 import { emptyHealthRecord } from '../health/record.ts';
 import { maxHealthAgeMs, type StoredHealth } from '../health/stored.ts';
 import type { ValidatorId } from '../safety/ids.ts';

@@ -4,7 +4,7 @@ import { formatUtc } from '../safety/time.ts';
 import { isUnfinished } from '../reconcile/executions.ts';
 import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
-import { findObstacle } from '../failover/stuck-standby.ts';
+import { findObstacle } from '../failover/readiness/stuck-standby.ts';
 import { toValidatorState, type NodeView } from './nodes.ts';
 import type { DisplayHealth } from './signing-status.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';

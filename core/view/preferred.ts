@@ -1,4 +1,4 @@
-import { listPreferredNodes } from '../failover/placement.ts';
+import { listPreferredNodes } from '../failover/placement/placement.ts';
 import { isEnded } from '../safety/lease.ts';
 import { formatList, pluralize } from '../format.ts';
 import type { NodeView } from './nodes.ts';

@@ -1,9 +1,9 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { BatonError } from '../errors.ts';
 import type { Attempt } from '../failover/attempts.ts';
-import type { Frozen } from '../failover/breaker.ts';
-import type { Pause } from '../failover/pause.ts';
-import type { PlacementFacts } from '../failover/placement.ts';
+import type { Frozen } from '../failover/limits/breaker.ts';
+import type { Pause } from '../failover/limits/pause.ts';
+import type { PlacementFacts } from '../failover/placement/placement.ts';
 import type { ReportSnapshot } from '../fleet/survey.ts';
 import type { ReportNotes } from '../guard/report-age.ts';
 import type { StoredHealth } from '../health/stored.ts';

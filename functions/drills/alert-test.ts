@@ -1,4 +1,4 @@
-import { sendAlertTest } from '../../adapters/aws/send-alert-test.ts';
+import { sendAlertTest } from '../../adapters/aws/messaging/send-alert-test.ts';
 import { alertTest as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';

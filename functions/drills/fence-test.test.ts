@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeConfig, makeLease, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
-import { makeInspectOutput } from '../../test/support/remote-power.ts';
+import { makeInspectOutput } from '../../test/support/power/remote-power.ts';
 import { fenceTest } from './fence-test.ts';
 
 const call = (world: FakeWorld, input: Parameters<typeof fenceTest>[0] = {}) =>

@@ -1,4 +1,4 @@
-import { explainCommand } from '../../adapters/aws/ssm-command.ts';
+import { explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { itemKeys, putItem } from '../../adapters/aws/items.ts';
+import { itemKeys, putItem } from '../../adapters/aws/stores/items.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { BatchId, NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

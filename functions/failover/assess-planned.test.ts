@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { PlannedMove } from '../../core/failover/planned-move.ts';
+import type { PlannedMove } from '../../core/failover/requests/planned-move.ts';
 import {
   amber,
   birch,

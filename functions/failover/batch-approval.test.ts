@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
-import { buildMoveStart, type BatchMove } from '../../core/failover/batch.ts';
+import { buildMoveStart, type BatchMove } from '../../core/failover/requests/batch.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {

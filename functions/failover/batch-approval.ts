@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
-import type { BatchState } from '../../core/failover/assess-listed.ts';
-import { isLead, listApprovers, type Batch } from '../../core/failover/batch.ts';
+import type { BatchState } from '../../core/failover/assess/assess-listed.ts';
+import { isLead, listApprovers, type Batch } from '../../core/failover/requests/batch.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { checkListed } from '../../core/safety/batch-approval.ts';

@@ -1,4 +1,4 @@
-import { getPrecheckScope } from '../../core/failover/precheck.ts';
+import { getPrecheckScope } from '../../core/failover/assess/last-check.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
   describeDifferentSettings,

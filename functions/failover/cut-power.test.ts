@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
+import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
 import { encodeTakeoverWait } from '../../core/guard/takeover-wait.ts';
 import { emptyHealthRecord } from '../../core/health/record.ts';
 import { hashChain, maxHealthAgeMs } from '../../core/health/stored.ts';

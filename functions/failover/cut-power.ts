@@ -2,20 +2,20 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getPowerSwitch } from '../../adapters/power/select.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
-import { trackHeartbeat } from '../../core/failover/fence-progress.ts';
+import { trackHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import { namesAll } from '../../core/failover/incident.ts';
 import {
   checkCutApproval,
   getNeighbourState,
   memberSilenceMs,
-} from '../../core/failover/neighbours.ts';
-import { decidePowerCut } from '../../core/failover/power-cut.ts';
+} from '../../core/failover/fencing/neighbours.ts';
+import { decidePowerCut } from '../../core/failover/fencing/power-cut.ts';
 import {
   maxOrderAgeMs,
   needsAnotherOrder,
   showsStopping,
   type SharedPower,
-} from '../../core/failover/shared-power.ts';
+} from '../../core/failover/fencing/shared-power.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import {

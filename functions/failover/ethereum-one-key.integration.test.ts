@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { findFreeze, addClearance } from '../../core/failover/breaker.ts';
+import { findFreeze, addClearance } from '../../core/failover/limits/breaker.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { estimateWatermark } from '../../core/safety/watermark.ts';
 import { amber, birch, makeLease, makeReport, robin, run, t, v } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
-import { dutySlot, epochSlot, MainnetNode } from '../../test/support/ethereum-mainnet.ts';
+import { dutySlot, epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
 import { call, watchUntil } from '../../test/support/failover.ts';
 import { getSlot, slotMs, type ChainScript } from '../../test/system/watch/ethereum-chain.ts';
 import type { Deps } from '../middleware/deps.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
-import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
+import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
+import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
 import { amber, makeFenceOutput, fencing, run } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import {

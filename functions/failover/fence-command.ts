@@ -1,8 +1,8 @@
-import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
-import { type CommandResult, explainCommand } from '../../adapters/aws/ssm-command.ts';
+import type { FenceIntent } from '../../adapters/aws/stores/failover-records.ts';
+import { type CommandResult, explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
-import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   alex,

@@ -1,12 +1,12 @@
 import { getChain } from '../../chains/registry.ts';
 import { hashJson } from '../../core/canonical.ts';
-import { assessRequest } from '../../core/failover/assess.ts';
-import type { AssessInput } from '../../core/failover/assess-input.ts';
+import { assessRequest } from '../../core/failover/assess/assess.ts';
+import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
 import { watchPrincipal } from '../../core/failover/attempts.ts';
-import { createBatch, type Batch } from '../../core/failover/batch.ts';
+import { createBatch, type Batch } from '../../core/failover/requests/batch.ts';
 import type { Incident, Member } from '../../core/failover/incident.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
-import { planMoves, type MoveSubject } from '../../core/failover/plan-moves.ts';
+import { getActivePause } from '../../core/failover/limits/pause.ts';
+import { planMoves, type MoveSubject } from '../../core/failover/placement/plan-moves.ts';
 import type { DisplayRecord } from '../../core/safety/approval.ts';
 import { batchId, type BatchId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Deps } from '../middleware/deps.ts';

@@ -1,9 +1,9 @@
 import { toJoinedId } from '../../core/approvals/joined.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Batch } from '../../core/failover/batch.ts';
+import type { Batch } from '../../core/failover/requests/batch.ts';
 import { namesAll, type Incident } from '../../core/failover/incident.ts';
-import { maySignThere } from '../../core/failover/neighbours.ts';
+import { maySignThere } from '../../core/failover/fencing/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
-import type { SharedPower } from '../../core/failover/shared-power.ts';
+import type { SharedPower } from '../../core/failover/fencing/shared-power.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { approvalsBy } from '../../test/support/batch.ts';
 import {

@@ -21,7 +21,7 @@ import {
   prevote,
   requestLowering,
   createHaltedWorld,
-} from '../../test/support/halted-chain.ts';
+} from '../../test/support/chains/halted-chain.ts';
 import { call } from '../../test/support/failover.ts';
 import { reinstate } from './reinstate.ts';
 import { takeTerm } from './take-term.ts';

@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { yieldsToPending } from '../../core/failover/pending-request.ts';
+import { yieldsToPending } from '../../core/failover/requests/pending-request.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { isPending } from '../../core/approvals/decision.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';

@@ -5,14 +5,14 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import { hasOwnKeyThere, type Neighbour } from '../../core/failover/neighbours.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
-import { decidePowerOn, onPowerOnResult } from '../../core/failover/power-on.ts';
+import { hasOwnKeyThere, type Neighbour } from '../../core/failover/fencing/neighbours.ts';
+import { getActivePause } from '../../core/failover/limits/pause.ts';
+import { decidePowerOn, onPowerOnResult } from '../../core/failover/fencing/power-on.ts';
 import {
   getSwitchKey,
   isFenceExpected,
   type SharedPower,
-} from '../../core/failover/shared-power.ts';
+} from '../../core/failover/fencing/shared-power.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';

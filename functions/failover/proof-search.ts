@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import type { FenceProgress } from '../../core/failover/fence-progress.ts';
-import type { Neighbour } from '../../core/failover/neighbours.ts';
+import type { FenceProgress } from '../../core/failover/fencing/fence-progress.ts';
+import type { Neighbour } from '../../core/failover/fencing/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';

@@ -2,7 +2,7 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getChain } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { findHolderFault } from '../../core/failover/quarantine.ts';
+import { findHolderFault } from '../../core/failover/fencing/quarantine.ts';
 import { nextTerm } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';

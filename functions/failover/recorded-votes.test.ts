@@ -24,7 +24,7 @@ import {
   prevote,
   requestLowering,
   createHaltedWorld,
-} from '../../test/support/halted-chain.ts';
+} from '../../test/support/chains/halted-chain.ts';
 import { call, makePlan } from '../../test/support/failover.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';

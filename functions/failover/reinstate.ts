@@ -3,7 +3,7 @@ import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isNearHead } from '../../core/failover/far-watermark.ts';
-import { requireNoOwnKey } from '../../core/failover/own-key.ts';
+import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite, type Lease } from '../../core/safety/lease.ts';
 import { findOwnWatermark } from '../../core/safety/resumption.ts';

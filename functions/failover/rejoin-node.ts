@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { type CommandResult, explainCommand } from '../../adapters/aws/ssm-command.ts';
+import { type CommandResult, explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import {
   explainNeedsOperator,
   getCurrentFault,
   type Quarantine,
-} from '../../core/failover/quarantine.ts';
-import { estimateHead, explainNotReady, moveKinds } from '../../core/failover/standby.ts';
+} from '../../core/failover/fencing/quarantine.ts';
+import { estimateHead, explainNotReady, moveKinds } from '../../core/failover/readiness/standby.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';

@@ -1,8 +1,8 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
-import { isQuarantined } from '../../core/failover/quarantine.ts';
+import { getActivePause } from '../../core/failover/limits/pause.ts';
+import { isQuarantined } from '../../core/failover/fencing/quarantine.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { formatList } from '../../core/format.ts';
 import { homeVantage } from '../../core/watch/shard.ts';

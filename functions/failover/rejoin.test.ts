@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { isQuarantined } from '../../core/failover/quarantine.ts';
+import { isQuarantined } from '../../core/failover/fencing/quarantine.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {

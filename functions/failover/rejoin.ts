@@ -1,6 +1,6 @@
-import { explainCommand } from '../../adapters/aws/ssm-command.ts';
+import { explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { z } from 'zod';
-import { isQuarantined } from '../../core/failover/quarantine.ts';
+import { isQuarantined } from '../../core/failover/fencing/quarantine.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { type rejoin as contract, rejoinFunction } from '../contract.ts';

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { explainNotReady, moveKinds } from '../../core/failover/standby.ts';
-import { requireNoOwnKey } from '../../core/failover/own-key.ts';
+import { explainNotReady, moveKinds } from '../../core/failover/readiness/standby.ts';
+import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';

@@ -1,7 +1,7 @@
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { reservationMs } from '../../core/failover/capacity.ts';
-import { findUnavailability, hasPlace } from '../../core/failover/placement.ts';
+import { reservationMs } from '../../core/failover/placement/capacity.ts';
+import { findUnavailability, hasPlace } from '../../core/failover/placement/placement.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Deps } from '../middleware/deps.ts';

@@ -1,4 +1,4 @@
-import { explainCommand } from '../../adapters/aws/ssm-command.ts';
+import { explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { z } from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
+import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
 import { never } from '../../test/support/deps.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { runDocument } from './run-document.ts';

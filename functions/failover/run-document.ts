@@ -1,5 +1,5 @@
 import { retry } from '../../adapters/aws/poll.ts';
-import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
+import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 
 /** Runs an SSM document with retries, within the time limit of one invocation. */

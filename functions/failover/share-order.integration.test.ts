@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
-import { createRecords } from '../../adapters/aws/records.ts';
+import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { Redfish } from '../../adapters/power/redfish.ts';
 import { redfishSecret } from '../../adapters/power/redfish-session.ts';
 import { WebhookSwitch } from '../../adapters/power/webhook.ts';
@@ -10,7 +10,7 @@ import { executionName, validatorId, type ValidatorId } from '../../core/safety/
 import { applyWrite, type Lease } from '../../core/safety/lease.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import { Bmc } from '../../test/support/bmc.ts';
+import { Bmc } from '../../test/support/power/bmc.ts';
 import {
   amber,
   birch,
@@ -24,7 +24,7 @@ import { FakeWorld, never } from '../../test/support/deps.ts';
 import { fenceInput, remaining } from '../../test/support/failover.ts';
 import { createFakeHealthTable } from '../../test/support/fake-health-table.ts';
 import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
-import { PowerHook, secretOne } from '../../test/support/power-hook.ts';
+import { PowerHook, secretOne } from '../../test/support/power/power-hook.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { fence } from './fence.ts';
 import { restorePower } from './power-on.ts';

@@ -8,7 +8,7 @@ import {
   isOverdue,
   listOrderedTerms,
   type SharedPower,
-} from '../../core/failover/shared-power.ts';
+} from '../../core/failover/fencing/shared-power.ts';
 import type { PowerRequest } from '../../core/safety/power-proof.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import type { ProofSearch } from './proof-search.ts';

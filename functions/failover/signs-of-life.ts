@@ -1,6 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { hasSameHeartbeat, trackHeartbeat } from '../../core/failover/fence-progress.ts';
-import type { AgentLife, CutInput, GuardLife } from '../../core/failover/power-cut.ts';
+import { hasSameHeartbeat, trackHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
+import type { AgentLife, CutInput, GuardLife } from '../../core/failover/fencing/power-cut.ts';
 import { getTakeoverWait } from '../../core/guard/takeover-wait.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';

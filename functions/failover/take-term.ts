@@ -1,8 +1,8 @@
 import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { mayFenceWhileFrozen } from '../../core/failover/breaker.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
+import { mayFenceWhileFrozen } from '../../core/failover/limits/breaker.ts';
+import { getActivePause } from '../../core/failover/limits/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import {
   checkApproval,
@@ -32,7 +32,7 @@ import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { refuseUnlisted, requireListed } from './batch-approval.ts';
-import { precheck, wakeGuards, type PrecheckNeed } from './precheck.ts';
+import { precheck, wakeGuards, type PrecheckNeed } from './last-check.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 import { recordFault } from './record-fault.ts';
 import { reservePlace } from './reserve-place.ts';

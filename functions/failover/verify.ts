@@ -2,7 +2,7 @@ import type { SignatureSearch } from '../../chains/probe.ts';
 import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
-import { getVerifyLimitMs } from '../../core/failover/unsettled.ts';
+import { getVerifyLimitMs } from '../../core/failover/assess/unsettled.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import {

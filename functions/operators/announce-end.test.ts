@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { WorkflowEvent } from '../../adapters/aws/workflow.ts';
+import type { WorkflowEvent } from '../../adapters/aws/workflow/workflow.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
   getPostedBlocks,
@@ -14,7 +14,7 @@ import {
   makeThread,
   invokeAnnounce,
   makeWaitingWorld,
-} from '../../test/support/announce-fixtures.ts';
+} from '../../test/support/alerts/announce-fixtures.ts';
 import type { FakeWorld } from '../../test/support/deps.ts';
 
 describe('a failover that ended', () => {

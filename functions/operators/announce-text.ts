@@ -1,5 +1,5 @@
 import type { SectionBlock } from '@slack/types';
-import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
+import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow/workflow.ts';
 import { findEvidenceKind } from '../../core/failover/history.ts';
 import { formatDuration } from '../../core/format.ts';
 import {

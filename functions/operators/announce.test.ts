@@ -14,7 +14,7 @@ import {
   makeThread,
   invokeAnnounce,
   makeWaitingWorld,
-} from '../../test/support/announce-fixtures.ts';
+} from '../../test/support/alerts/announce-fixtures.ts';
 import { alex, makeApproval, run, sam } from '../../test/support/core.ts';
 import { never, type FakeWorld } from '../../test/support/deps.ts';
 import { announce } from './announce.ts';

@@ -6,7 +6,7 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, makeApproval, robin, run, sam, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
-import { stopSigning } from '../../test/support/stop-signing.ts';
+import { stopSigning } from '../../test/support/cli/stop-signing.ts';
 import { recordDecision } from './record-decision.ts';
 
 const id = 'a'.repeat(32);

@@ -1,4 +1,4 @@
-import type { RelayResult } from '../../adapters/aws/alert-test.ts';
+import type { RelayResult } from '../../adapters/aws/stores/alert-test.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {

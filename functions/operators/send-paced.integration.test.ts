@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { toAlert, type Alert } from '../../adapters/alerts/alert.ts';
-import { Outbox } from '../../adapters/aws/outbox.ts';
+import { Outbox } from '../../adapters/aws/stores/outbox.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { directWire, nobody } from '../../test/infra/iam/operators.ts';
-import { createClients } from '../../test/safety/sim/clients.ts';
-import { tableName } from '../../test/safety/sim/guard-run.ts';
+import { createClients } from '../../test/safety/sim/cloud/clients.ts';
+import { tableName } from '../../test/safety/sim/node/guard-run.ts';
 import { getScenario } from '../../test/safety/sim/scenarios.ts';
 import { World } from '../../test/safety/sim/world.ts';
-import { RateLimits } from '../../test/support/chat-services.ts';
-import { makeSnsMessage } from '../../test/support/sns.ts';
+import { RateLimits } from '../../test/support/alerts/chat-services.ts';
+import { makeSnsMessage } from '../../test/support/aws/sns.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { sendPaced, type Delivery } from './send-paced.ts';
 

@@ -16,7 +16,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld, never, verdictRequest } from '../../test/support/deps.ts';
 import { call, failingWorld, fenceInput } from '../../test/support/failover.ts';
-import { stopSigning } from '../../test/support/stop-signing.ts';
+import { stopSigning } from '../../test/support/cli/stop-signing.ts';
 import { assess } from '../failover/assess.ts';
 import { conclude } from '../failover/conclude.ts';
 import { fence } from '../failover/fence.ts';

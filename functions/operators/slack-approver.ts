@@ -1,4 +1,4 @@
-import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
+import type { SlackSettings } from '../../adapters/aws/secrets/slack-settings.ts';
 import { findSlackApprover } from '../../core/config/slack-names.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { getPrincipalName, type ApprovalRecord } from '../../core/safety/approval.ts';

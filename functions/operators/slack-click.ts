@@ -1,4 +1,4 @@
-import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
+import type { SlackSettings } from '../../adapters/aws/secrets/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
 import { findDecisionRefusal } from '../../core/approvals/count-decision.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';

@@ -12,8 +12,8 @@ import {
   makeSubmission,
   team,
   view as asSlackTakesIt,
-} from '../../test/support/slack.ts';
-import { stopSigning } from '../../test/support/stop-signing.ts';
+} from '../../test/support/alerts/slack.ts';
+import { stopSigning } from '../../test/support/cli/stop-signing.ts';
 import { slack as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { parseEvent, getReply, slack } from './slack.ts';

@@ -1,5 +1,5 @@
 import type { ModalView } from '@slack/types';
-import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
+import type { SlackSettings } from '../../adapters/aws/secrets/slack-settings.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -13,7 +13,7 @@ import {
   signingSecret,
   makeSubmission,
   team,
-} from '../../test/support/slack.ts';
+} from '../../test/support/alerts/slack.ts';
 import { slack as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { parseEvent, getReply, slack } from './slack.ts';

@@ -1,6 +1,6 @@
-import type { Approvals } from '../../adapters/aws/approvals.ts';
+import type { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import { hashJson } from '../../core/canonical.ts';
-import type { BatchState } from '../../core/failover/assess-listed.ts';
+import type { BatchState } from '../../core/failover/assess/assess-listed.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
 import type { Sources } from './sources.ts';
 

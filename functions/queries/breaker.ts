@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { findFreeze, freezeAsUnreadable, type Frozen } from '../../core/failover/breaker.ts';
+import { findFreeze, freezeAsUnreadable, type Frozen } from '../../core/failover/limits/breaker.ts';
 import type { Sources } from './sources.ts';
 
 /**

@@ -1,9 +1,9 @@
-import { toPreparedConfig } from '../../adapters/aws/monitored-records.ts';
+import { toPreparedConfig } from '../../adapters/aws/stores/monitored-records.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { mapAll, mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
+import { getActivePause } from '../../core/failover/limits/pause.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { MonitoredSnapshot } from '../../core/view/monitored-status.ts';
 import { readDutyHealth, tryRead, type ReadErrors } from './reading.ts';

@@ -4,7 +4,7 @@ import {
   findNodesOnMachine,
   maySignThere,
   type Neighbour,
-} from '../../core/failover/neighbours.ts';
+} from '../../core/failover/fencing/neighbours.ts';
 import { maxHealthAgeMs } from '../../core/health/stored.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';

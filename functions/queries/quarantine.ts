@@ -1,6 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
-import { isQuarantined } from '../../core/failover/quarantine.ts';
+import { isQuarantined } from '../../core/failover/fencing/quarantine.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Sources } from './sources.ts';
 

@@ -1,8 +1,8 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { getActivePause, type Pause } from '../../core/failover/pause.ts';
-import type { PlacementFacts } from '../../core/failover/placement.ts';
+import { getActivePause, type Pause } from '../../core/failover/limits/pause.ts';
+import type { PlacementFacts } from '../../core/failover/placement/placement.ts';
 import type { ReportSnapshot } from '../../core/fleet/survey.ts';
 import { deriveVerdict, type StoredHealth } from '../../core/health/stored.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';

@@ -1,8 +1,8 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { TableSafety } from '../../adapters/aws/table.ts';
+import type { TableSafety } from '../../adapters/aws/stores/table.ts';
 import { getExcludedNodes, type DrainRecord, type ExcludedNodes } from '../../core/drain/record.ts';
 import type { Attempt } from '../../core/failover/attempts.ts';
-import type { Frozen } from '../../core/failover/breaker.ts';
+import type { Frozen } from '../../core/failover/limits/breaker.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { isPending } from '../../core/approvals/decision.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';

@@ -1,8 +1,8 @@
-import type { Approvals } from '../../adapters/aws/approvals.ts';
-import type { LeaseStore } from '../../adapters/aws/lease.ts';
-import type { Records } from '../../adapters/aws/records.ts';
-import type { TableCheck } from '../../adapters/aws/table.ts';
-import type { Workflow } from '../../adapters/aws/workflow.ts';
+import type { Approvals } from '../../adapters/aws/stores/approvals.ts';
+import type { LeaseStore } from '../../adapters/aws/stores/lease.ts';
+import type { Records } from '../../adapters/aws/stores/records.ts';
+import type { TableCheck } from '../../adapters/aws/stores/table.ts';
+import type { Workflow } from '../../adapters/aws/workflow/workflow.ts';
 import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 

@@ -1,5 +1,5 @@
-import type { StoredConfig } from '../../adapters/aws/config-records.ts';
-import { toPreparedConfig } from '../../adapters/aws/monitored-records.ts';
+import type { StoredConfig } from '../../adapters/aws/stores/config-records.ts';
+import { toPreparedConfig } from '../../adapters/aws/stores/monitored-records.ts';
 import type { MonitoredConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { noNodesError, notEnrolledError } from '../../core/config/monitored.ts';
 import { BatonError } from '../../core/errors.ts';

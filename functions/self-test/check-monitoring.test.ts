@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { toAlert } from '../../adapters/alerts/alert.ts';
 import { getNoticeAttributes, type Notice } from '../../core/approvals/notice.ts';
-import { noMetrics } from '../../test/support/fake-metrics.ts';
+import { noMetrics } from '../../test/support/aws/fake-metrics.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { checkMonitoring } from './check-monitoring.ts';
 import type { Monitoring } from './make-monitoring.ts';

@@ -1,6 +1,6 @@
 import { CloudWatch, createCloudWatchClient } from '../../adapters/aws/cloudwatch.ts';
 import { Logs } from '../../adapters/aws/logs.ts';
-import type { Notify } from '../../adapters/aws/notify.ts';
+import type { Notify } from '../../adapters/aws/messaging/notify.ts';
 import { parseHome } from '../../adapters/aws/reach.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readEnv } from '../middleware/environment.ts';

@@ -1,7 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { watchPrincipal } from '../../core/failover/attempts.ts';
-import { maxDescriptionLength } from '../../core/failover/breaker.ts';
+import { maxDescriptionLength } from '../../core/failover/limits/breaker.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Decision, Observed, StartAction } from '../../core/reconcile/decide.ts';
 import type { WithdrawAction } from '../../core/reconcile/withdrawal.ts';

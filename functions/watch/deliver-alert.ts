@@ -1,4 +1,4 @@
-import type { SentAlert } from '../../adapters/aws/health-records.ts';
+import type { SentAlert } from '../../adapters/aws/stores/health-records.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Notice } from '../../core/approvals/notice.ts';

@@ -9,7 +9,7 @@ import {
   operatorRequest,
   type DrainRequest,
   type StartRequest,
-} from '../../core/failover/request.ts';
+} from '../../core/failover/requests/request.ts';
 import type { BatchId, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { dayMs, durationMs } from '../../core/safety/time.ts';
@@ -29,7 +29,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
-import { WatchedStack } from '../../test/support/watched-stack.ts';
+import { WatchedStack } from '../../test/support/cli/watched-stack.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { executeDrainRequest } from '../operators/request-drain.ts';
 import { parseEvent } from '../operators/take-request.ts';

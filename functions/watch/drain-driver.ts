@@ -10,7 +10,7 @@ import {
   type Drain,
   type DrainRecord,
 } from '../../core/drain/record.ts';
-import { buildMoveStart, type Batch } from '../../core/failover/batch.ts';
+import { buildMoveStart, type Batch } from '../../core/failover/requests/batch.ts';
 import { decideDrain, type DrainStep, type ObservedDrain } from '../../core/reconcile/drain.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';

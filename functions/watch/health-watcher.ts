@@ -3,7 +3,7 @@ import type { RoundCache } from '../../chains/index.ts';
 import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
 import type { ConditionType } from '../../core/config/health.ts';
 import { BatonError } from '../../core/errors.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
+import { getActivePause } from '../../core/failover/limits/pause.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import type { HealthRecord } from '../../core/health/record.ts';
 import { clearConditions, isHeldByPause, isHeldByVerdict } from '../../core/health/stored.ts';

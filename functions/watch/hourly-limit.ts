@@ -1,5 +1,5 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
-import type { RefusalCode } from '../../core/failover/assess-input.ts';
+import type { RefusalCode } from '../../core/failover/assess/assess-input.ts';
 import { isRetry, parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import {
   fleetScope,
@@ -9,7 +9,7 @@ import {
   type Notification,
   type Start,
   type StartSlot,
-} from '../../core/failover/hourly-limit.ts';
+} from '../../core/failover/limits/hourly-limit.ts';
 import { getSlotName, type Incident } from '../../core/failover/incident.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';

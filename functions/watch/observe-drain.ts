@@ -5,7 +5,7 @@ import { listReadyPeers, type MachineFacts, type Tenant } from '../../core/drain
 import { getDrainProgress, type DrainFacts } from '../../core/drain/progress.ts';
 import { getExcludedNodes, type Drain, type DrainRecord } from '../../core/drain/record.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
-import { getActivePause, type Pause } from '../../core/failover/pause.ts';
+import { getActivePause, type Pause } from '../../core/failover/limits/pause.ts';
 import {
   getStrictSinceMs,
   isReadyToConfirm,

@@ -1,7 +1,7 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { findObstacle } from '../../core/failover/stuck-standby.ts';
+import { findObstacle } from '../../core/failover/readiness/stuck-standby.ts';
 import { alertMs } from '../../core/guard/pace.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';

@@ -1,6 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel, nodeName } from '../../core/config/config.ts';
-import { hasSameHeartbeat } from '../../core/failover/fence-progress.ts';
+import { hasSameHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import {
   createIncident,
   findMember,
@@ -8,7 +8,7 @@ import {
   type Incident,
   type Member,
 } from '../../core/failover/incident.ts';
-import type { Neighbour } from '../../core/failover/neighbours.ts';
+import type { Neighbour } from '../../core/failover/fencing/neighbours.ts';
 import type { Observed } from '../../core/reconcile/decide.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';

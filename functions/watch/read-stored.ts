@@ -1,8 +1,8 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getEndReason, hasYielded } from '../../core/failover/attempts.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
-import { unknownPlacement } from '../../core/failover/placement.ts';
+import { getActivePause } from '../../core/failover/limits/pause.ts';
+import { unknownPlacement } from '../../core/failover/placement/placement.ts';
 import { findSilentNodes } from '../../core/fleet/survey.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';

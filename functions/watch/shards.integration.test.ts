@@ -5,7 +5,7 @@ import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig, makeLease } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
-import { createFakeMetrics } from '../../test/support/fake-metrics.ts';
+import { createFakeMetrics } from '../../test/support/aws/fake-metrics.ts';
 import { watch as contract } from '../contract.ts';
 import { watch } from './watch.ts';
 

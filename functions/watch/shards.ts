@@ -1,4 +1,4 @@
-import type { Records } from '../../adapters/aws/records.ts';
+import type { Records } from '../../adapters/aws/stores/records.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import {

@@ -1,6 +1,6 @@
 import type { ExcludedNodes } from '../../core/drain/record.ts';
-import { maxDescriptionLength } from '../../core/failover/breaker.ts';
-import { getFleetOccupancy, getLoads } from '../../core/failover/capacity.ts';
+import { maxDescriptionLength } from '../../core/failover/limits/breaker.ts';
+import { getFleetOccupancy, getLoads } from '../../core/failover/placement/capacity.ts';
 import {
   surveyPollIntervalMs,
   isLivenessUnknown,

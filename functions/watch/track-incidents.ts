@@ -1,4 +1,4 @@
-import type { IndexEntry } from '../../adapters/aws/incidents.ts';
+import type { IndexEntry } from '../../adapters/aws/stores/incidents.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { getSlotName, hasRecovered, type Incident } from '../../core/failover/incident.ts';

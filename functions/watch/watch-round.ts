@@ -1,4 +1,4 @@
-import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
+import type { WatchRecord } from '../../adapters/aws/stores/watch-records.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';

@@ -1,4 +1,4 @@
-import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
+import type { WatchRecord } from '../../adapters/aws/stores/watch-records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';

@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { birch, driven, fencing, makeConfig, robin } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
-import { createFakeMetrics, type FakeMetrics } from '../../test/support/fake-metrics.ts';
+import { createFakeMetrics, type FakeMetrics } from '../../test/support/aws/fake-metrics.ts';
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
 import { createHandler, type Action } from '../middleware/handler.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { FakeSystemd, type FakeUnit } from '../../test/support/fake-companions.ts';
-import { makeGuardConfig } from '../../test/support/guard-harness.ts';
+import { FakeSystemd, type FakeUnit } from '../../test/support/guard/fake-companions.ts';
+import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { stopAfterGuard } from './after-guard.ts';
 import { CompanionUnits } from './units.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { FakeSystemd } from '../../test/support/fake-companions.ts';
-import { makeGuardConfig } from '../../test/support/guard-harness.ts';
+import { FakeSystemd } from '../../test/support/guard/fake-companions.ts';
+import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { SkippingClock } from '../../test/support/skipping-clock.ts';
 import { validateGuardConfig } from '../config.ts';
 import { checkCompanionUnits } from './check.ts';

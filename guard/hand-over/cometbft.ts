@@ -17,7 +17,7 @@ import type { Invocation } from '../../chains/launch.ts';
 import { refuse } from '../../chains/transfer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
-import { isWithin } from '../machine-facts.ts';
+import { isWithin } from '../machine/machine-facts.ts';
 import type { ClientSetup, WayBackInput } from './client-setup.ts';
 import type { Inventory } from './inventory.ts';
 import { isRunning, readGuardWatermark, writeDropIn, type NodeMachine } from './machine.ts';

@@ -10,7 +10,7 @@ import { isEnded, type Lease } from '../../core/safety/lease.ts';
 import { getHandover } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, maxWatermark } from '../../core/safety/watermark.ts';
-import { readHighestTerm } from '../term-file.ts';
+import { readHighestTerm } from '../state/term-file.ts';
 import { getClientSetup } from './client-setups.ts';
 import { closeRecord, restoreFiles } from './files.ts';
 import { ownSetupFile, rememberOwnSetup, takeInventory, type Inventory } from './inventory.ts';

@@ -7,7 +7,7 @@ import { refuse } from '../../chains/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isGuardSigner } from '../config.ts';
-import { isWithin } from '../machine-facts.ts';
+import { isWithin } from '../machine/machine-facts.ts';
 import { getClientSetup } from './client-setups.ts';
 import { isPlainFullNode } from './cometbft.ts';
 import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';

@@ -8,7 +8,7 @@ import type { ClientLaunch, Obstacle } from '../../chains/launch.ts';
 import type { ClientLayout, LayoutContext } from '../../chains/layout.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';
-import { readHighestTerm } from '../term-file.ts';
+import { readHighestTerm } from '../state/term-file.ts';
 import { KeyWalk, type FoundFile } from './key-walk.ts';
 import { readMarker } from './marker.ts';
 import { readRecord } from './record.ts';

@@ -6,7 +6,7 @@ import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { formatInstallerCommand, maxKeyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import type { GuardConfig } from '../config.ts';
-import { isWithin } from '../machine-facts.ts';
+import { isWithin } from '../machine/machine-facts.ts';
 import type { Inventory } from './inventory.ts';
 import { KeyWalk, readSmallFile } from './key-walk.ts';
 import { readMarker } from './marker.ts';

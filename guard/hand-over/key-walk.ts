@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { identifyFile, isMissing, resolveLinks } from '../../adapters/os/client-files.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import type { KeyMatch } from '../../chains/layout.ts';
-import { isWithin } from '../machine-facts.ts';
+import { isWithin } from '../machine/machine-facts.ts';
 
 /** Walks folders in search of key files. It opens no archive. */
 

@@ -3,8 +3,8 @@ import type { Progress } from '../../chains/hand-over.ts';
 import { formatAddress, ownKey, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import type { GateState } from '../companions/supervisor.ts';
-import type { GuardStatus } from '../metrics.ts';
-import { isAcknowledged, type Reporter } from '../reporter.ts';
+import type { GuardStatus } from '../reporting/metrics.ts';
+import { isAcknowledged, type Reporter } from '../reporting/reporter.ts';
 
 /**
  * What runs instead of the guard until the validator is handed over. It has no driver and no

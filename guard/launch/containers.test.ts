@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createLaunchSite, type Files } from '../../test/support/launch-host.ts';
+import { createLaunchSite, type Files } from '../../test/support/guard/launch-host.ts';
 
 const toReply = (value: object): string => JSON.stringify([value]);
 const encode = (...words: string[]): string => Buffer.from(words.join('\0')).toString('base64');

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, symlinkSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { ClientLaunch } from '../../chains/launch.ts';
-import { createLaunchSite, type Files } from '../../test/support/launch-host.ts';
+import { createLaunchSite, type Files } from '../../test/support/guard/launch-host.ts';
 import { createLaunchHost } from './host.ts';
 
 const read = async (unit: string, files: Files = {}) => {

@@ -13,7 +13,7 @@ import { randomHex } from '../../adapters/os/clock.ts';
 import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import type { GuardConfig } from '../config.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import type { Reporter } from '../reporter.ts';
+import type { Reporter } from '../reporting/reporter.ts';
 import { requestPromise, type Peer } from './client.ts';
 import { parseAddress, type PeersConfig } from './config.ts';
 import { PeerServer } from './server.ts';

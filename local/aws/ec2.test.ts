@@ -1,6 +1,6 @@
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { afterEach, describe, expect, test } from 'vitest';
-import { Power } from '../../adapters/aws/power.ts';
+import { Power } from '../../adapters/aws/fencing/power.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';

@@ -1,6 +1,6 @@
 import { SNSClient } from '@aws-sdk/client-sns';
 import { afterAll, describe, expect, test } from 'vitest';
-import { Notify } from '../../adapters/aws/notify.ts';
+import { Notify } from '../../adapters/aws/messaging/notify.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { loadDeployment, type Deployment } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';

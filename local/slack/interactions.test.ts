@@ -7,7 +7,7 @@ import {
   secret,
   section,
   token,
-} from '../../test/support/slack-workspace.ts';
+} from '../../test/support/alerts/slack-workspace.ts';
 import { signRequest } from './signature.ts';
 
 let harness: WorkspaceHarness;

@@ -6,7 +6,7 @@ import {
   plain,
   section,
   token,
-} from '../../test/support/slack-workspace.ts';
+} from '../../test/support/alerts/slack-workspace.ts';
 
 let harness: WorkspaceHarness;
 const slackError = (error: string) => ({ ok: false, error });

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { actions, WorkspaceHarness, token } from '../../test/support/slack-workspace.ts';
+import { actions, WorkspaceHarness, token } from '../../test/support/alerts/slack-workspace.ts';
 
 const harness = new WorkspaceHarness();
 beforeAll(async () => {

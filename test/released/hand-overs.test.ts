@@ -7,7 +7,7 @@ import { handBack } from '../../guard/hand-over/hand-back.ts';
 import { handOver } from '../../guard/hand-over/hand-over.ts';
 import { readMarker } from '../../guard/hand-over/marker.ts';
 import { readRecord } from '../../guard/hand-over/record.ts';
-import { openFakeMachine } from '../support/fake-machine.ts';
+import { openFakeMachine } from '../support/guard/fake-machine.ts';
 import { storedHandOvers, unpackHandOver } from './hand-overs.ts';
 
 describe.each(storedHandOvers)('a hand-over of d2b13393: $chain, $stage', (stored) => {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseSlackRequest } from '../../core/slack/request.ts';
 import { FakeNode } from '../integration/documents/fake-node.ts';
-import { toFormBody, makeClickPayload, makeSubmission } from '../support/slack.ts';
+import { toFormBody, makeClickPayload, makeSubmission } from '../support/alerts/slack.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
 import { releases } from './tree.ts';
 

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { loadDefinition, type Definition } from '../../local/asl/definition.ts';
-import { functionNames, topic } from '../safety/sim/lambda.ts';
+import { functionNames, topic } from '../safety/sim/cloud/lambda.ts';
 import { simulate } from '../safety/sim/simulate.ts';
 import { getScenario } from '../safety/sim/scenarios.ts';
-import { swarmOptions } from '../safety/sim/swarm.ts';
-import { definition } from '../safety/sim/workflow.ts';
+import { swarmOptions } from '../safety/sim/faults/swarm.ts';
+import { definition } from '../safety/sim/cloud/workflow.ts';
 import { sampleFile } from './stored.ts';
 import { releases } from './tree.ts';
 
@@ -18,7 +18,7 @@ const running = vi.hoisted(() => ({
   definition: undefined as Definition | undefined,
   current: undefined as Definition | undefined,
 }));
-vi.mock(import('../safety/sim/workflow.ts'), async (original) => {
+vi.mock(import('../safety/sim/cloud/workflow.ts'), async (original) => {
   const now = await original();
   running.current = now.definition;
   return {

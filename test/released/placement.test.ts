@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { itemKeys, toStoredItem } from '../../adapters/aws/items.ts';
+import { itemKeys, toStoredItem } from '../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { makePlaced } from '../support/placement.ts';
 import { releasedTree } from './tree.ts';

@@ -1,13 +1,13 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { onTestFinished } from 'vitest';
-import { Keys } from '../../adapters/aws/keys.ts';
+import { Keys } from '../../adapters/aws/kms/keys.ts';
 import { buildProgram } from '../../cli/baton.ts';
 import type { Context } from '../../cli/shared/context.ts';
 import { createOutput } from '../../cli/shared/output.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { createTestContext } from '../support/cli-harness.ts';
+import { createTestContext } from '../support/cli/cli-harness.ts';
 
 /** The current command line, on the table of `useCli` and with a custody key from the samples. */
 

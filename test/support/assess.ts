@@ -1,4 +1,4 @@
-import type { AssessInput } from '../../core/failover/assess-input.ts';
+import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, run } from './core.ts';
 

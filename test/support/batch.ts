@@ -1,12 +1,12 @@
 import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import type { BatchState } from '../../core/failover/assess-listed.ts';
+import type { BatchState } from '../../core/failover/assess/assess-listed.ts';
 import {
   createBatch,
   listApprovers,
   type Batch,
   type ProposedMove,
-} from '../../core/failover/batch.ts';
+} from '../../core/failover/requests/batch.ts';
 import type { ApprovalRecord, Decision } from '../../core/safety/approval.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
 import { amber, birch, makeApproval, makeConfig, robin, t } from './core.ts';

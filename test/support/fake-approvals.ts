@@ -1,4 +1,4 @@
-import type { Approvals } from '../../adapters/aws/approvals.ts';
+import type { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import { BatonError } from '../../core/errors.ts';
 import { countDecision } from '../../core/approvals/count-decision.ts';
 import { withdrawnDeadlineMs } from '../../core/approvals/decision.ts';
@@ -32,7 +32,7 @@ export const createFakeApprovals = (
       if (!records.has(record.id)) records.set(record.id, record);
       return records.get(record.id)?.state === 'pending';
     },
-    // Races for the pointer are run in the simulator: test/safety/sim/on-call.slow.test.ts.
+    // Races for the pointer are run in the simulator: test/safety/sim/tests/on-call.slow.test.ts.
     setLatest: async () => true,
     close: async (record) => {
       if (records.get(record.id)?.version !== record.version) return false;

@@ -1,6 +1,6 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import type { Table } from '../../adapters/aws/items.ts';
-import { Table as SimulatedTable } from '../safety/sim/table.ts';
+import type { Table } from '../../adapters/aws/stores/items.ts';
+import { Table as SimulatedTable } from '../safety/sim/cloud/table.ts';
 
 /** The simulator's table behind a client that responds at once, for the items of duty health. */
 export const createFakeHealthTable = (mustBeUp: (service: string) => void): Table => {

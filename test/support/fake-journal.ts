@@ -1,4 +1,4 @@
-import type { Journal } from '../../adapters/aws/journal.ts';
+import type { Journal } from '../../adapters/aws/stores/journal.ts';
 import { type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { toReportRef, type ReportRef, type Silence } from '../../core/watch/holder-health.ts';

@@ -1,6 +1,6 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { Limits } from '../../adapters/aws/hourly-limit.ts';
-import { Table } from '../safety/sim/table.ts';
+import { Limits } from '../../adapters/aws/stores/hourly-limit.ts';
+import { Table } from '../safety/sim/cloud/table.ts';
 
 /** The hourly failover limit: the real adapter over an in-memory table. */
 

@@ -1,7 +1,7 @@
-import type { MachineRecords } from '../../adapters/aws/machine-records.ts';
-import type { FenceProgress } from '../../core/failover/fence-progress.ts';
-import type { PowerCut } from '../../core/failover/power-on.ts';
-import type { SharedPower } from '../../core/failover/shared-power.ts';
+import type { MachineRecords } from '../../adapters/aws/stores/machine-records.ts';
+import type { FenceProgress } from '../../core/failover/fencing/fence-progress.ts';
+import type { PowerCut } from '../../core/failover/fencing/power-on.ts';
+import type { SharedPower } from '../../core/failover/fencing/shared-power.ts';
 
 /** In-memory machine records of a validator that shares no machine. */
 export const createFakeMachines = (): MachineRecords => {

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { Approvals } from '../../adapters/aws/approvals.ts';
-import type { FullEvent } from '../../adapters/aws/workflow.ts';
+import { Approvals } from '../../adapters/aws/stores/approvals.ts';
+import type { FullEvent } from '../../adapters/aws/workflow/workflow.ts';
 import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { putPendingApproval } from './fake-approvals.ts';
-import { baton, client, dir, enrolled, executions, hub, records } from './cli-harness.ts';
+import { baton, client, dir, enrolled, executions, hub, records } from './cli/cli-harness.ts';
 import { alex, amber, birch, makeApproval, robin, run } from './core.ts';
 
 /** A successful switchover as the table and Step Functions record it, for the tests of bundles. */

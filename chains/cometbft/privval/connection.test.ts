@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { publicKey, dir, createSigner, useFolder } from '../../../test/support/privval.ts';
+import { publicKey, dir, createSigner, useFolder } from '../../../test/support/chains/privval.ts';
 import { NodeHealth } from '../node-health.ts';
 import { Connection } from './connection.ts';
 import { FrameReader } from './frames.ts';

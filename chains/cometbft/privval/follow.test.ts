@@ -8,7 +8,7 @@ import { amber, birch } from '../../../test/support/core.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
-import { createMemberSigner, dir, seed, useFolder } from '../../../test/support/privval.ts';
+import { createMemberSigner, dir, seed, useFolder } from '../../../test/support/chains/privval.ts';
 import type { MemberSigner } from './member-signer.ts';
 import type { Vote } from './read.ts';
 

@@ -18,7 +18,7 @@ import {
   seed,
   useFolder,
   vote,
-} from '../../../test/support/privval.ts';
+} from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
 import type { MemberSigner, MemberSignerOptions } from './member-signer.ts';

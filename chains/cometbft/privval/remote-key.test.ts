@@ -12,7 +12,7 @@ import {
   seed,
   useFolder,
   vote,
-} from '../../../test/support/privval.ts';
+} from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
 import { extensionBytes, signBytes } from './write.ts';

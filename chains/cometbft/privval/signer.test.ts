@@ -14,7 +14,7 @@ import {
   dir,
   createSigner,
   useFolder,
-} from '../../../test/support/privval.ts';
+} from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { Signer } from './signer.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { hex, nil, goZero, vote, proposal } from '../../../test/support/privval.ts';
+import { hex, nil, goZero, vote, proposal } from '../../../test/support/chains/privval.ts';
 import { FrameReader, maxFrameBytes } from './frames.ts';
 import { readRequest, type Vote } from './read.ts';
 import { delimited, extensionBytes, signBytes } from './write.ts';

@@ -6,7 +6,7 @@ import { formatDistress } from '../../../core/guard/distress.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { parseOwners } from '../../../adapters/os/socket-owner.ts';
-import { makeBeaconState, serveBeacon } from '../../../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../../test/support/chains/beacon.ts';
 import { amber, v } from '../../../test/support/core.ts';
 import {
   makeBlockRequest,
@@ -18,7 +18,7 @@ import {
   publicKeys,
   useEthereumFolder,
   makeVoteRequest,
-} from '../../../test/support/ethereum.ts';
+} from '../../../test/support/chains/ethereum.ts';
 import { StateFile } from '../../watermark-file.ts';
 import oracle from '../fixtures/roots.json' with { type: 'json' };
 import { parseNode } from '../config.ts';

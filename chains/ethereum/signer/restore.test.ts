@@ -11,7 +11,7 @@ import {
   publicKeys,
   useEthereumFolder,
   makeVoteRequest,
-} from '../../../test/support/ethereum.ts';
+} from '../../../test/support/chains/ethereum.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { node } from '../config.ts';
 import { loadBls } from './bls.ts';

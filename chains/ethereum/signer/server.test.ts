@@ -6,7 +6,7 @@ import {
   makeSelectionRequest,
   useEthereumFolder,
   makeVoteRequest,
-} from '../../../test/support/ethereum.ts';
+} from '../../../test/support/chains/ethereum.ts';
 import { serveSigner } from './server.ts';
 
 useEthereumFolder();

@@ -20,7 +20,7 @@ import {
   useEthereumFolder,
   makeVoteRequest,
   type TestVote,
-} from '../../../test/support/ethereum.ts';
+} from '../../../test/support/chains/ethereum.ts';
 import { findBundledBlst, loadBlstFile, loadBls } from './bls.ts';
 import type { EthereumSigner, BlsOutcome } from './signer.ts';
 

@@ -11,7 +11,7 @@ import {
   TestWatermarkStore,
   useEthereumFolder,
   makeVoteRequest,
-} from '../../../test/support/ethereum.ts';
+} from '../../../test/support/chains/ethereum.ts';
 import { HistoryStore, parseHistories, storeDisk as real, type StoreDisk } from './store.ts';
 
 /** The history on disk: the order of calls, what a crash leaves, and what stops the signer. */

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
-import { getKeyState } from '../../../core/failover/own-key.ts';
+import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import { fail, ok, type Diagnosis } from '../../doctor/finding.ts';
 import { requireSilence } from '../../shared/admission/silence.ts';
 import type { Context } from '../../shared/context.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { armor, Decrypter } from 'age-encryption';
 import * as z from 'zod';
-import type { Vault } from '../../../adapters/aws/vault.ts';
+import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { decodeText, readBytes, readTextFile } from '../../../adapters/os/text-file.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';

@@ -1,4 +1,4 @@
-import type { Vault } from '../../../adapters/aws/vault.ts';
+import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { getChain } from '../../../chains/registry.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';

@@ -1,4 +1,4 @@
-import { KeyClaims, type KeyClaim } from '../../../adapters/aws/key-claims.ts';
+import { KeyClaims, type KeyClaim } from '../../../adapters/aws/stores/key-claims.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';

@@ -7,13 +7,13 @@ import {
   getKeyState,
   type KeyObstacle,
   type NodeKeys,
-} from '../../../core/failover/own-key.ts';
+} from '../../../core/failover/readiness/own-key.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { endClaim } from '../../../core/safety/lease.ts';
 import { readLiveReports } from '../../../functions/queries/reports.ts';
 import type { Context } from '../context.ts';
 
-/** Applies the rule of core/failover/own-key.ts to the commands that can lead a key to a node. */
+/** Applies the rule of core/failover/readiness/own-key.ts to the commands that can lead a key to a node. */
 
 type Nodes = Pick<ValidatorConfig, 'id' | 'nodes'>;
 

@@ -1,5 +1,5 @@
-import { KeyClaims, type KeyClaim } from '../../../adapters/aws/key-claims.ts';
-import { isExported, type Retirement } from '../../../adapters/aws/past-configs.ts';
+import { KeyClaims, type KeyClaim } from '../../../adapters/aws/stores/key-claims.ts';
+import { isExported, type Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import { getChain } from '../../../chains/registry.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';

@@ -1,5 +1,5 @@
-import type { ThrowawayItems } from '../../../adapters/aws/throwaway-items.ts';
-import type { ThrowawayKeys } from '../../../adapters/aws/throwaway-keys.ts';
+import type { ThrowawayItems } from '../../../adapters/aws/stores/throwaway-items.ts';
+import type { ThrowawayKeys } from '../../../adapters/aws/kms/throwaway-keys.ts';
 import type { Deps } from '../../middleware/deps.ts';
 
 export type ExerciseNeed = 'clock' | 'randomHex' | 'records' | 'lease' | 'tableCheck' | 'workflow';

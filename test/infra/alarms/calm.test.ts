@@ -6,7 +6,7 @@ import {
   type MetricName,
   type PlainMetric,
 } from '../../../functions/middleware/metrics.ts';
-import { createFakeMetrics } from '../../support/fake-metrics.ts';
+import { createFakeMetrics } from '../../support/aws/fake-metrics.ts';
 import { documented, play } from './evaluator.ts';
 import { toFeed, formatStates, allAssumptions } from './run.ts';
 import { getAlarm, listAlarms, home } from './stack.ts';

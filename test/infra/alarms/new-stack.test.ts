@@ -4,7 +4,7 @@ import { dayMs, durationMs } from '../../../core/safety/time.ts';
 import { alertTest } from '../../../functions/drills/alert-test.ts';
 import { amber, makeConfig, makeLease, t } from '../../support/core.ts';
 import { never } from '../../support/deps.ts';
-import { WatchedStack } from '../../support/watched-stack.ts';
+import { WatchedStack } from '../../support/cli/watched-stack.ts';
 import { play } from './evaluator.ts';
 import { allAssumptions, toFeed } from './run.ts';
 import { home, listAlarms, type Stack, vantageStack } from './stack.ts';

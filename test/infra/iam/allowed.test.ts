@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { itemKeys } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import { nodeReport } from '../../../core/safety/report.ts';
 import { tableClaim } from '../../../core/safety/table-identity.ts';
 import { evaluateAccess } from './ask.ts';

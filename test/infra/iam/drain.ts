@@ -1,4 +1,4 @@
-import type { OnCall } from '../../safety/sim/clients.ts';
+import type { OnCall } from '../../safety/sim/cloud/clients.ts';
 import { planDrain, runDrain, sendRequest } from '../../safety/sim/drain-requests.ts';
 import { startFleet } from '../../safety/sim/fleet.ts';
 import { advance } from '../../safety/sim/unattended.ts';

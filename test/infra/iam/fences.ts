@@ -1,22 +1,22 @@
-import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
-import { itemKeys } from '../../../adapters/aws/items.ts';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
-import { SecretParameter } from '../../../adapters/aws/parameter.ts';
-import { Power } from '../../../adapters/aws/power.ts';
-import { PowerSightings } from '../../../adapters/aws/power-sightings.ts';
-import { createRecords } from '../../../adapters/aws/records.ts';
-import { Command } from '../../../adapters/aws/ssm-command.ts';
+import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
+import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
+import { SecretParameter } from '../../../adapters/aws/secrets/parameter.ts';
+import { Power } from '../../../adapters/aws/fencing/power.ts';
+import { PowerSightings } from '../../../adapters/aws/stores/power-sightings.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
+import { Command } from '../../../adapters/aws/fencing/ssm-command.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { fenceTest } from '../../../functions/drills/fence-test.ts';
 import { WebhookSwitch, webhookPowerSecret } from '../../../adapters/power/webhook.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import type { OnCall, Services } from '../../safety/sim/clients.ts';
-import { tableName } from '../../safety/sim/guard-run.ts';
+import type { OnCall, Services } from '../../safety/sim/cloud/clients.ts';
+import { tableName } from '../../safety/sim/node/guard-run.ts';
 import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
-import { noMetrics } from '../../support/fake-metrics.ts';
-import { PowerHook, secretOne } from '../../support/power-hook.ts';
-import { makeInspectOutput, noRemotePower } from '../../support/remote-power.ts';
+import { noMetrics } from '../../support/aws/fake-metrics.ts';
+import { PowerHook, secretOne } from '../../support/power/power-hook.ts';
+import { makeInspectOutput, noRemotePower } from '../../support/power/remote-power.ts';
 import { clientsOfFunction, storeItem } from './operators.ts';
 
 /**

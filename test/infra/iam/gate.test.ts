@@ -4,11 +4,11 @@ import {
   compileClosing,
   compileOpening,
   compileRaising,
-} from '../../../adapters/aws/arbiter.ts';
-import { toItem } from '../../../adapters/aws/items.ts';
+} from '../../../adapters/aws/stores/arbiter.ts';
+import { toItem } from '../../../adapters/aws/stores/items.ts';
 import { buildClaim } from '../../../core/safety/arbiter.ts';
-import type { Call } from '../../safety/sim/clients.ts';
-import { tableName } from '../../safety/sim/guard-run.ts';
+import type { Call } from '../../safety/sim/cloud/clients.ts';
+import { tableName } from '../../safety/sim/node/guard-run.ts';
 import { amber, attempt, v } from '../../support/core.ts';
 import { evaluateAccess, type Identity } from './ask.ts';
 import { signs } from './denied/gate.ts';

@@ -6,21 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { LambdaClient } from '@aws-sdk/client-lambda';
-import { AlertTests } from '../../../adapters/aws/alert-test.ts';
-import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { ApprovalsEndpoint } from '../../../adapters/aws/approvals-endpoint.ts';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { FenceTester } from '../../../adapters/aws/fence-tester.ts';
-import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
-import { LimitRecords } from '../../../adapters/aws/hourly-limit.ts';
-import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
-import { Keys } from '../../../adapters/aws/keys.ts';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
-import { MemberStore } from '../../../adapters/aws/members.ts';
-import { createRecords } from '../../../adapters/aws/records.ts';
-import { StackSecrets } from '../../../adapters/aws/secrets.ts';
-import { TableCheck } from '../../../adapters/aws/table.ts';
-import { Workflow } from '../../../adapters/aws/workflow.ts';
+import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
+import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
+import { ApprovalsEndpoint } from '../../../adapters/aws/workflow/approvals-endpoint.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
+import { FenceTester } from '../../../adapters/aws/fencing/fence-tester.ts';
+import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
+import { LimitRecords } from '../../../adapters/aws/stores/hourly-limit.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
+import { Keys } from '../../../adapters/aws/kms/keys.ts';
+import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
+import { MemberStore } from '../../../adapters/aws/stores/members.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
+import { StackSecrets } from '../../../adapters/aws/secrets/secrets.ts';
+import { TableCheck } from '../../../adapters/aws/stores/table.ts';
+import { Workflow } from '../../../adapters/aws/workflow/workflow.ts';
 import { unobservable } from '../../../chains/probe.ts';
 import { adoptTable } from '../../../cli/adopt-table/adopt-table.ts';
 import { alertTest } from '../../../cli/alert-test.ts';
@@ -43,7 +43,7 @@ import { retire } from '../../../cli/retire.ts';
 import { seal } from '../../../cli/seal/seal.ts';
 import { drain } from '../../../cli/drain/drain.ts';
 import { addDrain, noDrains } from '../../../core/drain/record.ts';
-import { createBatch } from '../../../core/failover/batch.ts';
+import { createBatch } from '../../../core/failover/requests/batch.ts';
 import { batchId, nodeId } from '../../../core/safety/ids.ts';
 import { status } from '../../../cli/status/status.ts';
 import { plan } from '../../../cli/plan/plan.ts';
@@ -58,13 +58,13 @@ import {
   observeServices,
   type OnCall,
   type Services,
-} from '../../safety/sim/clients.ts';
+} from '../../safety/sim/cloud/clients.ts';
 import { validator, seed } from '../../safety/sim/enrolment.ts';
-import { keyId, tableName } from '../../safety/sim/guard-run.ts';
-import { stateMachine, topic } from '../../safety/sim/lambda.ts';
+import { keyId, tableName } from '../../safety/sim/node/guard-run.ts';
+import { stateMachine, topic } from '../../safety/sim/cloud/lambda.ts';
 import { createRequestsAs } from '../../safety/sim/operators.ts';
 import { getScenario } from '../../safety/sim/scenarios.ts';
-import { namedError, connected, type Wire } from '../../safety/sim/network.ts';
+import { namedError, connected, type Wire } from '../../safety/sim/cloud/network.ts';
 import { World } from '../../safety/sim/world.ts';
 import {
   alex,

@@ -1,5 +1,5 @@
-import { itemKeys } from '../../../adapters/aws/items.ts';
-import type { OnCall } from '../../safety/sim/clients.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
+import type { OnCall } from '../../safety/sim/cloud/clients.ts';
 import { listHolders, startFleet } from '../../safety/sim/fleet.ts';
 import { Neighbour, neighbourId } from '../../safety/sim/neighbour.ts';
 import { advance, startUnattended } from '../../safety/sim/unattended.ts';

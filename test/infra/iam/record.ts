@@ -1,13 +1,13 @@
-import { itemKeys } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { suspectAfter } from '../../safety/sim/breaker.ts';
-import { keysIn, type Call, type OnCall } from '../../safety/sim/clients.ts';
-import { functionNames } from '../../safety/sim/lambda.ts';
+import { keysIn, type Call, type OnCall } from '../../safety/sim/cloud/clients.ts';
+import { functionNames } from '../../safety/sim/cloud/lambda.ts';
 import { simulate } from '../../safety/sim/simulate.ts';
 import { concurrentRequests, runWithoutRepair } from '../../safety/sim/on-call.ts';
 import { startFleet, type FleetNode } from '../../safety/sim/fleet.ts';
 import { getScenario, scenarios } from '../../safety/sim/scenarios.ts';
-import { swarmOptions } from '../../safety/sim/swarm.ts';
+import { swarmOptions } from '../../safety/sim/faults/swarm.ts';
 import { advance, runUnattended } from '../../safety/sim/unattended.ts';
 import { World } from '../../safety/sim/world.ts';
 import { amber, makeApproval } from '../../support/core.ts';

@@ -1,22 +1,22 @@
-import { AlertTests } from '../../../adapters/aws/alert-test.ts';
-import { Notify } from '../../../adapters/aws/notify.ts';
-import { Outbox } from '../../../adapters/aws/outbox.ts';
-import { SecretParameter } from '../../../adapters/aws/parameter.ts';
-import { createRecords } from '../../../adapters/aws/records.ts';
-import { RelayLog } from '../../../adapters/aws/relay-log.ts';
-import { TableCheck } from '../../../adapters/aws/table.ts';
+import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
+import { Notify } from '../../../adapters/aws/messaging/notify.ts';
+import { Outbox } from '../../../adapters/aws/stores/outbox.ts';
+import { SecretParameter } from '../../../adapters/aws/secrets/parameter.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
+import { RelayLog } from '../../../adapters/aws/stores/relay-log.ts';
+import { TableCheck } from '../../../adapters/aws/stores/table.ts';
 import { alertTest } from '../../../functions/drills/alert-test.ts';
 import { relay } from '../../../functions/operators/relay.ts';
 import { relaySettings } from '../../../adapters/alerts/index.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import { createClients, type OnCall, type Services } from '../../safety/sim/clients.ts';
-import { tableName } from '../../safety/sim/guard-run.ts';
-import { topic } from '../../safety/sim/lambda.ts';
+import { createClients, type OnCall, type Services } from '../../safety/sim/cloud/clients.ts';
+import { tableName } from '../../safety/sim/node/guard-run.ts';
+import { topic } from '../../safety/sim/cloud/lambda.ts';
 import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
-import { noMetrics } from '../../support/fake-metrics.ts';
-import { Receivers } from '../../support/relay.ts';
-import { makeSnsMessage } from '../../support/sns.ts';
+import { noMetrics } from '../../support/aws/fake-metrics.ts';
+import { Receivers } from '../../support/alerts/relay.ts';
+import { makeSnsMessage } from '../../support/aws/sns.ts';
 import { directWire, nobody, clientsOfFunction } from './operators.ts';
 
 /**

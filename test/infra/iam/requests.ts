@@ -1,5 +1,5 @@
-import { keysIn, type Call, type Input } from '../../safety/sim/clients.ts';
-import { keyId, tableName } from '../../safety/sim/guard-run.ts';
+import { keysIn, type Call, type Input } from '../../safety/sim/cloud/clients.ts';
+import { keyId, tableName } from '../../safety/sim/node/guard-run.ts';
 import type { Context, AccessRequest, Identity } from './ask.ts';
 import { account, type Stack } from './stack.ts';
 

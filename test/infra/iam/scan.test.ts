@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { tableName } from '../../safety/sim/guard-run.ts';
+import { tableName } from '../../safety/sim/node/guard-run.ts';
 import { evaluateAccess } from './ask.ts';
 import { toAccessRequests } from './requests.ts';
 import { resolveStack } from './stack.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { aliasedFunctions } from '../../../adapters/aws/stable-alias.ts';
+import { aliasedFunctions } from '../../../adapters/aws/deployment/stable-alias.ts';
 import { evaluateAccess, type Context, type Identity } from './ask.ts';
 import { vaulted } from './denied/names.ts';
 import { machineContext, buildSession, stacksFor, combineStacks } from './other-stacks.ts';

@@ -1,13 +1,13 @@
-import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
-import { Notify } from '../../../adapters/aws/notify.ts';
-import { Outbox } from '../../../adapters/aws/outbox.ts';
-import { createRecords } from '../../../adapters/aws/records.ts';
-import { Slack } from '../../../adapters/aws/slack.ts';
-import { SlackParameter } from '../../../adapters/aws/slack-settings.ts';
-import { SlackThreads } from '../../../adapters/aws/slack-threads.ts';
-import { DecisionSender, TaskCanceller } from '../../../adapters/aws/task-tokens.ts';
-import { Workflow } from '../../../adapters/aws/workflow.ts';
+import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
+import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
+import { Notify } from '../../../adapters/aws/messaging/notify.ts';
+import { Outbox } from '../../../adapters/aws/stores/outbox.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
+import { Slack } from '../../../adapters/aws/messaging/slack.ts';
+import { SlackParameter } from '../../../adapters/aws/secrets/slack-settings.ts';
+import { SlackThreads } from '../../../adapters/aws/stores/slack-threads.ts';
+import { DecisionSender, TaskCanceller } from '../../../adapters/aws/workflow/task-tokens.ts';
+import { Workflow } from '../../../adapters/aws/workflow/workflow.ts';
 import { chains } from '../../../chains/index.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
@@ -16,14 +16,14 @@ import { requestApproval } from '../../../functions/failover/request-approval.ts
 import { announce } from '../../../functions/operators/announce.ts';
 import { parseEvent, slack } from '../../../functions/operators/slack.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import type { OnCall, Services } from '../../safety/sim/clients.ts';
+import type { OnCall, Services } from '../../safety/sim/cloud/clients.ts';
 import { validator } from '../../safety/sim/enrolment.ts';
-import { tableName } from '../../safety/sim/guard-run.ts';
-import { stateMachine, topic } from '../../safety/sim/lambda.ts';
+import { tableName } from '../../safety/sim/node/guard-run.ts';
+import { stateMachine, topic } from '../../safety/sim/cloud/lambda.ts';
 import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { amber, birch, robin, run, t } from '../../support/core.ts';
-import { noMetrics } from '../../support/fake-metrics.ts';
+import { noMetrics } from '../../support/aws/fake-metrics.ts';
 import {
   botToken,
   channel,
@@ -33,7 +33,7 @@ import {
   signingSecret,
   FakeSlack,
   team,
-} from '../../support/slack.ts';
+} from '../../support/alerts/slack.ts';
 import { clientsOfFunction } from './operators.ts';
 
 /** Requests and gives an approval in Slack, against the simulated services and a fake Slack. */

@@ -1,11 +1,11 @@
-import { resolveFromParameters } from '../../../adapters/aws/vantage-secrets.ts';
+import { resolveFromParameters } from '../../../adapters/aws/secrets/vantage-secrets.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import {
   createClients,
   observeServices,
   type OnCall,
   type Services,
-} from '../../safety/sim/clients.ts';
+} from '../../safety/sim/cloud/clients.ts';
 import { clientsOfFunction, directWire, nobody } from './operators.ts';
 
 /** Reads a vantage's secret as each function that probes, and as each operator. */

@@ -9,7 +9,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { cliJson } from '../../../cli/json/index.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
-import { PlainCometbft } from '../../support/plain-cometbft.ts';
+import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';
 import type { Shell } from './installed.ts';
 
 /** What every installation must be able to do, on every version of Node. */

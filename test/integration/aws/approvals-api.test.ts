@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ApprovalsEndpoint } from '../../../adapters/aws/approvals-endpoint.ts';
+import { ApprovalsEndpoint } from '../../../adapters/aws/workflow/approvals-endpoint.ts';
 import type { DecisionRequest } from '../../../core/approvals/decision.ts';
 import { epochMs, type Clock } from '../../../core/safety/time.ts';
 import { answer as contract } from '../../../functions/contract.ts';
@@ -18,7 +18,7 @@ import type { InvokeResult } from '../../../local/lambda/pool.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { alex, makeApproval, sam, v } from '../../support/core.ts';
 import { toFactories, FakeWorld } from '../../support/deps.ts';
-import { computeAuthorization } from '../../support/sigv4.ts';
+import { computeAuthorization } from '../../support/aws/sigv4.ts';
 
 /** The client, the gateway that verifies its signature, and the real handler behind the gateway. */
 

@@ -9,8 +9,8 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { createPublicKey, verify } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { KmsKey } from '../../../adapters/aws/kms-key.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
+import { KmsKey } from '../../../adapters/aws/kms/kms-key.ts';
 import { CometbftMemberDriver } from '../../../chains/cometbft/member-driver.ts';
 import type { ConnectionOptions } from '../../../chains/cometbft/privval/connection.ts';
 import type { Vote } from '../../../chains/cometbft/privval/read.ts';
@@ -18,7 +18,7 @@ import { signBytes } from '../../../chains/cometbft/privval/write.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { kmsKeyArn, type KmsKeyArn } from '../../../core/config/kms-key.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import { createMemberKeyOpener } from '../../../guard/member-key.ts';
+import { createMemberKeyOpener } from '../../../guard/member/member-key.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { LocalSigning } from '../../../local/aws/kms-signing.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../../local/aws/server.ts';
@@ -26,7 +26,7 @@ import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, birch, cedar, v } from '../../support/core.ts';
-import { block, dir, useFolder, vote } from '../../support/privval.ts';
+import { block, dir, useFolder, vote } from '../../support/chains/privval.ts';
 
 /**
  * Three members sign with a key held in KMS, through the real SDK client and a fake KMS that

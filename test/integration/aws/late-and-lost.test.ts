@@ -1,7 +1,7 @@
 import type { SFNClient } from '@aws-sdk/client-sfn';
 import { expect, test } from 'vitest';
-import { RelayLog } from '../../../adapters/aws/relay-log.ts';
-import { DecisionSender } from '../../../adapters/aws/task-tokens.ts';
+import { RelayLog } from '../../../adapters/aws/stores/relay-log.ts';
+import { DecisionSender } from '../../../adapters/aws/workflow/task-tokens.ts';
 import { parseSlackRequest } from '../../../core/slack/request.ts';
 import { toAlert } from '../../../adapters/alerts/alert.ts';
 import {
@@ -9,9 +9,9 @@ import {
   listPosts,
   invokeAnnounce,
   makeWaitingWorld,
-} from '../../support/announce-fixtures.ts';
-import { client, useCli } from '../../support/cli-harness.ts';
-import { toFormBody, makeClickPayload } from '../../support/slack.ts';
+} from '../../support/alerts/announce-fixtures.ts';
+import { client, useCli } from '../../support/cli/cli-harness.ts';
+import { toFormBody, makeClickPayload } from '../../support/alerts/slack.ts';
 
 /** Messages between Baton and other services that arrive late, twice or never. */
 

@@ -10,7 +10,7 @@ import { startAwsServer } from '../../../local/aws/server.ts';
 import { localSts } from '../../../local/aws/sts-sns.ts';
 import { localCloudFormation } from '../../../local/aws/stack.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { noMetrics } from '../../support/fake-metrics.ts';
+import { noMetrics } from '../../support/aws/fake-metrics.ts';
 
 /** From the command line, through the gateway's signature check, to the function. */
 

@@ -11,9 +11,9 @@ import {
   signingSecret,
   makeSubmission,
   team,
-} from '../../support/slack.ts';
-import { SlackGateway, type RawRequest } from '../../support/slack-gateway.ts';
-import { makeBaselines } from '../../support/stop-signing.ts';
+} from '../../support/alerts/slack.ts';
+import { SlackGateway, type RawRequest } from '../../support/alerts/slack-gateway.ts';
+import { makeBaselines } from '../../support/cli/stop-signing.ts';
 
 /**
  * Anyone who knows the endpoint's URL can send anything to it. These tests check the response, and

@@ -15,9 +15,9 @@ import {
   makeSubmission,
   team,
   type View,
-} from '../../support/slack.ts';
-import { SlackGateway } from '../../support/slack-gateway.ts';
-import { makeBaselines } from '../../support/stop-signing.ts';
+} from '../../support/alerts/slack.ts';
+import { SlackGateway } from '../../support/alerts/slack-gateway.ts';
+import { makeBaselines } from '../../support/cli/stop-signing.ts';
 
 /**
  * An approval in Slack from start to end: the request, decisions by button, dialog or command line,

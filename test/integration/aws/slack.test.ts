@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Slack } from '../../../adapters/aws/slack.ts';
-import { SlackParameter } from '../../../adapters/aws/slack-settings.ts';
+import { Slack } from '../../../adapters/aws/messaging/slack.ts';
+import { SlackParameter } from '../../../adapters/aws/secrets/slack-settings.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import { slack as contract } from '../../../functions/contract.ts';
@@ -20,7 +20,7 @@ import {
   signingSecret,
   FakeSlack,
   team,
-} from '../../support/slack.ts';
+} from '../../support/alerts/slack.ts';
 
 /**
  * A fake Slack, the gateway, the real functions and the real client: from the approval request to

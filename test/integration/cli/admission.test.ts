@@ -1,8 +1,8 @@
 import { DeleteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
-import { KeyClaims } from '../../../adapters/aws/key-claims.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
+import { KeyClaims } from '../../../adapters/aws/stores/key-claims.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { listKeys } from '../../../cli/shared/admission/keys.ts';
 import { apply } from '../../../cli/apply/apply.ts';
@@ -19,7 +19,7 @@ import {
   run,
   runGuard,
   sealKey,
-} from '../../support/admission-harness.ts';
+} from '../../support/cli/admission-harness.ts';
 import {
   alive,
   client,
@@ -32,7 +32,7 @@ import {
   statement,
   text,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import {
   amber,
   birch,

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { TableCheck } from '../../../adapters/aws/table.ts';
+import { TableCheck } from '../../../adapters/aws/stores/table.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
-import { chainSignedBy } from '../../support/admission-harness.ts';
+import { chainSignedBy } from '../../support/cli/admission-harness.ts';
 import {
   baton,
   client,
@@ -18,7 +18,7 @@ import {
   typed,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, makeReport, t } from '../../support/core.ts';
 
 useCli();

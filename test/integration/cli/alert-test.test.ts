@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { AlertTests } from '../../../adapters/aws/alert-test.ts';
+import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
 import {
   baton,
   client,
@@ -10,7 +10,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { alex, robin } from '../../support/core.ts';
 
 useCli();

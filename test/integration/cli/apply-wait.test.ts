@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { rmSync } from 'node:fs';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
+import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
 import { toAddress } from '../../../chains/cometbft/identity.ts';
 import { chains } from '../../../chains/index.ts';
 import { apply } from '../../../cli/apply/apply.ts';
@@ -19,8 +19,8 @@ import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { epochMs, monotonicMs } from '../../../core/safety/time.ts';
 import { getHeight } from '../../../core/safety/watermark.ts';
-import * as cli from '../../support/cli-harness.ts';
-import { makeCommit, makeStatus } from '../../support/cometbft-rpc.ts';
+import * as cli from '../../support/cli/cli-harness.ts';
+import { makeCommit, makeStatus } from '../../support/chains/cometbft-rpc.ts';
 import * as core from '../../support/core.ts';
 
 /** `apply --wait` against a CometBFT RPC with a block every 6 s, on a clock that never waits. */

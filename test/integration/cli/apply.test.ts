@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
+import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
 import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
@@ -24,9 +24,9 @@ import {
   seal,
   applyAttested,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, makeConfig, robin, yaml, hubKey, type Change } from '../../support/core.ts';
-import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
+import { pbkdf2Keystore, vector } from '../../support/chains/keystore.ts';
 
 useCli();
 const lease = () => leases().read(hub);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { Approvals } from '../../../adapters/aws/approvals.ts';
-import type { BatchKind } from '../../../core/failover/batch.ts';
+import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
+import type { BatchKind } from '../../../core/failover/requests/batch.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { describeBatch } from '../../../core/view/batch.ts';
 import { makeBatch, makeBatchApproval, proposeMove } from '../../support/batch.ts';
@@ -15,7 +15,7 @@ import {
   set,
   text,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { alex, amber, birch, makeConfig } from '../../support/core.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Approvals } from '../../../adapters/aws/approvals.ts';
+import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
@@ -20,7 +20,7 @@ import {
   useCli,
   executions,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import {
   alex,
   amber,
@@ -31,7 +31,7 @@ import {
   run,
   sam,
 } from '../../support/core.ts';
-import { makeBaselines } from '../../support/stop-signing.ts';
+import { makeBaselines } from '../../support/cli/stop-signing.ts';
 
 useCli();
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { Limits } from '../../../adapters/aws/hourly-limit.ts';
-import { toItem } from '../../../adapters/aws/items.ts';
+import { Limits } from '../../../adapters/aws/stores/hourly-limit.ts';
+import { toItem } from '../../../adapters/aws/stores/items.ts';
 import { failoverName } from '../../../core/failover/execution-names.ts';
 import {
   baton,
@@ -17,7 +17,7 @@ import {
   printedJson,
   useCli,
   set,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { fencing, robin, t } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 

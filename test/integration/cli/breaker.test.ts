@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { toItem } from '../../../adapters/aws/items.ts';
+import { toItem } from '../../../adapters/aws/stores/items.ts';
 import {
   baton,
   client,
@@ -13,7 +13,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { robin } from '../../support/core.ts';
 
 useCli();

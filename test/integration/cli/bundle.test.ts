@@ -17,7 +17,7 @@ import {
   useCli,
   leases,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { alex, amber, birch, proof, robin, t } from '../../support/core.ts';
 import {
   atMs,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import * as cli from '../../support/cli-harness.ts';
+import * as cli from '../../support/cli/cli-harness.ts';
 import { amber, hubKey } from '../../support/core.ts';
 
 /** Only the enrolment's watermark binds the nodes that never saw the old client's record. */

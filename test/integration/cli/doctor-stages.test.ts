@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
+import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
 import type { Finding } from '../../../cli/doctor/finding.ts';
 import { BatonError } from '../../../core/errors.ts';
 import {
@@ -25,7 +25,7 @@ import {
   text,
   useCli,
   writeValidators,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import {
   amber,
   birch,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { AlertTests } from '../../../adapters/aws/alert-test.ts';
-import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
+import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
 import type { Finding } from '../../../cli/doctor/finding.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { takeTerm } from '../../../core/safety/lease.ts';
@@ -19,7 +19,7 @@ import {
   useCli,
   parameters,
   leases,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, attempt, birch, makeReport, robin, run } from '../../support/core.ts';
 
 useCli();

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { RouteMissing } from '../../../adapters/aws/approvals-endpoint.ts';
-import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
+import { RouteMissing } from '../../../adapters/aws/workflow/approvals-endpoint.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { drain } from '../../../cli/drain/drain.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import type { Context } from '../../../cli/shared/context.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { operatorRequest } from '../../../core/failover/request.ts';
+import { operatorRequest } from '../../../core/failover/requests/request.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { parseBody } from '../../../functions/middleware/http.ts';
 import {
@@ -23,7 +23,7 @@ import {
   started,
   text,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, cedar, makeReport, robin } from '../../support/core.ts';
 import {
   endList,
@@ -38,7 +38,7 @@ import {
   requestApproval,
   settleMoves,
   startAllWaves,
-} from '../../support/drain-harness.ts';
+} from '../../support/cli/drain-harness.ts';
 
 /** `baton drain` against a table. The tests write what Watch and the executions would. */
 

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Approvals } from '../../../adapters/aws/approvals.ts';
+import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../../core/safety/lease.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
@@ -22,7 +22,7 @@ import {
   useCli,
   leases,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import {
   amber,
   attempt,

@@ -10,9 +10,9 @@ import { fillSamconfig } from '../../../cli/eject/samconfig.ts';
 import { parseDeployTarget } from '../../../cli/shared/samconfig.ts';
 import { readFleet } from '../../../cli/watch/fleet.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
-import { fakeLookup, hubChain, scriptedTerminal } from '../../support/init.ts';
+import { fakeLookup, hubChain, scriptedTerminal } from '../../support/cli/init.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
-import { PlainCometbft } from '../../support/plain-cometbft.ts';
+import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';
 import { runInShell } from '../accounts/terminal.ts';
 
 const { address = '', publicKey } = hubChain.members[0] ?? {};

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { endLease } from '../../../cli/shared/end-lease.ts';
 import { fenceByCommand } from '../../../cli/node/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
@@ -13,7 +13,7 @@ import {
   readLease,
   run,
   runGuard,
-} from '../../support/admission-harness.ts';
+} from '../../support/cli/admission-harness.ts';
 import {
   alive,
   client,
@@ -23,7 +23,7 @@ import {
   set,
   text,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import {
   alex,
   amber,

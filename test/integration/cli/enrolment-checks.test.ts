@@ -18,14 +18,14 @@ import {
   arbiter,
   writeValidators,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, yaml, hubKey } from '../../support/core.ts';
 import {
   newNodeArgs,
   loseAmber,
   expectNothingStarted,
   recover,
-} from '../../support/recover-harness.ts';
+} from '../../support/cli/recover-harness.ts';
 
 /**
  * The operator's statement, imported sign states and chain changes, checked against what the chain

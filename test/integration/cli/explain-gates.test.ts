@@ -13,7 +13,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, makeReport, robin } from '../../support/core.ts';
 
 useCli();

@@ -11,7 +11,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, makeConfig, robin } from '../../support/core.ts';
 
 useCli();

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { KMSClient } from '@aws-sdk/client-kms';
 import { expect, onTestFinished, test } from 'vitest';
-import { itemKeys } from '../../../adapters/aws/items.ts';
-import { Keys } from '../../../adapters/aws/keys.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
+import { Keys } from '../../../adapters/aws/kms/keys.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
 import type { Sealed } from '../../../core/safety/lease.ts';
@@ -18,7 +18,7 @@ import {
   readLease,
   run,
   runGuard,
-} from '../../support/admission-harness.ts';
+} from '../../support/cli/admission-harness.ts';
 import {
   alive,
   client,
@@ -31,7 +31,7 @@ import {
   set,
   statement,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, hubKey } from '../../support/core.ts';
 
 useCli();

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { chainSignedBy } from '../../support/admission-harness.ts';
+import { chainSignedBy } from '../../support/cli/admission-harness.ts';
 import {
   alive,
   baton,
@@ -10,7 +10,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch } from '../../support/core.ts';
 
 useCli();

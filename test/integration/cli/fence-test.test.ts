@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
+import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
 import {
   buildFenceTestRecord,
   listRequiredFences,
@@ -15,7 +15,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { makeConfig, robin } from '../../support/core.ts';
 
 useCli();

@@ -1,6 +1,6 @@
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
-import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
 import { toOneLine, toPrintableJson } from '../../../core/safety/text.ts';
 import { executionInput } from '../../../functions/contract.ts';
 import {
@@ -12,7 +12,7 @@ import {
   notices,
   text,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { birch, makeReport } from '../../support/core.ts';
 
 /**

@@ -7,11 +7,11 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { Keys } from '../../../adapters/aws/keys.ts';
-import { MemberStore } from '../../../adapters/aws/members.ts';
-import { createRecords } from '../../../adapters/aws/records.ts';
-import { TableCheck } from '../../../adapters/aws/table.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
+import { Keys } from '../../../adapters/aws/kms/keys.ts';
+import { MemberStore } from '../../../adapters/aws/stores/members.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
+import { TableCheck } from '../../../adapters/aws/stores/table.ts';
 import { Recorder } from '../../../bench/gate/recorder.ts';
 import { delimited } from '../../../chains/cometbft/privval/write.ts';
 import { adoptTable } from '../../../cli/adopt-table/adopt-table.ts';
@@ -39,8 +39,8 @@ import {
   statement,
   useCli,
   writeValidators,
-} from '../../support/cli-harness.ts';
-import { makeStatus } from '../../support/cometbft-rpc.ts';
+} from '../../support/cli/cli-harness.ts';
+import { makeStatus } from '../../support/chains/cometbft-rpc.ts';
 import { amber, birch, hubKey } from '../../support/core.ts';
 
 /**

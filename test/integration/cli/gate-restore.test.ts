@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { MemberStore } from '../../../adapters/aws/members.ts';
-import { TableCheck } from '../../../adapters/aws/table.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
+import { MemberStore } from '../../../adapters/aws/stores/members.ts';
+import { TableCheck } from '../../../adapters/aws/stores/table.ts';
 import { planRaise } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { estimateWatermark } from '../../../core/safety/watermark.ts';
-import { chainSignedBy } from '../../support/admission-harness.ts';
+import { chainSignedBy } from '../../support/cli/admission-harness.ts';
 import {
   baton,
   client,
@@ -21,7 +21,7 @@ import {
   typed,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, attempt, birch, makeReport } from '../../support/core.ts';
 
 /** Commands for an active-active validator in a restored table. */

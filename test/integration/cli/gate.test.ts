@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { MemberStore } from '../../../adapters/aws/members.ts';
+import { MemberStore } from '../../../adapters/aws/stores/members.ts';
 import { buildClaim } from '../../../core/safety/arbiter.ts';
 import {
   baton,
@@ -20,7 +20,7 @@ import {
   writeValidators,
   applyAttested,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, makeReport, robin, t, yaml } from '../../support/core.ts';
 
 /** Commands for an active-active validator. */

@@ -11,7 +11,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';
 import { amber, birch } from '../../support/core.ts';
-import { answeringTerminal, fakeLookup, hubChain } from '../../support/init.ts';
+import { answeringTerminal, fakeLookup, hubChain } from '../../support/cli/init.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { networks } from '../../system/watch/networks.ts';
 

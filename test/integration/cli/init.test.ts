@@ -14,10 +14,10 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, yaml } from '../../support/core.ts';
-import { cedar } from '../../support/init.ts';
-import { savedForms } from '../../support/saved-forms.ts';
+import { cedar } from '../../support/cli/init.ts';
+import { savedForms } from '../../support/cli/saved-forms.ts';
 
 useCli();
 

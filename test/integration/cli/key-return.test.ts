@@ -15,8 +15,8 @@ import {
   readLease,
   run,
   runGuard,
-} from '../../support/admission-harness.ts';
-import { makeBeaconState, serveBeacon, slotsPerEpoch } from '../../support/beacon.ts';
+} from '../../support/cli/admission-harness.ts';
+import { makeBeaconState, serveBeacon, slotsPerEpoch } from '../../support/chains/beacon.ts';
 import {
   createTestContext,
   dynamo,
@@ -26,9 +26,9 @@ import {
   text,
   typed,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { alex, amber, birch, hubKey, makeConfig, makeReport, proof } from '../../support/core.ts';
-import { chainRoot } from '../../support/ethereum.ts';
+import { chainRoot } from '../../support/chains/ethereum.ts';
 
 /** A key that may sign outside Baton: on one of its nodes, or anywhere else. */
 

@@ -18,9 +18,9 @@ import {
   seal,
   applyAttested,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, cedar, robin, makeKeyFromSeed } from '../../support/core.ts';
-import { publicKey, seed } from '../../support/privval.ts';
+import { publicKey, seed } from '../../support/chains/privval.ts';
 
 /** Commands for an active-active validator whose key is in KMS. */
 

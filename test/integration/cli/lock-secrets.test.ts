@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import * as z from 'zod';
-import { SecretParameter } from '../../../adapters/aws/parameter.ts';
+import { SecretParameter } from '../../../adapters/aws/secrets/parameter.ts';
 import {
   baton,
   batonText,
@@ -8,8 +8,8 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-harness.ts';
-import { ParameterStore, stackKey, stackKeyId } from '../../support/parameter-store.ts';
+} from '../../support/cli/cli-harness.ts';
+import { ParameterStore, stackKey, stackKeyId } from '../../support/aws/parameter-store.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 useCli();

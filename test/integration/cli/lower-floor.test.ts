@@ -7,7 +7,7 @@ import {
   printedJson,
   typed,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { robin } from '../../support/core.ts';
 
 useCli();

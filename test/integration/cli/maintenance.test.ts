@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { removeFromConfig } from '../../../cli/node/remove.ts';
 import { chooseNodes, dropEntry, type NodeEntry, writeField } from '../../../cli/node/entries.ts';
 import { findHealthProblem } from '../../../cli/upgrade/actions.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
-import { chainSignedBy } from '../../support/admission-harness.ts';
+import { chainSignedBy } from '../../support/cli/admission-harness.ts';
 import {
   alive,
   baton,
@@ -22,7 +22,7 @@ import {
   useCli,
   writeValidators,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, fencing, yaml } from '../../support/core.ts';
 
 useCli();

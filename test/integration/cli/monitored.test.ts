@@ -25,7 +25,7 @@ import {
   text,
   useCli,
   writeValidators,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, hubKey, makeConfig, yaml } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 

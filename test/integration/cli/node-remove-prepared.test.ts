@@ -13,7 +13,7 @@ import {
   records,
   useCli,
   writeValidators,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, makeReport, type Change } from '../../support/core.ts';
 
 /** `baton node remove` in the Prepare stage. On amber, the validator signs with its own key. */

@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
-import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { pause } from '../../../cli/pause.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
-import type { Pause } from '../../../core/failover/pause.ts';
+import type { Pause } from '../../../core/failover/limits/pause.ts';
 import { nodeId, validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
 import {
   baton,
@@ -15,7 +15,7 @@ import {
   records,
   text,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { makeConfig } from '../../support/core.ts';
 
 useCli();

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { itemKeys } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { reservationMs } from '../../../core/failover/capacity.ts';
+import { reservationMs } from '../../../core/failover/placement/capacity.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import type { BatchId, NodeId } from '../../../core/safety/ids.ts';
 import { enrol, takeTerm, type Lease } from '../../../core/safety/lease.ts';
@@ -26,7 +26,7 @@ import {
   text,
   useCli,
   writeValidators,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import {
   amber,
   attempt,

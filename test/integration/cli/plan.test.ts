@@ -16,7 +16,7 @@ import {
   writeValidators,
   applyAttested,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import {
   attempt,
   birch,

@@ -17,7 +17,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { alex, birch, cedar, robin } from '../../support/core.ts';
 
 useCli();

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import type { Finding } from '../../../cli/doctor/finding.ts';
 import {
   baton,
@@ -13,7 +13,7 @@ import {
   started,
   text,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, cedar } from '../../support/core.ts';
 import {
   endList,
@@ -26,7 +26,7 @@ import {
   requestApproval,
   settleMoves,
   startAllWaves,
-} from '../../support/drain-harness.ts';
+} from '../../support/cli/drain-harness.ts';
 
 /** `baton switchover --preferred`, and what `status` and `doctor` show of drains and preferred nodes. */
 

@@ -23,7 +23,7 @@ import {
   text,
   useCli,
   writeValidators,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, hubKey, makeConfig, makeKeyFromSeed, yaml } from '../../support/core.ts';
 
 /** The Prepare stage in the commands: a validator with nodes, but without a key or a lease. */

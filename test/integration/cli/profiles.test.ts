@@ -23,7 +23,7 @@ import { localSts } from '../../../local/aws/sts-sns.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { People, readBlocks } from '../../infra/iam/people.ts';
 import { resolveStack } from '../../infra/iam/stack.ts';
-import { createHealthyStack } from '../../support/healthy-stack.ts';
+import { createHealthyStack } from '../../support/cli/healthy-stack.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { setUpProfiles } from '../accounts/profiles.ts';
 import { runInShell } from '../accounts/terminal.ts';

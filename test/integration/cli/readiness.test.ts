@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Finding } from '../../../cli/doctor/finding.ts';
 import { exitCodes } from '../../../cli/shared/exit-codes.ts';
 import { enrol } from '../../../core/safety/lease.ts';
-import * as cli from '../../support/cli-harness.ts';
+import * as cli from '../../support/cli/cli-harness.ts';
 import {
   amber,
   attempt,

@@ -14,7 +14,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, attempt, birch, cedar, proof, run } from '../../support/core.ts';
 import {
   withAmber,
@@ -27,7 +27,7 @@ import {
   expectNothingStarted,
   path,
   recover,
-} from '../../support/recover-harness.ts';
+} from '../../support/cli/recover-harness.ts';
 
 /**
  * `baton recover` once the new machine is configured: when it starts a failover, when it refuses,

@@ -16,7 +16,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { amber, birch, cedar, robin, yaml } from '../../support/core.ts';
 import {
   withOnlyAmber,
@@ -28,7 +28,7 @@ import {
   roleSession,
   principal,
   recover,
-} from '../../support/recover-harness.ts';
+} from '../../support/cli/recover-harness.ts';
 
 /** `baton recover` with one operator, with separate roles, and with nodes that it must not add. */
 

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { WorkflowEvent } from '../../../adapters/aws/workflow.ts';
+import type { WorkflowEvent } from '../../../adapters/aws/workflow/workflow.ts';
 import {
   computeFigures,
   recoveryMs,
@@ -22,7 +22,7 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 useCli();

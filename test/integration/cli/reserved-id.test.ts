@@ -8,7 +8,7 @@ import {
   text,
   useCli,
   writeValidators,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 
 /** No real key or validator may get an id of the self-test, whose role could decrypt the key. */
 

@@ -10,10 +10,10 @@ import { parseGuardConfig, loadGuardConfig } from '../../../guard/config.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { countMinute } from '../../../cli/cost/idle-minute.ts';
 import { buildSampleConfig } from '../../../cli/cost/samples.ts';
-import { dir, file, batonText, text, useCli } from '../../support/cli-harness.ts';
+import { dir, file, batonText, text, useCli } from '../../support/cli/cli-harness.ts';
 import { yaml } from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';
-import { savedForms } from '../../support/saved-forms.ts';
+import { savedForms } from '../../support/cli/saved-forms.ts';
 
 useCli();
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');

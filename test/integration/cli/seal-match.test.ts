@@ -3,7 +3,7 @@ import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { serveRpc } from '../../system/chains/fakes/rpc-server.ts';
 import { randomPair, type Pair } from '../../system/chains/fakes/solana/pair.ts';
 import { SolanaCluster } from '../../system/chains/fakes/solana/server.ts';
-import { makeBeaconState, serveBeacon } from '../../support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../support/chains/beacon.ts';
 import {
   enrolled,
   file,
@@ -15,7 +15,7 @@ import {
   seal,
   applyAttested,
   expectError,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { hubKey } from '../../support/core.ts';
 
 /** The key, its state, the configuration and the network must all belong together. */

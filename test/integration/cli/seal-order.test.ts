@@ -19,7 +19,7 @@ import {
   useCli,
   writeValidators,
   seal,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { makeConfig, hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
 
 /** `seal` works in any order with writing and applying validators.yaml, and loses no key or state. */

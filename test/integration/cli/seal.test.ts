@@ -19,11 +19,11 @@ import {
   writeValidators,
   seal,
   applyAttested,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { hubKey, makeKeyFromSeed } from '../../support/core.ts';
-import { makePrysmWallet, password, testKeys } from '../../support/ethereum-layouts.ts';
-import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
-import { savedForms } from '../../support/saved-forms.ts';
+import { makePrysmWallet, password, testKeys } from '../../support/chains/ethereum-layouts.ts';
+import { pbkdf2Keystore, vector } from '../../support/chains/keystore.ts';
+import { savedForms } from '../../support/cli/saved-forms.ts';
 
 useCli();
 

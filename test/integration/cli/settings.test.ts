@@ -9,7 +9,7 @@ import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localCloudFormation } from '../../../local/aws/stack.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
-import { savedForms } from '../../support/saved-forms.ts';
+import { savedForms } from '../../support/cli/saved-forms.ts';
 import { tempDirForFile, tempDirForTest } from '../../support/temp-dir.ts';
 
 const deployment = loadLocalDeployment();

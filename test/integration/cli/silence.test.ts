@@ -13,9 +13,9 @@ import {
   serveBeacon,
   slotsPerEpoch,
   type BeaconState,
-} from '../../support/beacon.ts';
+} from '../../support/chains/beacon.ts';
 import { makeConfig } from '../../support/core.ts';
-import { chainRoot } from '../../support/ethereum.ts';
+import { chainRoot } from '../../support/chains/ethereum.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** A key counts as silent only if it had duties for a full period, and signed none of them. */

@@ -9,7 +9,7 @@ import { createOutput } from '../../../cli/shared/output.ts';
 import { status } from '../../../cli/status/status.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
-import { createTestContext, enrolled, set, useCli } from '../../support/cli-harness.ts';
+import { createTestContext, enrolled, set, useCli } from '../../support/cli/cli-harness.ts';
 import { makeApproval } from '../../support/core.ts';
 
 useCli();

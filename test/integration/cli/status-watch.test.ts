@@ -11,7 +11,7 @@ import {
   stopTable,
   text,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { makeReport, birch as standby } from '../../support/core.ts';
 
 useCli();

@@ -9,8 +9,8 @@ import {
   printedJson,
   useCli,
   expectError,
-} from '../../support/cli-harness.ts';
-import { makeLargeFleet } from '../../support/large-fleet.ts';
+} from '../../support/cli/cli-harness.ts';
+import { makeLargeFleet } from '../../support/cli/large-fleet.ts';
 
 useCli();
 afterEach(() => vi.unstubAllEnvs());

@@ -11,7 +11,7 @@ import {
   text,
   useCli,
   writeValidators,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import { findRecords, seedIncident, writeBundle } from '../../support/incident.ts';
 
 useCli();

@@ -11,7 +11,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { watchJson } from '../../../cli/json/watch.ts';
 import { closeServer, freePort, listen } from '../../../local/loopback.ts';
-import { PlainCometbft } from '../../support/plain-cometbft.ts';
+import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /** `baton watch` as a real process, against servers on loopback. */

@@ -5,7 +5,7 @@ import { cloudContext } from '../../../cli/local/context.ts';
 import { alertTest } from '../../../cli/alert-test.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { everySecret, hookSecret, oldHookSecret, Receivers } from '../../support/relay.ts';
+import { everySecret, hookSecret, oldHookSecret, Receivers } from '../../support/alerts/relay.ts';
 import { operatorArns, startCloud, type Cloud } from '../../../local/cloud.ts';
 import { loadDeployment } from '../../../local/deployment.ts';
 import { templateFile } from '../../../infra/build/built.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { AlertTests } from '../../../adapters/aws/alert-test.ts';
+import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
 import { alex, robin, sam } from '../../support/core.ts';
 import { lossyClient, tableName, harness } from './harness.ts';
 

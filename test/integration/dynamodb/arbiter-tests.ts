@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { MemberStore } from '../../../adapters/aws/members.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
+import { MemberStore } from '../../../adapters/aws/stores/members.ts';
 import type { Member } from '../../../core/guard/member.ts';
 import {
   applyClaim,

@@ -2,7 +2,7 @@ import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
-import { toItem, type Table } from '../../../adapters/aws/items.ts';
+import { toItem, type Table } from '../../../adapters/aws/stores/items.ts';
 import { validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
 import { localCredentials } from '../../../local/dynamo.ts';
 import { beforeAll, onTestFinished } from 'vitest';

@@ -1,6 +1,6 @@
 import { NumberValueImpl } from '@aws-sdk/util-dynamodb';
 import { describe, expect, test, beforeEach } from 'vitest';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
+import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import {
   applyWrite,

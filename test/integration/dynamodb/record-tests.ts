@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test, beforeEach } from 'vitest';
-import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { createRecords, type Records } from '../../../adapters/aws/records.ts';
+import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
+import { createRecords, type Records } from '../../../adapters/aws/stores/records.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { validatorConfig } from '../../../core/config/config.ts';
-import { findFreeze } from '../../../core/failover/breaker.ts';
+import { findFreeze } from '../../../core/failover/limits/breaker.ts';
 import type { Decision } from '../../../core/safety/approval.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';

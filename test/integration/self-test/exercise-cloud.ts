@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import type { Table } from '../../../adapters/aws/items.ts';
+import type { Table } from '../../../adapters/aws/stores/items.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { selfTestResponse, type SelfTestCheck } from '../../../core/self-test/check.ts';
 import { templateFile } from '../../../infra/build/built.ts';

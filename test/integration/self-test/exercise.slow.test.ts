@@ -1,10 +1,10 @@
 import { ScanCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { deleteItem, itemKeys, putItem } from '../../../adapters/aws/items.ts';
-import { createRecords } from '../../../adapters/aws/records.ts';
-import { ThrowawayItems } from '../../../adapters/aws/throwaway-items.ts';
+import { deleteItem, itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
+import { ThrowawayItems } from '../../../adapters/aws/stores/throwaway-items.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { createOperatorStop } from '../../../core/failover/breaker.ts';
+import { createOperatorStop } from '../../../core/failover/limits/breaker.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import type { SelfTestCheck } from '../../../core/self-test/check.ts';
 import { createThrowawayId } from '../../../core/self-test/ids.ts';

@@ -31,7 +31,7 @@ import { noProofPrefix } from '../../../core/guard/client.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
-import { createHealthyStack } from '../../support/healthy-stack.ts';
+import { createHealthyStack } from '../../support/cli/healthy-stack.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** docs/reference/doctor.md explains exactly the checks that exist. */

@@ -5,7 +5,7 @@ import { conditionTypes, type ConditionType } from '../../../core/config/health.
 import { applyConditions } from '../../../core/health/record.ts';
 import { buildInfo } from '../../../core/prometheus.ts';
 import { planAlerts } from '../../../core/view/health-alerts.ts';
-import { guardMetrics } from '../../../guard/metrics.ts';
+import { guardMetrics } from '../../../guard/reporting/metrics.ts';
 import { makeWatched, watchedAtMs } from '../../support/watched.ts';
 import {
   page,

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
-import { AlertTests } from '../../../adapters/aws/alert-test.ts';
-import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
+import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
+import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import { attemptId, batchId, executionName, nodeId } from '../../../core/safety/ids.ts';
@@ -25,7 +25,7 @@ import {
   text,
   typed,
   useCli,
-} from '../../support/cli-harness.ts';
+} from '../../support/cli/cli-harness.ts';
 import {
   alex,
   makeConfig,
@@ -37,7 +37,7 @@ import {
   hubKey,
 } from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';
-import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
+import { pbkdf2Keystore, vector } from '../../support/chains/keystore.ts';
 import { buildInertProgram } from './schema.ts';
 import { parseBatonArgs, extractCommands, documents, read } from './extract-commands.ts';
 

@@ -4,8 +4,8 @@ import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { toAlert } from '../../../adapters/alerts/alert.ts';
 import { bindDestination, publicHosts, type Destination } from '../../../adapters/alerts/index.ts';
-import { hookSecret, oldHookSecret } from '../../support/relay.ts';
-import { makeSnsMessage } from '../../support/sns.ts';
+import { hookSecret, oldHookSecret } from '../../support/alerts/relay.ts';
+import { makeSnsMessage } from '../../support/aws/sns.ts';
 import { tempDirForFile } from '../../support/temp-dir.ts';
 import { read } from './extract-commands.ts';
 

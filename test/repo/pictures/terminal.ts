@@ -11,7 +11,7 @@ import { root } from '../../../adapters/os/installation.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { html } from '../../../functions/console/html.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
-import { createCosmosChain } from '../../support/cosmos/chain.ts';
+import { createCosmosChain } from '../../support/chains/cosmos/chain.ts';
 
 /** Runs `baton watch` at a pseudo-terminal against a simulated chain, and photographs its screen. */
 

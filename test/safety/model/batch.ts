@@ -1,6 +1,6 @@
 import { countDecision } from '../../../core/approvals/count-decision.ts';
 import { hashJson } from '../../../core/canonical.ts';
-import type { Batch } from '../../../core/failover/batch.ts';
+import type { Batch } from '../../../core/failover/requests/batch.ts';
 import type { ApprovalRecord, Decision } from '../../../core/safety/approval.ts';
 import {
   checkBatchApproval,

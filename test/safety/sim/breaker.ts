@@ -1,13 +1,13 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { createRecords } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { breaker } from '../../../cli/breaker/breaker.ts';
-import { findFreeze } from '../../../core/failover/breaker.ts';
-import { createClients } from './clients.ts';
+import { findFreeze } from '../../../core/failover/limits/breaker.ts';
+import { createClients } from './cloud/clients.ts';
 import { validator } from './enrolment.ts';
-import { tableName } from './guard-run.ts';
-import { Proc } from './proc.ts';
-import type { TableWrite } from './table.ts';
-import { connected, type Caller } from './network.ts';
+import { tableName } from './node/guard-run.ts';
+import { Proc } from './node/proc.ts';
+import type { TableWrite } from './cloud/table.ts';
+import { connected, type Caller } from './cloud/network.ts';
 import type { World } from './world.ts';
 
 /**

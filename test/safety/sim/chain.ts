@@ -9,12 +9,12 @@ import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/pr
 import { toAddress } from '../../../chains/cometbft/identity.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { consensusState, voterAddresses } from '../../support/cometbft-round.ts';
+import { consensusState, voterAddresses } from '../../support/chains/cometbft-round.ts';
 import { publicKey } from './enrolment.ts';
-import type { Machine } from './machine.ts';
+import type { Machine } from './node/machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import type { Caller, Wire } from './network.ts';
+import type { Caller, Wire } from './cloud/network.ts';
 
 /**
  * A chain that advances with or without the validator, requests every duty from every node's

@@ -5,7 +5,7 @@ import type {
   OperatorRequest,
   RequestResponse,
   StartRequest,
-} from '../../../core/failover/request.ts';
+} from '../../../core/failover/requests/request.ts';
 import { batchId, type NodeId } from '../../../core/safety/ids.ts';
 import { readDrainProgress } from '../../../functions/queries/drain.ts';
 import { robin } from './operators.ts';

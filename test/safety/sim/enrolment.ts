@@ -1,15 +1,15 @@
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { createCipheriv, createHash } from 'node:crypto';
-import { itemKeys } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { findSharedMachines } from '../../../core/failover/neighbours.ts';
+import { findSharedMachines } from '../../../core/failover/fencing/neighbours.ts';
 import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import { applyWrite, enrol } from '../../../core/safety/lease.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { LocalKms } from '../../../local/aws/kms.ts';
 import { rootArn } from '../../../local/aws/server.ts';
 import { proof, t } from '../../support/core.ts';
-import type { Table } from './table.ts';
+import type { Table } from './cloud/table.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 
 /** A validator as `baton seal` and `baton apply` leave it, with a well-known test key. */

@@ -3,9 +3,9 @@ import { readFleet } from '../../../cli/init/init.ts';
 import { promptAnswers } from '../../../cli/init/prompts.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { amber, birch } from '../../support/core.ts';
-import { answeringTerminal, fakeLookup } from '../../support/init.ts';
+import { answeringTerminal, fakeLookup } from '../../support/cli/init.ts';
 import { publicKey, validator } from './enrolment.ts';
-import { chainId } from './guard-run.ts';
+import { chainId } from './node/guard-run.ts';
 
 /**
  * The configuration that `baton init` writes for two EC2 nodes and two vantages, when the operator

@@ -1,17 +1,17 @@
-import { createRecords } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { submitDecision } from '../../../cli/approve.ts';
 import { readmit } from '../../../cli/readmit.ts';
-import { AlertTests } from '../../../adapters/aws/alert-test.ts';
-import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
-import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { Keys } from '../../../adapters/aws/keys.ts';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
-import { MemberStore } from '../../../adapters/aws/members.ts';
-import { Notify } from '../../../adapters/aws/notify.ts';
-import { LimitRecords } from '../../../adapters/aws/hourly-limit.ts';
-import { TableCheck } from '../../../adapters/aws/table.ts';
-import { Workflow } from '../../../adapters/aws/workflow.ts';
+import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
+import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
+import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
+import { Keys } from '../../../adapters/aws/kms/keys.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
+import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
+import { MemberStore } from '../../../adapters/aws/stores/members.ts';
+import { Notify } from '../../../adapters/aws/messaging/notify.ts';
+import { LimitRecords } from '../../../adapters/aws/stores/hourly-limit.ts';
+import { TableCheck } from '../../../adapters/aws/stores/table.ts';
+import { Workflow } from '../../../adapters/aws/workflow/workflow.ts';
 import type { Context } from '../../../cli/shared/context.ts';
 import {
   decisionResponse,
@@ -24,22 +24,22 @@ import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';
 import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { createClients, type Services } from './clients.ts';
+import { createClients, type Services } from './cloud/clients.ts';
 import { validator } from './enrolment.ts';
-import { tableName } from './guard-run.ts';
-import { stateMachine, topic, type Lambda } from './lambda.ts';
-import { Proc } from './proc.ts';
+import { tableName } from './node/guard-run.ts';
+import { stateMachine, topic, type Lambda } from './cloud/lambda.ts';
+import { Proc } from './node/proc.ts';
 import type { ApproverKind, Setup } from './setup.ts';
-import { namedError, connected, type Caller, type Wire } from './network.ts';
+import { namedError, connected, type Caller, type Wire } from './cloud/network.ts';
 import { failoverName } from '../../../core/failover/execution-names.ts';
 import type { Cause } from '../../../core/failover/plan.ts';
 import type { Chain } from './chain.ts';
-import type { Faults } from './faults.ts';
-import type { InvariantChecker } from './checker.ts';
-import type { Machine } from './machine.ts';
+import type { Faults } from './faults/faults.ts';
+import type { InvariantChecker } from './checks/checker.ts';
+import type { Machine } from './node/machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import { createRequestClient } from '../../support/request-client.ts';
+import { createRequestClient } from '../../support/cli/request-client.ts';
 
 /** The operators who request failovers, approve and attest, each with the real commands. */
 

@@ -1,8 +1,8 @@
 import { clearBreaker } from './breaker.ts';
-import { isRecovered } from './liveness.ts';
+import { isRecovered } from './checks/liveness.ts';
 import { jo, robin } from './operators.ts';
 import { adoptRestored } from './restore.ts';
-import type { SimValidator } from './validator.ts';
+import type { SimValidator } from './node/validator.ts';
 import type { World } from './world.ts';
 
 /** The operator who repairs what Baton must not or cannot recover by itself. */

@@ -1,4 +1,4 @@
-import { itemKeys } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import { getAdoption, locateGuard } from '../../../core/safety/table-identity.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { validator } from './enrolment.ts';

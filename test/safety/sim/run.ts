@@ -1,16 +1,16 @@
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { parsePlannedFault } from './faults.ts';
-import { runActiveActive } from './active-active-run.ts';
-import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './jobs.ts';
+import { parsePlannedFault } from './faults/faults.ts';
+import { runActiveActive } from './active-active/run.ts';
+import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './node/jobs.ts';
 import { simulate, type Outcome } from './simulate.ts';
 import { runMachines } from './machines/run.ts';
 import { machineScenarios } from './machines/scenarios.ts';
 import { addCounts, type CommandCounts } from './operator/operator.ts';
 import { runOperator } from './operator/run.ts';
 import { getScenario } from './scenarios.ts';
-import { swarmOptions } from './swarm.ts';
+import { swarmOptions } from './faults/swarm.ts';
 
 /**
  * The simulator's command line. It exits with 1 after a violation. The last line of output is a

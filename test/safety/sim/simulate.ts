@@ -1,10 +1,10 @@
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { amber } from '../../support/core.ts';
-import { formatPlannedFault } from './faults.ts';
-import { checkLiveness, type Liveness } from './liveness.ts';
+import { formatPlannedFault } from './faults/faults.ts';
+import { checkLiveness, type Liveness } from './checks/liveness.ts';
 import { repair } from './repair.ts';
-import { startRogue } from './rogue.ts';
-import type { OutageKind, ServiceName } from './service-outages.ts';
+import { startRogue } from './faults/rogue.ts';
+import type { OutageKind, ServiceName } from './faults/service-outages.ts';
 import { World, type WorldOptions } from './world.ts';
 
 /**

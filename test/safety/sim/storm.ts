@@ -1,5 +1,5 @@
-import { toItem } from '../../../adapters/aws/items.ts';
-import type { Starts } from '../../../core/failover/hourly-limit.ts';
+import { toItem } from '../../../adapters/aws/stores/items.ts';
+import type { Starts } from '../../../core/failover/limits/hourly-limit.ts';
 import { getScenario } from './scenarios.ts';
 import type { Scenario, World } from './world.ts';
 

@@ -14,7 +14,7 @@ import {
 } from '../../../core/view/request.ts';
 import { makeBatch, makeBatchApproval, proposeMove } from '../../support/batch.ts';
 import { amber, birch, makeApproval, makeConfig, robin, run, t, v } from '../../support/core.ts';
-import { WorkspaceHarness } from '../../support/slack-workspace.ts';
+import { WorkspaceHarness } from '../../support/alerts/slack-workspace.ts';
 import { launch, saveScreenshot } from './chromium.ts';
 
 /** An approver can decide on a phone without scrolling, however long the request is. */

@@ -9,8 +9,8 @@ import {
 } from '../clients/cometbft-recording.ts';
 import { fullNodeVersions } from '../clients/cometbft.ts';
 import { findUnexpected } from '../clients/shape.ts';
-import * as round from '../../support/cometbft-round.ts';
-import * as rpc from '../../support/cometbft-rpc.ts';
+import * as round from '../../support/chains/cometbft-round.ts';
+import * as rpc from '../../support/chains/cometbft-rpc.ts';
 
 /** The probe, the node health check and the fakes against responses recorded from real nodes. */
 

@@ -15,15 +15,15 @@ import { toHistory } from '../../../chains/ethereum/eip3076.ts';
 import { writeInterchange } from '../../../chains/ethereum/interchange.ts';
 import { transfer } from '../../../chains/ethereum/transfer.ts';
 import type { TransferContext } from '../../../chains/transfer.ts';
-import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/ethereum.ts';
-import { makeInvocation, makeLaunch } from '../../support/launch.ts';
+import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/chains/ethereum.ts';
+import { makeInvocation, makeLaunch } from '../../support/guard/launch.ts';
 import {
   atEpoch,
   carryTwice,
   makeTransferContext,
   signerNode,
   writeExport,
-} from '../../support/transfer.ts';
+} from '../../support/chains/transfer.ts';
 import { installEthereum } from '../ethereum/prysm/install.ts';
 
 /** The sign state's way out of the real Prysm's database, and back into it. */

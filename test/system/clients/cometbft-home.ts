@@ -11,10 +11,10 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { startSupervised } from '../../support/supervised-process.ts';
+import { startSupervised } from '../../support/guard/supervised-process.ts';
 import type { NodeHome, Testnet } from '../../../local/testnet/testnet.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { createProcessUnit } from '../../support/process-unit.ts';
+import { createProcessUnit } from '../../support/guard/process-unit.ts';
 
 /** One machine of the validator: a full CometBFT node, Baton's driver, and their disk. */
 

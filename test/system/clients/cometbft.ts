@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { Connection } from '../../../chains/cometbft/privval/connection.ts';
 import { Signer } from '../../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
-import { buildGoPrograms } from '../../support/go-programs.ts';
+import { buildGoPrograms } from '../../support/chains/go-programs.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { root } from '../../../adapters/os/installation.ts';

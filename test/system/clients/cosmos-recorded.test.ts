@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { createCosmosChain } from '../../support/cosmos/chain.ts';
-import { firstHeight } from '../../support/cosmos/ledger.ts';
+import { createCosmosChain } from '../../support/chains/cosmos/chain.ts';
+import { firstHeight } from '../../support/chains/cosmos/ledger.ts';
 import { readRecording, replayScene } from './cosmos-recording.ts';
 import { findUnexpected } from './shape.ts';
 

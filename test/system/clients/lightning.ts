@@ -5,10 +5,10 @@ import { parseNode } from '../../../chains/systemd/config.ts';
 import { SystemdDriver, type SystemdOptions } from '../../../chains/systemd/driver.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { timing } from '../../../core/safety/timing.ts';
-import { stopSupervised } from '../../support/supervised-process.ts';
+import { stopSupervised } from '../../support/guard/supervised-process.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { createProcessUnit } from '../../support/process-unit.ts';
+import { createProcessUnit } from '../../support/guard/process-unit.ts';
 import { LightningNet, soon } from './lightning-net.ts';
 
 /**

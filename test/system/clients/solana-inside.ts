@@ -13,7 +13,7 @@ import { isValidVotesFile, readVotes, getVotesStamp } from '../../../chains/sola
 import { fetchVoteAccount } from '../../../chains/solana/vote-accounts.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
-import { stopSupervised, startSupervised } from '../../support/supervised-process.ts';
+import { stopSupervised, startSupervised } from '../../support/guard/supervised-process.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
 import { agave } from './solana-build.ts';

@@ -6,13 +6,13 @@ import keymanagerRecording from '../../../chains/ethereum/fixtures/prysm-keymana
 import beaconRecording from '../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
 import { ethereumClients } from './prysm/install.ts';
 import { findUnexpected } from '../clients/shape.ts';
-import { recordedBeaconVersion, makeBeaconState, serveBeacon } from '../../support/beacon.ts';
-import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/ethereum.ts';
+import { recordedBeaconVersion, makeBeaconState, serveBeacon } from '../../support/chains/beacon.ts';
+import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/chains/ethereum.ts';
 import {
   keymanagerExchanges,
   type KeymanagerExchange,
-} from '../../support/keymanager-exchanges.ts';
-import { recordedKeymanagerVersion, TestClient, token } from '../../support/keymanager.ts';
+} from '../../support/chains/keymanager-exchanges.ts';
+import { recordedKeymanagerVersion, TestClient, token } from '../../support/chains/keymanager.ts';
 
 /** The fakes against real Prysm responses, recorded by `npm run chains:ethereum -- --record`. */
 

@@ -1,5 +1,5 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { nodeId } from '../../../core/safety/ids.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { localCredentials, startDynamo } from '../../../local/dynamo.ts';

@@ -4,7 +4,7 @@ import {
   getPromisedSource,
   type Ceiling,
 } from '../../../core/safety/watermark.ts';
-import { stopSupervised } from '../../support/supervised-process.ts';
+import { stopSupervised } from '../../support/guard/supervised-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { findConflicts } from './prysm/conflicts.ts';
 import { withKeys, type PrysmNet } from './prysm/net.ts';

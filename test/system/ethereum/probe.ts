@@ -3,7 +3,7 @@ import { chains, createChains, type PreviousProbe } from '../../../chains/index.
 import { ethereumClients } from './prysm/install.ts';
 import type { PrysmNet } from './prysm/net.ts';
 import { makeConfig } from '../../support/core.ts';
-import { keymanagerExchanges } from '../../support/keymanager-exchanges.ts';
+import { keymanagerExchanges } from '../../support/chains/keymanager-exchanges.ts';
 import { createRecorder, writeFixture } from './recording.ts';
 import { derivePublicKeys } from './team.ts';
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
+import type { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import type { Driver, DriverConfig } from '../../../chains/driver.ts';
 import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
 import { KeymanagerDriver } from '../../../chains/ethereum/driver-keymanager.ts';
@@ -13,13 +13,13 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId, type Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { stopSupervised } from '../../support/supervised-process.ts';
+import { stopSupervised } from '../../support/guard/supervised-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import type { PublishedDuty } from './prysm/conflicts.ts';
 import { type PrysmNet, withKeys } from './prysm/net.ts';
 import { RecordingProxy } from './prysm/proxy.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { createProcessUnit } from '../../support/process-unit.ts';
+import { createProcessUnit } from '../../support/guard/process-unit.ts';
 import { interopSecret } from './keys.ts';
 
 /**

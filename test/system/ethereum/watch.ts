@@ -16,7 +16,7 @@ import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { summarizeHealth } from '../../../core/view/duty-health.ts';
 import { HealthMonitor } from '../../../functions/watch/health-monitor.ts';
-import { stopSupervised } from '../../support/supervised-process.ts';
+import { stopSupervised } from '../../support/guard/supervised-process.ts';
 import { describeSource, recordProbe } from './probe.ts';
 import { epochLengths } from './prysm/genesis.ts';
 import { ethereumClients, installEthereum } from './prysm/install.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import { closeServer, freePort, listen } from '../../../local/loopback.ts';
-import { startSupervised, stopSupervised } from '../../support/supervised-process.ts';
+import { startSupervised, stopSupervised } from '../../support/guard/supervised-process.ts';
 import { readScrapeExample, rulesFile } from './shipped.ts';
 
 /** Real Prometheus and Alertmanager with the shipped rules, and a receiver, all on loopback. */

@@ -2,14 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { createRecords } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { root as checkout } from '../../../adapters/os/installation.ts';
 import { toHistory } from '../../../chains/ethereum/eip3076.ts';
 import { readInterchange, writeInterchange } from '../../../chains/ethereum/interchange.ts';
 import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { amber } from '../../support/core.ts';
-import { chainRoot, publicKeys, secrets } from '../../support/ethereum.ts';
+import { chainRoot, publicKeys, secrets } from '../../support/chains/ethereum.ts';
 import { installEthereum } from '../ethereum/prysm/install.ts';
 import { limitMs, machine, root, setUp, sh, table, tearDown, write } from './container-machine.ts';
 

@@ -5,7 +5,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
-import type { Table } from '../../../adapters/aws/items.ts';
+import type { Table } from '../../../adapters/aws/stores/items.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';

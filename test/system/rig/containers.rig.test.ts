@@ -2,8 +2,8 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
-import { createRecords } from '../../../adapters/aws/records.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { getScript } from '../../../local/aws/ssm.ts';
 import { formatFacts } from '../../../local/node/facts.ts';
@@ -14,7 +14,7 @@ import {
   toScriptResult,
 } from '../../integration/documents/document.ts';
 import { amber, fencing } from '../../support/core.ts';
-import { chainRoot, publicKeys } from '../../support/ethereum.ts';
+import { chainRoot, publicKeys } from '../../support/chains/ethereum.ts';
 import {
   boot,
   limitMs,

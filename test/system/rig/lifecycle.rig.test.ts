@@ -6,7 +6,7 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parseDocument, parse, stringify } from 'yaml';
 import { cloudContext } from '../../../cli/local/context.ts';
-import { aliasedFunctions } from '../../../adapters/aws/stable-alias.ts';
+import { aliasedFunctions } from '../../../adapters/aws/deployment/stable-alias.ts';
 import { cliJson } from '../../../cli/json/index.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { homeSite } from '../../../local/aws/sites.ts';

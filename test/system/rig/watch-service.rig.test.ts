@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { read, root } from '../../repo/docs/extract-commands.ts';
-import { PlainCometbft } from '../../support/plain-cometbft.ts';
+import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';
 import { RigMachine } from './machine.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
 

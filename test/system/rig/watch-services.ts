@@ -2,7 +2,7 @@ import { appendFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { PlainCometbft } from '../../support/plain-cometbft.ts';
+import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';
 
 /** Runs inside a machine: a chain whose first validator is down, and a chat that logs its messages. */
 

@@ -1,5 +1,5 @@
-import { createCosmosChain } from '../../support/cosmos/chain.ts';
-import { getInitialTokens, type LedgerOptions } from '../../support/cosmos/ledger.ts';
+import { createCosmosChain } from '../../support/chains/cosmos/chain.ts';
+import { getInitialTokens, type LedgerOptions } from '../../support/chains/cosmos/ledger.ts';
 import type { ScriptedFault, SimulatedNetwork } from './network.ts';
 
 /** A day of the Cosmos Hub, and one of a consumer chain with blocks of a second. */

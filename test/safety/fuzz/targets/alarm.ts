@@ -1,4 +1,4 @@
-import { TableCheck } from '../../../../adapters/aws/table.ts';
+import { TableCheck } from '../../../../adapters/aws/stores/table.ts';
 import { startOnAlarm as contract } from '../../../../functions/contract.ts';
 import { createHandler } from '../../../../functions/middleware/handler.ts';
 import { startOnAlarm } from '../../../../functions/watch/start-on-alarm.ts';
@@ -93,7 +93,7 @@ const event = target<{ event: unknown }>({
 
 const table = target<{ answer: unknown }>({
   name: 'table-description',
-  about: 'adapters/aws/table.ts safety',
+  about: 'adapters/aws/stores/table.ts safety',
   make: (random, valid) => {
     const response: Plain = {
       Table: {

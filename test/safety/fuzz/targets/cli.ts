@@ -6,17 +6,17 @@ import type {
   GetItemCommandInput,
   UpdateItemCommandInput,
 } from '@aws-sdk/client-dynamodb';
-import { AlertTests } from '../../../../adapters/aws/alert-test.ts';
-import { FenceTests } from '../../../../adapters/aws/fence-tests.ts';
-import { createRecords } from '../../../../adapters/aws/records.ts';
+import { AlertTests } from '../../../../adapters/aws/stores/alert-test.ts';
+import { FenceTests } from '../../../../adapters/aws/stores/fence-tests.ts';
+import { createRecords } from '../../../../adapters/aws/stores/records.ts';
 import { BatonError } from '../../../../core/errors.ts';
-import { Approvals } from '../../../../adapters/aws/approvals.ts';
-import { ArbiterStore } from '../../../../adapters/aws/arbiter.ts';
-import { LeaseStore } from '../../../../adapters/aws/lease.ts';
-import { MemberStore } from '../../../../adapters/aws/members.ts';
-import { LimitRecords } from '../../../../adapters/aws/hourly-limit.ts';
-import { DecisionSender } from '../../../../adapters/aws/task-tokens.ts';
-import { Workflow } from '../../../../adapters/aws/workflow.ts';
+import { Approvals } from '../../../../adapters/aws/stores/approvals.ts';
+import { ArbiterStore } from '../../../../adapters/aws/stores/arbiter.ts';
+import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
+import { MemberStore } from '../../../../adapters/aws/stores/members.ts';
+import { LimitRecords } from '../../../../adapters/aws/stores/hourly-limit.ts';
+import { DecisionSender } from '../../../../adapters/aws/workflow/task-tokens.ts';
+import { Workflow } from '../../../../adapters/aws/workflow/workflow.ts';
 import { chains } from '../../../../chains/index.ts';
 import { unobservable } from '../../../../chains/probe.ts';
 import { submitDecision } from '../../../../cli/approve.ts';
@@ -27,15 +27,15 @@ import { pause } from '../../../../cli/pause.ts';
 import { status } from '../../../../cli/status/status.ts';
 import type { Context } from '../../../../cli/shared/context.ts';
 import { hashJson } from '../../../../core/canonical.ts';
-import { createDecisionClient } from '../../../support/decision-client.ts';
+import { createDecisionClient } from '../../../support/cli/decision-client.ts';
 import { alex, makeConfig, makeLease, makeApproval, robin, yaml } from '../../../support/core.ts';
-import { noMetrics } from '../../../support/fake-metrics.ts';
+import { noMetrics } from '../../../support/aws/fake-metrics.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { toItem, fromAttribute, type Item } from '../attributes.ts';
 import * as check from '../check.ts';
 import { weirdText, type Plain } from '../mutate.ts';
 import { ensure, target, type Outcome } from '../target.ts';
-import { createRequestClient } from '../../../support/request-client.ts';
+import { createRequestClient } from '../../../support/cli/request-client.ts';
 
 /**
  * Fuzzes operator input through the commands and the real adapters. Everything that is written must

@@ -1,5 +1,5 @@
 import { lacksVoteFrom, parseAwaitedRound } from '../../../../chains/cometbft/round.ts';
-import { consensusState, voterAddresses } from '../../../support/cometbft-round.ts';
+import { consensusState, voterAddresses } from '../../../support/chains/cometbft-round.ts';
 import { mutate, mutateText, type Plain } from '../mutate.ts';
 import { ensure, target } from '../target.ts';
 

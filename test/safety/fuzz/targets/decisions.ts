@@ -1,4 +1,4 @@
-import { ApprovalsEndpoint } from '../../../../adapters/aws/approvals-endpoint.ts';
+import { ApprovalsEndpoint } from '../../../../adapters/aws/workflow/approvals-endpoint.ts';
 import type { DecisionRequest } from '../../../../core/approvals/decision.ts';
 import { errorCodes } from '../../../../core/errors.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
@@ -159,7 +159,7 @@ const client = new ApprovalsEndpoint({
 
 const reply = target<{ status: number; body: string }>({
   name: 'answer-reply',
-  about: 'adapters/aws/approvals-endpoint.ts: any response from the approvals endpoint',
+  about: 'adapters/aws/workflow/approvals-endpoint.ts: any response from the approvals endpoint',
   make: (random, valid) => {
     const good: Plain = {
       state: random.pick(['pending', 'approved', 'denied']),

@@ -3,7 +3,7 @@ import { parseGuardConfig } from '../../../../guard/config.ts';
 import { parseHealth, parseSlot } from '../../../../chains/systemd/driver.ts';
 import { signedFrame } from '../../../../chains/cometbft/privval/write.ts';
 import { parseSignState } from '../../../../chains/watermark-file.ts';
-import { vote } from '../../../support/privval.ts';
+import { vote } from '../../../support/chains/privval.ts';
 import * as check from '../check.ts';
 import { amber, birch, preserves, validator, randomWatermark } from '../examples.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';

@@ -1,10 +1,10 @@
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { createHash } from 'node:crypto';
-import { AlertTests } from '../../../../adapters/aws/alert-test.ts';
-import { Approvals } from '../../../../adapters/aws/approvals.ts';
-import type { Table } from '../../../../adapters/aws/items.ts';
-import { LeaseStore } from '../../../../adapters/aws/lease.ts';
-import { createRecords } from '../../../../adapters/aws/records.ts';
+import { AlertTests } from '../../../../adapters/aws/stores/alert-test.ts';
+import { Approvals } from '../../../../adapters/aws/stores/approvals.ts';
+import type { Table } from '../../../../adapters/aws/stores/items.ts';
+import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
+import { createRecords } from '../../../../adapters/aws/stores/records.ts';
 import { restoreUnknownFields, listUnknownFields } from '../../../../core/other-builds.ts';
 import { nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
 import { toAttribute, toItem, mutateItem, fromAttribute, type Item } from '../attributes.ts';
@@ -142,7 +142,7 @@ const transition = {
 
 const lease = itemTarget(
   'item-lease',
-  'adapters/aws/lease.ts read and write, adapters/aws/items.ts',
+  'adapters/aws/stores/lease.ts read and write, adapters/aws/stores/items.ts',
   [
     {
       make: example.randomLease,

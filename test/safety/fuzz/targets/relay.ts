@@ -1,4 +1,4 @@
-import { SecretParameter } from '../../../../adapters/aws/parameter.ts';
+import { SecretParameter } from '../../../../adapters/aws/secrets/parameter.ts';
 import { parseWith } from '../../../../core/parse.ts';
 import { relayEvent } from '../../../../functions/contract.ts';
 import {
@@ -16,8 +16,8 @@ import {
   hookSecret,
   routingKey,
   requestSchemas,
-} from '../../../support/relay.ts';
-import { makeAlarmMessage, makeSnsEvent, makeSnsMessage } from '../../../support/sns.ts';
+} from '../../../support/alerts/relay.ts';
+import { makeAlarmMessage, makeSnsEvent, makeSnsMessage } from '../../../support/aws/sns.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
 import { canary, ensure, ensureEqual, target, type Outcome, type Target } from '../target.ts';
@@ -128,7 +128,7 @@ const event = target<{ event: unknown }>({
 const parameter = target<{ text: string }>({
   name: 'relay-parameter',
   about:
-    'adapters/alerts/index.ts and adapters/aws/parameter.ts: the parameter with the secrets of the destinations',
+    'adapters/alerts/index.ts and adapters/aws/secrets/parameter.ts: the parameter with the secrets of the destinations',
   make: (random, valid) => {
     const text = JSON.stringify({ destinations });
     if (valid) return { text };

@@ -1,7 +1,7 @@
 import { createCipheriv } from 'node:crypto';
-import { Keys } from '../../../../adapters/aws/keys.ts';
-import { Power } from '../../../../adapters/aws/power.ts';
-import { Workflow } from '../../../../adapters/aws/workflow.ts';
+import { Keys } from '../../../../adapters/aws/kms/keys.ts';
+import { Power } from '../../../../adapters/aws/fencing/power.ts';
+import { Workflow } from '../../../../adapters/aws/workflow/workflow.ts';
 import { buildSteps } from '../../../../cli/explain/explain.ts';
 import { countDecision } from '../../../../core/approvals/count-decision.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
@@ -36,7 +36,7 @@ interface Ec2Instance {
 }
 const power = target<Ec2Responses>({
   name: 'ec2-state',
-  about: 'adapters/aws/power.ts, adapters/power/ec2.ts, core/safety/power-proof.ts provePoweredOff',
+  about: 'adapters/aws/fencing/power.ts, adapters/power/ec2.ts, core/safety/power-proof.ts provePoweredOff',
   make: (random, valid) => {
     const [name, current] = [0, 1].map(() =>
       random.pick(
@@ -119,7 +119,7 @@ const types = [
 ];
 const workflow = target<{ events: Plain[]; output: string }>({
   name: 'workflow-history',
-  about: 'adapters/aws/workflow.ts describe and history, cli/explain/explain.ts stepsOf',
+  about: 'adapters/aws/workflow/workflow.ts describe and history, cli/explain/explain.ts stepsOf',
   make: (random, valid) => ({
     output: valid
       ? '{"sentence":"x"}'
@@ -173,7 +173,7 @@ const secret = Buffer.from('a secret of thirty-two bytes ...');
 
 const sealedKey = target<{ box: string }>({
   name: 'sealed-key',
-  about: 'adapters/aws/keys.ts open',
+  about: 'adapters/aws/kms/keys.ts open',
   make: (random, valid) => {
     const box = encrypt(secret);
     if (valid || random.once(8)) return { box: box.toString('base64') };

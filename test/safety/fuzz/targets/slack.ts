@@ -1,5 +1,5 @@
-import { Slack } from '../../../../adapters/aws/slack.ts';
-import type { SlackSettings } from '../../../../adapters/aws/slack-settings.ts';
+import { Slack } from '../../../../adapters/aws/messaging/slack.ts';
+import type { SlackSettings } from '../../../../adapters/aws/secrets/slack-settings.ts';
 import { buildSlackMessage } from '../../../../core/slack/message.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import { slack as contract } from '../../../../functions/contract.ts';
@@ -19,8 +19,8 @@ import {
   makeSubmission,
   team,
   view as asSlackTakesView,
-} from '../../../support/slack.ts';
-import { stopSigning } from '../../../support/stop-signing.ts';
+} from '../../../support/alerts/slack.ts';
+import { stopSigning } from '../../../support/cli/stop-signing.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
 import { stubFetch, restoreFetch } from '../replies.ts';
@@ -169,7 +169,7 @@ const never = new AbortController().signal;
 
 const reply = target<{ status: number; body: string }>({
   name: 'slack-reply',
-  about: 'adapters/aws/slack.ts: any response from Slack to a message',
+  about: 'adapters/aws/messaging/slack.ts: any response from Slack to a message',
   make: (random, valid) => {
     const good: Plain = {
       ok: true,

@@ -1,7 +1,7 @@
-import { Command } from '../../../../adapters/aws/ssm-command.ts';
+import { Command } from '../../../../adapters/aws/fencing/ssm-command.ts';
 import { nodeId } from '../../../../core/safety/ids.ts';
 import { fenceOutput, proveStopped } from '../../../../core/safety/proofs.ts';
-import { deriveFenceNonce } from '../../../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../../../core/failover/fencing/fence-nonce.ts';
 import { fencing } from '../../../support/core.ts';
 import * as check from '../check.ts';
 import { amber, birch, randomWatermark } from '../examples.ts';
@@ -46,7 +46,7 @@ const isStop = check.isShape({
 
 export const ssm = target<Input>({
   name: 'ssm-output',
-  about: 'adapters/aws/ssm-command.ts result, core/safety/proofs.ts fenceOutput and proveStopped',
+  about: 'adapters/aws/fencing/ssm-command.ts result, core/safety/proofs.ts fenceOutput and proveStopped',
   make: (random, valid) => {
     const line: Plain = {
       baton: 'fence',

@@ -1,4 +1,4 @@
-import { deriveFenceNonce } from '../../../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../../../core/failover/fencing/fence-nonce.ts';
 import type { ApprovalRecord, Decision } from '../../../../core/safety/approval.ts';
 import type { Evidence, EvidenceKind } from '../../../../core/safety/evidence.ts';
 import { validatorId, type NodeId, type Term } from '../../../../core/safety/ids.ts';

@@ -80,7 +80,7 @@ export const functionBugs: readonly Bug[] = [
     story: 'The encryption context omits the term, so a grant of an earlier term opens the key.',
     edits: [
       edit(
-        'adapters/aws/keys.ts',
+        'adapters/aws/kms/keys.ts',
         '({\n  validator,\n  node,\n  term: String(term),\n})',
         '({ validator, node, ...(term > 0 ? {} : { term: String(term) }) })',
       ),

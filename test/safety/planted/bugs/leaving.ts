@@ -21,7 +21,7 @@ export const leavingBugs: readonly Bug[] = [
     story: "A failover looks for an own key only in the holder's report.",
     edits: [
       edit(
-        'core/failover/own-key.ts',
+        'core/failover/readiness/own-key.ts',
         'reports.find((found) => found?.node === node.id)',
         'reports.find((found) => found?.node === node.id && node.id === lease.holder)',
       ),

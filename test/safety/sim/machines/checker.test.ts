@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { itemKeys, toItem } from '../../../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../../../core/canonical.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
 import { makeBatch } from '../../../support/batch.ts';
 import { amber, birch, cedar, fencing, makeApproval, makeLease, t } from '../../../support/core.ts';
-import { ApprovalLedger } from '../approval-ledger.ts';
+import { ApprovalLedger } from '../checks/approval-ledger.ts';
 import { startFleet } from '../fleet.ts';
 import { createMachineChecker } from './checker.ts';
 

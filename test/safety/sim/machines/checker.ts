@@ -1,9 +1,9 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { itemKeys } from '../../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import type { DrainRecord } from '../../../../core/drain/record.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
-import type { Table, TableWrite } from '../table.ts';
-import type { Machine } from '../machine.ts';
+import type { Table, TableWrite } from '../cloud/table.ts';
+import type { Machine } from '../node/machine.ts';
 
 /** The invariants of machines, which no single validator's checker can see. */
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Recorder, stacksForCalls } from '../../../infra/iam/record.ts';
-import type { Call } from '../clients.ts';
+import type { Call } from '../cloud/clients.ts';
 import { runMachines } from './run.ts';
 import { machineScenarios } from './scenarios.ts';
 

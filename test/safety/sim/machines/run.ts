@@ -1,9 +1,9 @@
-import type { OnCall } from '../clients.ts';
+import type { OnCall } from '../cloud/clients.ts';
 import { startFleet } from '../fleet.ts';
 import { inSandbox } from '../operator/sandbox.ts';
 import { Prng } from '../prng.ts';
 import { getOutcome, planOutage, type Outcome } from '../simulate.ts';
-import { drawChances, drawOutage } from '../swarm.ts';
+import { drawChances, drawOutage } from '../faults/swarm.ts';
 import { createMachineChecker } from './checker.ts';
 import { machineScenarios, type MachineScenario } from './scenarios.ts';
 import { Stage } from './stage.ts';

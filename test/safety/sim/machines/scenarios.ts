@@ -1,6 +1,6 @@
 import { homeVantage } from '../../../../core/watch/shard.ts';
 import type { FleetNode, FleetOptions } from '../fleet.ts';
-import { injectHostFault } from '../host-faults.ts';
+import { injectHostFault } from '../faults/host-faults.ts';
 import { startDrain, startReturn } from './commands.ts';
 import type { Stage } from './stage.ts';
 

@@ -1,11 +1,11 @@
-import { injectHostFault } from '../host-faults.ts';
+import { injectHostFault } from '../faults/host-faults.ts';
 import { getMachineId, listHolders, requireFleetRecovery } from '../fleet.ts';
-import type { Liveness } from '../liveness.ts';
-import type { Machine } from '../machine.ts';
+import type { Liveness } from '../checks/liveness.ts';
+import type { Machine } from '../node/machine.ts';
 import type { Prng } from '../prng.ts';
 import { repair } from '../repair.ts';
 import { advance } from '../unattended.ts';
-import type { Published } from '../topic.ts';
+import type { Published } from '../cloud/topic.ts';
 import type { World } from '../world.ts';
 import { isDeclaredSafe } from './checker.ts';
 import { startDrain, type Command } from './commands.ts';

@@ -1,5 +1,5 @@
 import type { Proposal, Vote } from '../../../../chains/cometbft/privval/read.ts';
-import type { Machine } from '../machine.ts';
+import type { Machine } from '../node/machine.ts';
 import { keyName } from './keys.ts';
 
 /**

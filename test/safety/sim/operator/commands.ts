@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { itemKeys } from '../../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { apply } from '../../../../cli/apply/apply.ts';
 import { exportKey } from '../../../../cli/export-key.ts';
 import { importKey } from '../../../../cli/import-key.ts';

@@ -3,11 +3,11 @@ import { dirname, join } from 'node:path';
 import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
-import { ValidatorUnit } from '../../../../guard/validator-unit.ts';
+import { ValidatorUnit } from '../../../../guard/machine/validator-unit.ts';
 import { runCommand, type CommandResult } from '../../../../adapters/os/commands.ts';
-import { watermarkFile, type Daemon } from '../guard-run.ts';
-import type { Machine } from '../machine.ts';
-import type { Proc } from '../proc.ts';
+import { watermarkFile, type Daemon } from '../node/guard-run.ts';
+import type { Machine } from '../node/machine.ts';
+import type { Proc } from '../node/proc.ts';
 import { Docker } from './docker.ts';
 import { currentMachine, type Exec } from './sandbox.ts';
 import { Signer } from './signer.ts';
@@ -22,7 +22,7 @@ export interface DaemonOptions {
   readonly onUnknownProgram: (commandLine: string) => void;
 }
 
-// As guard/unit-host.ts sets them.
+// As guard/machine/unit-host.ts sets them.
 const systemctlTimeoutMs = 3_000;
 const runtimeTimeoutMs = 5_000;
 const observationFile = '/var/lib/baton/launch';

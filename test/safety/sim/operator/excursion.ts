@@ -1,13 +1,13 @@
-import { itemKeys } from '../../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { reportsDistress } from '../../../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import type { Watermark } from '../../../../core/safety/watermark.ts';
 import { blockMs } from '../chain.ts';
-import { Machine } from '../machine.ts';
-import { OwnKey } from '../own-key.ts';
-import type { Table } from '../table.ts';
+import { Machine } from '../node/machine.ts';
+import { OwnKey } from '../node/own-key.ts';
+import type { Table } from '../cloud/table.ts';
 import { isRetired, type Invocation, type Target } from './commands.ts';
 import { firstKey } from './keys.ts';
 import type { Operator } from './operator.ts';

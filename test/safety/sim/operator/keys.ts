@@ -1,5 +1,5 @@
 import { seed } from '../enrolment.ts';
-import { derivePublicKey } from '../guard-run.ts';
+import { derivePublicKey } from '../node/guard-run.ts';
 
 /** The operator's validator keys, which are well-known test keys. */
 

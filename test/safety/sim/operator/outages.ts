@@ -1,6 +1,6 @@
-import { hostFaults } from '../faults.ts';
-import type { Machine } from '../machine.ts';
-import { injectHostFault } from '../host-faults.ts';
+import { hostFaults } from '../faults/faults.ts';
+import type { Machine } from '../node/machine.ts';
+import { injectHostFault } from '../faults/host-faults.ts';
 import { SystemdDaemon } from './daemon.ts';
 import type { Shared } from './stack.ts';
 

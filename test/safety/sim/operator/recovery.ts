@@ -1,7 +1,7 @@
 import { endClaim } from '../../../../core/safety/lease.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
-import type { Deployment } from '../exemptions.ts';
-import { checkLiveness, type Liveness } from '../liveness.ts';
+import type { Deployment } from '../checks/exemptions.ts';
+import { checkLiveness, type Liveness } from '../checks/liveness.ts';
 import type { Shared, Stack } from './stack.ts';
 import { firstId, secondId, watchedKey } from './validators.ts';
 

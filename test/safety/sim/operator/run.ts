@@ -1,11 +1,11 @@
 import { homeVantage } from '../../../../core/watch/shard.ts';
 import { Chain } from '../chain.ts';
-import { familyKinds, Faults } from '../faults.ts';
+import { familyKinds, Faults } from '../faults/faults.ts';
 import type { Outcome } from '../simulate.ts';
-import type { Machine } from '../machine.ts';
+import type { Machine } from '../node/machine.ts';
 import { Prng } from '../prng.ts';
 import { Scheduler } from '../scheduler.ts';
-import { Wire } from '../network.ts';
+import { Wire } from '../cloud/network.ts';
 import { Checker } from './checker.ts';
 import { prepareApply, prepareGate, prepareSeal, type Target } from './commands.ts';
 import { Excursion } from './excursion.ts';

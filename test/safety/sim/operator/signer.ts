@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { derivePublicKey } from '../guard-run.ts';
+import { derivePublicKey } from '../node/guard-run.ts';
 import type { After, MainProcess } from './systemd.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { validatorId, type ValidatorId } from '../../../../core/safety/ids.ts';
-import { chainId } from '../guard-run.ts';
+import { chainId } from '../node/guard-run.ts';
 import { timing } from '../setup.ts';
 import { keys, type Key } from './keys.ts';
 

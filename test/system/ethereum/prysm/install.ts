@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { buildGoPrograms } from '../../../support/go-programs.ts';
+import { buildGoPrograms } from '../../../support/chains/go-programs.ts';
 
 const prysm = {
   name: 'prysm',

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beacon } from '../../../../chains/ethereum/beacon.ts';
 import { createEndpoint } from '../../../../chains/round-cache.ts';
 import { durationMs, type Clock } from '../../../../core/safety/time.ts';
-import { stopSupervised, startSupervised } from '../../../support/supervised-process.ts';
+import { stopSupervised, startSupervised } from '../../../support/guard/supervised-process.ts';
 import { freePort } from '../../../../local/loopback.ts';
 import { chainId, epochLengths, writeGenesis, type GenesisOptions } from './genesis.ts';
 

@@ -1,10 +1,10 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { KMSClient } from '@aws-sdk/client-kms';
-import { ArbiterStore } from '../../../../adapters/aws/arbiter.ts';
-import { Keys } from '../../../../adapters/aws/keys.ts';
-import { LeaseStore } from '../../../../adapters/aws/lease.ts';
-import { MemberStore } from '../../../../adapters/aws/members.ts';
-import { createRecords } from '../../../../adapters/aws/records.ts';
+import { ArbiterStore } from '../../../../adapters/aws/stores/arbiter.ts';
+import { Keys } from '../../../../adapters/aws/kms/keys.ts';
+import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
+import { MemberStore } from '../../../../adapters/aws/stores/members.ts';
+import { createRecords } from '../../../../adapters/aws/stores/records.ts';
 import { systemClock as clock } from '../../../../adapters/os/clock.ts';
 import { getChain } from '../../../../chains/registry.ts';
 import { ids } from '../../../../cli/drill/enrol.ts';

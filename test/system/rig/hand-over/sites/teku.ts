@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { sealKeystore } from '../../../../../chains/ethereum/keystore.ts';
-import { makeBeaconState, serveBeacon } from '../../../../support/beacon.ts';
-import { keyFile, publicKeys, secrets } from '../../../../support/ethereum.ts';
+import { makeBeaconState, serveBeacon } from '../../../../support/chains/beacon.ts';
+import { keyFile, publicKeys, secrets } from '../../../../support/chains/ethereum.ts';
 import { genesisValidatorsRoot, SlashingRecords } from '../clients/teku-records.ts';
 import { slotsPerEpoch } from '../clients/teku.ts';
 import { blockMs, getHead } from '../clients/timeline.ts';

@@ -1,0 +1,92 @@
+import { KMSClient } from '@aws-sdk/client-kms';
+import { describe, expect, test } from 'vitest';
+import { BatonError, type ErrorCode } from '../../../core/errors.ts';
+import { birch, robin, t, v } from '../../../test/support/core.ts';
+import { Refusal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import { Keys, isKmsOutage } from './keys.ts';
+
+const toArn = (id: string): string => `arn:aws:kms:us-east-1:123456789012:key/${id}`;
+const stored = { vault: { box: 'Ym94', dataKey: 'b2xk' }, validator: v };
+const release = { ...stored, node: birch, term: t(2), principal: robin };
+const reEncrypted = { CiphertextBlob: 'bmV3' };
+const granted = { GrantToken: 'token', GrantId: 'g' };
+
+const keysWith = (...responses: FakeResponse[]) => {
+  const { sent, options } = createWire(
+    (_, index) => responses[index] ?? new Error('no response is left'),
+  );
+  return { sent, keys: new Keys({ client: new KMSClient(options), keyId: 'key-1' }) };
+};
+
+test('the id of the custody key is available to callers', () => {
+  expect(keysWith().keys.keyId).toBe('key-1');
+});
+
+test.each([
+  ['key-1', true],
+  [toArn('key-1'), true],
+  [toArn('key-10'), false],
+  [toArn('other-key-1'), false],
+])("%s is the stack's own key: %s", (arn, isOwn) => {
+  expect(keysWith().keys.isOwn(arn)).toBe(isOwn);
+});
+
+test('a retirable grant may be retired by its grantee', async () => {
+  const { sent, keys } = keysWith(reEncrypted, granted);
+  await keys.releaseTo({ ...release, isRetirable: true });
+  expect(sent[1]?.input).toMatchObject({ GranteePrincipal: robin, RetiringPrincipal: robin });
+});
+
+test('a check passes at an endpoint that ignores the dry-run flag', async () => {
+  const { keys } = keysWith(reEncrypted, granted);
+  await expect(keys.checkRelease({ ...release, toleratesLoss: false })).resolves.toBeUndefined();
+});
+
+describe('re-encrypting for another stack', () => {
+  const arn = toArn('key-2');
+  test('changes only the data key, which stays bound to the validator', async () => {
+    const { sent, keys } = keysWith(reEncrypted);
+    expect(await keys.reEncryptFor(arn, stored)).toEqual({ box: 'Ym94', dataKey: 'bmV3' });
+    const input = {
+      CiphertextBlob: 'b2xk',
+      SourceKeyId: 'key-1',
+      DestinationKeyId: arn,
+      SourceEncryptionContext: { validator: v },
+      DestinationEncryptionContext: { validator: v },
+    };
+    expect(sent).toEqual([{ action: 'ReEncrypt', input }]);
+  });
+  test.each<[string, FakeResponse, string, string]>([
+    ['a refusal', new Refusal('DisabledException'), 'DisabledException', 'a scripted error'],
+    ['an empty response', {}, 'Error', 'KMS returned no encrypted data key'],
+  ])('reports %s', async (_, response, name, message) => {
+    await expect(keysWith(response).keys.reEncryptFor(arn, stored)).rejects.toMatchObject({
+      code: 'KeyServiceFailed',
+      message: `KMS did not seal the key for ${arn}: ${name}`,
+      fix: expect.stringContaining('Set CarryToKeyArn') as string,
+      cause: { name, message },
+    });
+  });
+});
+
+describe('an outage of KMS', () => {
+  const cause = new Error('socket hang up');
+  const buildError = (code: ErrorCode, cause?: Error) =>
+    new BatonError(code, 'failed', { cause, fix: 'Retry.' });
+  test.each([
+    ['KMSInternalException', true],
+    ['ThrottlingException', true],
+    ['AccessDeniedException', false],
+    ['DisabledException', false],
+  ])('includes %s: %s', async (name, isOutage) => {
+    const { keys } = keysWith(new Refusal(name));
+    expect(await keys.releaseTo(release).catch(isKmsOutage)).toBe(isOutage);
+  });
+  test.each<[string, unknown]>([
+    ['an error of another service', buildError('LeaseUnreachable', cause)],
+    ['an error without a cause', buildError('KeyServiceFailed')],
+    ["an error that is not Baton's", { code: 'KeyServiceFailed', cause }],
+  ])('excludes %s', (_, error) => {
+    expect(isKmsOutage(error)).toBe(false);
+  });
+});

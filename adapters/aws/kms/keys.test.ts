@@ -1,0 +1,306 @@
+import { KMSClient } from '@aws-sdk/client-kms';
+import { describe, expect, test } from 'vitest';
+import { birch, t, v } from '../../../test/support/core.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+  type Sent,
+} from '../../../test/support/chains/wire.ts';
+import { Keys } from './keys.ts';
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const plainKey = Buffer.alloc(32, 7).toString('base64');
+/**
+ * `the key of hub-1`, encrypted independently under that data key: a 12-byte nonce, the ciphertext
+ * and a 16-byte tag.
+ */
+const boxOfHub1 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAEqveLMIMlTTM1/mDbPWBBQ=';
+const boxOfHub2 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAN5aPrBQ4zmucOHnsEVfGWg=';
+const principal = `arn:aws:sts::123456789012:assumed-role/node/${birch}`;
+const releaseContext = { validator: 'hub-1', node: birch, term: '2' };
+const failedFix =
+  'Check the key policy and the caller’s role, then run the command again. No key was released.';
+const lost = new Error('socket hang up');
+
+/** Keys over a real client. `plain` collects the data keys in its responses. */
+const keysWith = (answer: (sent: Sent) => FakeResponse) => {
+  const { sent, options } = createWire(answer);
+  const client = new KMSClient(options);
+  const plain: Uint8Array[] = [];
+  client.middlewareStack.add(
+    (next) => async (args) => {
+      const result = await next(args);
+      const { Plaintext } = result.output as { Plaintext?: Uint8Array };
+      if (Plaintext) plain.push(Plaintext);
+      return result;
+    },
+    { step: 'initialize' },
+  );
+  return { sent, plain, keys: new Keys({ client, keyId: 'key-1' }) };
+};
+const zeros = new Uint8Array(32);
+const serviceFailed = (message: string, cause: unknown) => ({
+  code: 'KeyServiceFailed',
+  message,
+  fix: failedFix,
+  cause,
+});
+
+describe('sealing', () => {
+  const made = { Plaintext: plainKey, CiphertextBlob: base64('data key at rest') };
+  const sealed = (answer: FakeResponse, plaintext = Buffer.from('the key of hub-1')) => {
+    const fixture = keysWith(() => answer);
+    return { ...fixture, box: fixture.keys.seal({ validator: v, plaintext }) };
+  };
+  test('uses a 256-bit data key that is bound to the validator', async () => {
+    const { sent, box } = sealed(made);
+    expect((await box).dataKey).toBe(base64('data key at rest'));
+    expect(sent).toEqual([
+      {
+        action: 'GenerateDataKey',
+        input: { KeyId: 'key-1', KeySpec: 'AES_256', EncryptionContext: { validator: 'hub-1' } },
+        signal: undefined,
+      },
+    ]);
+  });
+  test('produces a box that can be opened, and no two boxes are alike', async () => {
+    const [item, two] = [await sealed(made).box, await sealed(made).box];
+    expect(item.box).not.toBe(two.box);
+    for (const { box } of [item, two]) {
+      const { keys } = keysWith(() => ({ Plaintext: plainKey }));
+      const opened = await keys.open({
+        sealed: { node: birch, term: t(2), box, dataKey: base64('k'), grantToken: 'g' },
+        validator: v,
+      });
+      expect(opened.toString()).toBe('the key of hub-1');
+    }
+  });
+  test('wipes the data key', async () => {
+    const { plain, box } = sealed(made);
+    await box;
+    expect(plain).toEqual([zeros]);
+  });
+  test('wipes an unusable data key', async () => {
+    const { plain, box } = sealed({ ...made, Plaintext: Buffer.alloc(16, 7).toString('base64') });
+    await expect(box).rejects.toMatchObject({ code: 'KeyServiceFailed' });
+    expect(plain).toEqual([new Uint8Array(16)]);
+  });
+  test.each([1, 65_536])('accepts a key of %i bytes', async (bytes) => {
+    const { box } = await sealed(made, Buffer.alloc(bytes, 9)).box;
+    expect(Buffer.from(box, 'base64').length).toBe(12 + bytes + 16);
+  });
+  test.each([0, 65_537])('refuses a key of %i bytes without calling KMS', async (bytes) => {
+    const { sent, box } = sealed(made, Buffer.alloc(bytes));
+    await expect(box).rejects.toMatchObject({
+      code: 'KeyTooLarge',
+      message: `the key has ${bytes} bytes, expected 1 to 65536`,
+      fix: 'Pass the key file itself.',
+    });
+    expect(sent).toEqual([]);
+  });
+  test.each<[string, FakeResponse, string, object]>([
+    [
+      'a refusal',
+      new Refusal('AccessDeniedException'),
+      'AccessDeniedException',
+      { name: 'AccessDeniedException' },
+    ],
+    ['no answer', lost, 'Error', { message: 'socket hang up' }],
+    [
+      'an answer without a data key',
+      { CiphertextBlob: 'YQ==' },
+      'Error',
+      { message: 'KMS returned no data key' },
+    ],
+    [
+      'an answer without the encrypted one',
+      { Plaintext: plainKey },
+      'Error',
+      { message: 'KMS returned no encrypted data key' },
+    ],
+  ])('%s is reported', async (_, answer, name, cause) => {
+    await expect(sealed(answer).box).rejects.toMatchObject(
+      serviceFailed(`KMS did not make a data key: ${name}`, cause),
+    );
+  });
+});
+
+describe('releasing', () => {
+  const vault = { box: boxOfHub1, dataKey: base64('data key at rest') };
+  const input = { vault, validator: v, node: birch, term: t(2), principal };
+  const moved = { CiphertextBlob: base64('data key for birch') };
+  const granted = { GrantToken: 'grant-token', GrantId: 'g' };
+  const released = (reEncrypt: FakeResponse, createGrant: FakeResponse) =>
+    keysWith(({ action }) => (action === 'ReEncrypt' ? reEncrypt : createGrant));
+
+  const named = (name: string): Error => Object.assign(new Error('no'), { name });
+  const passed = named('DryRunOperationException');
+
+  test('a check sends the requests of the release as dry runs', async () => {
+    const real = released(moved, granted);
+    await real.keys.releaseTo(input);
+    const { sent, keys } = released(passed, passed);
+    await keys.checkRelease({ ...input, toleratesLoss: false });
+    expect(sent).toEqual(
+      real.sent.map((call) => ({ ...call, input: { ...call.input, DryRun: true } })),
+    );
+  });
+
+  test.each([
+    ['DryRunOperationException', 'AccessDeniedException', true, 'AccessDeniedException'],
+    ['TimeoutError', 'DisabledException', true, 'DisabledException'],
+    ['TimeoutError', 'TimeoutError', true, 'TimeoutError'],
+    ['TimeoutError', 'DryRunOperationException', false, 'TimeoutError'],
+    ['TimeoutError', 'DryRunOperationException', true, null],
+  ])(
+    'a check that gets %s and %s, tolerating loss: %s',
+    async (first, second, toleratesLoss, cause) => {
+      const { keys } = released(named(first), named(second));
+      const outcome = await keys.checkRelease({ ...input, toleratesLoss }).then(
+        () => null,
+        (error: Error) => error.message,
+      );
+      expect(outcome).toBe(cause && `KMS did not pass a dry run of the release: ${cause}`);
+    },
+  );
+
+  test('binds the data key to validator, node and term, and lets exactly this principal decrypt exactly that', async () => {
+    const { sent, keys } = released(moved, granted);
+    const signal = someSignal();
+    expect(await keys.releaseTo(input, signal)).toEqual({
+      node: birch,
+      term: 2,
+      box: boxOfHub1,
+      grantToken: 'grant-token',
+      dataKey: base64('data key for birch'),
+    });
+    expect(sent).toEqual([
+      {
+        action: 'ReEncrypt',
+        input: {
+          CiphertextBlob: base64('data key at rest'),
+          SourceKeyId: 'key-1',
+          DestinationKeyId: 'key-1',
+          SourceEncryptionContext: { validator: 'hub-1' },
+          DestinationEncryptionContext: releaseContext,
+        },
+        signal,
+      },
+      {
+        action: 'CreateGrant',
+        input: {
+          KeyId: 'key-1',
+          GranteePrincipal: principal,
+          Operations: ['Decrypt'],
+          Name: 'baton-98fea45edf431b76d5ae7126bc730e8faaed2219',
+          Constraints: { EncryptionContextEquals: releaseContext },
+        },
+        signal,
+      },
+    ]);
+  });
+  test('uses a different grant name for another term or principal', async () => {
+    const { sent, keys } = released(moved, granted);
+    for (const change of [{}, { term: t(3) }, { principal: `${principal}2` }]) {
+      await keys.releaseTo({ ...input, ...change });
+    }
+    const names = sent
+      .filter(({ action }) => action === 'CreateGrant')
+      .map(({ input }) => input['Name']);
+    expect(new Set(names).size).toBe(3);
+  });
+  test('creates no grant if the data key was not re-encrypted', async () => {
+    const { sent, keys } = released(new Refusal('InvalidCiphertextException'), granted);
+    await expect(keys.releaseTo(input)).rejects.toMatchObject({ code: 'KeyServiceFailed' });
+    expect(sent.map(({ action }) => action)).toEqual(['ReEncrypt']);
+  });
+  test.each<[string, FakeResponse, FakeResponse, string, object]>([
+    [
+      'a grant that is refused',
+      moved,
+      new Refusal('LimitExceededException'),
+      'LimitExceededException',
+      { name: 'LimitExceededException' },
+    ],
+    ['a grant without an answer', moved, lost, 'Error', { message: 'socket hang up' }],
+    [
+      'a grant without a token',
+      moved,
+      { GrantId: 'g' },
+      'Error',
+      { message: 'KMS returned no grant token' },
+    ],
+    ['no moved data key', {}, granted, 'Error', { message: 'KMS returned no encrypted data key' }],
+  ])('%s is reported, and nothing is released', async (_, reEncrypt, createGrant, name, cause) => {
+    await expect(released(reEncrypt, createGrant).keys.releaseTo(input)).rejects.toMatchObject(
+      serviceFailed(`KMS did not seal the key for the node: ${name}`, cause),
+    );
+  });
+});
+
+describe('opening', () => {
+  const sealed = {
+    node: birch,
+    term: t(2),
+    box: boxOfHub1,
+    dataKey: base64('data key for birch'),
+    grantToken: 'grant-token',
+  };
+  const answer = { Plaintext: plainKey };
+
+  test('decrypts with the grant token, for exactly this validator, node and term', async () => {
+    const { sent, keys } = keysWith(() => answer);
+    const signal = someSignal();
+    expect((await keys.open({ sealed, validator: v }, signal)).toString()).toBe('the key of hub-1');
+    expect(sent).toEqual([
+      {
+        action: 'Decrypt',
+        input: {
+          CiphertextBlob: base64('data key for birch'),
+          KeyId: 'key-1',
+          GrantTokens: ['grant-token'],
+          EncryptionContext: releaseContext,
+        },
+        signal,
+      },
+    ]);
+  });
+  test('wipes the data key, whether or not it fits', async () => {
+    const { plain, keys } = keysWith(() => answer);
+    await keys.open({ sealed, validator: v });
+    await expect(
+      keys.open({ sealed: { ...sealed, box: boxOfHub2 }, validator: v }),
+    ).rejects.toThrow('cannot be decrypted');
+    expect(plain).toEqual([zeros, zeros]);
+  });
+  test.each<[string, FakeResponse, string, object]>([
+    [
+      'a refusal',
+      new Refusal('AccessDeniedException'),
+      'AccessDeniedException',
+      { name: 'AccessDeniedException' },
+    ],
+    ['no answer', lost, 'Error', { message: 'socket hang up' }],
+    ['an answer without a data key', {}, 'Error', { message: 'KMS returned no data key' }],
+  ])('%s is reported', async (_, response, name, cause) => {
+    await expect(
+      keysWith(() => response).keys.open({ sealed, validator: v }),
+    ).rejects.toMatchObject(serviceFailed(`KMS did not open the sealed key: ${name}`, cause));
+  });
+  test.each([
+    ['the box of another validator', { box: boxOfHub2 }],
+    ['a box that was cut short', { box: boxOfHub1.slice(0, -4) }],
+    ['an empty box', { box: '' }],
+  ])('%s does not open, and the error explains how to seal again', async (_, changed) => {
+    await expect(
+      keysWith(() => answer).keys.open({ sealed: { ...sealed, ...changed }, validator: v }),
+    ).rejects.toMatchObject({
+      code: 'KeyInvalid',
+      message: 'the sealed key of hub-1 cannot be decrypted',
+      fix: 'Seal it again: baton seal hub-1 --key-file FILE --replace',
+      cause: expect.any(Error) as Error,
+    });
+  });
+});

@@ -1,0 +1,54 @@
+import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
+import { logFailure } from '../../os/failure-log.ts';
+import { getNoticeAttributes, type Notice } from '../../../core/approvals/notice.ts';
+import { toPrintable, toOneLine } from '../../../core/safety/text.ts';
+import { withSignal } from '../signal.ts';
+
+const maxSubjectLength = 100;
+
+const toMessageAttributes = (
+  notice: Notice,
+): Record<string, { DataType: 'String'; StringValue: string }> =>
+  Object.fromEntries(
+    Object.entries(getNoticeAttributes(notice)).map(([name, StringValue]) => [
+      name,
+      { DataType: 'String', StringValue },
+    ]),
+  );
+
+/**
+ * Publishes notices to operators. A failure never interrupts the caller's work: `send` returns
+ * whether the notice was published.
+ */
+export class Notify {
+  readonly #client: SNSClient;
+  readonly #topic: string;
+
+  constructor(options: { client: SNSClient; topic: string }) {
+    this.#client = options.client;
+    this.#topic = options.topic;
+  }
+
+  /** Like `send`, but rejects with the error of SNS. */
+  async publish(notice: Notice, signal?: AbortSignal): Promise<void> {
+    await this.#client.send(
+      new PublishCommand({
+        TopicArn: this.#topic,
+        Subject: toOneLine(notice.subject).slice(0, maxSubjectLength),
+        Message: toPrintable(notice.message),
+        MessageAttributes: toMessageAttributes(notice),
+      }),
+      withSignal(signal),
+    );
+  }
+
+  async send(notice: Notice, signal?: AbortSignal): Promise<boolean> {
+    try {
+      await this.publish(notice, signal);
+      return true;
+    } catch (error) {
+      logFailure(`Publishing a notice of kind ${notice.kind}`, error);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,91 @@
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import * as z from 'zod';
+import { severities } from '../../../core/health/reading.ts';
+import { storedHealth, type StoredHealth } from '../../../core/health/stored.ts';
+import { parseCompatible } from '../../../core/other-builds.ts';
+import { validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
+import { readIdList } from './config-records.ts';
+import {
+  deleteItem,
+  invalid,
+  itemKeys,
+  putIf,
+  putItem,
+  readItem,
+  readParsed,
+  type Table,
+} from './items.ts';
+import { sameVersion } from './read-modify-write.ts';
+
+const maxInflatedBytes = 1_000_000;
+
+const sentAlert = z.strictObject({
+  /** The last notice. */
+  severity: z.enum(severities),
+  over: z.boolean(),
+  /** Null until the first notice has been published. */
+  sentMs: z.number().nullable(),
+  /** A watcher has been publishing a notice since then. */
+  claimedMs: z.number().nullable(),
+  /** Random, because a write that finds exactly its own item counts as done. */
+  claimedBy: z.string().optional(),
+  /** The validators that the alert has covered, over all shards. */
+  validators: z.array(validatorId),
+  version: z.number().int(),
+});
+export type SentAlert = z.infer<typeof sentAlert>;
+
+/** The items of duty health. Only the home vantage's watchers write them. */
+export class HealthRecords {
+  readonly #table: Table;
+
+  constructor(table: Table) {
+    this.#table = table;
+  }
+
+  /** @throws BatonError LeaseUnreachable or LeaseInvalid. */
+  async read(validator: ValidatorId, signal?: AbortSignal): Promise<StoredHealth | undefined> {
+    const pk = itemKeys.health(validator);
+    const item = await readItem(this.#table, pk, signal);
+    if (item === undefined) return undefined;
+    try {
+      const bytes = item['deflated']?.B ?? new Uint8Array();
+      const text = inflateRawSync(bytes, { maxOutputLength: maxInflatedBytes }).toString();
+      return parseCompatible(storedHealth, JSON.parse(text), { what: pk, code: 'LeaseInvalid' });
+    } catch (cause) {
+      throw invalid(pk, 'the item contains no health record that this version can read', cause);
+    }
+  }
+
+  /** Compressed, because each started kilobyte is billed, for each validator and minute. */
+  async write(validator: ValidatorId, health: StoredHealth, signal?: AbortSignal): Promise<void> {
+    const deflated = deflateRawSync(JSON.stringify(health));
+    await putItem(this.#table, itemKeys.health(validator), { deflated }, null, signal);
+  }
+
+  delete(validator: ValidatorId, signal?: AbortSignal): Promise<void> {
+    return deleteItem(this.#table, itemKeys.health(validator), signal);
+  }
+
+  /** The validators that may have a record, by which Watch notices that one has been removed. */
+  readRoster(signal?: AbortSignal): Promise<ValidatorId[]> {
+    return readIdList(this.#table, itemKeys.healthRoster(), signal);
+  }
+
+  async writeRoster(validators: readonly ValidatorId[], signal?: AbortSignal): Promise<void> {
+    await putItem(this.#table, itemKeys.healthRoster(), { validators }, null, signal);
+  }
+
+  readAlert(page: string, signal?: AbortSignal): Promise<SentAlert | undefined> {
+    return readParsed(this.#table, itemKeys.healthAlert(page), sentAlert, signal);
+  }
+
+  /** @returns false if the stored item is no longer `before`. */
+  writeAlert(
+    page: string,
+    { before, after }: { readonly before: SentAlert | undefined; readonly after: SentAlert },
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    return putIf(this.#table, itemKeys.healthAlert(page), after, sameVersion(before), signal);
+  }
+}

@@ -1,0 +1,76 @@
+import { describe, expect, test } from 'vitest';
+import { epochMs } from '../../../core/safety/time.ts';
+import { run } from '../../../test/support/core.ts';
+import { FakeLimits } from '../../../test/support/fake-limits.ts';
+
+const nowMs = epochMs(1_700_000_000_000);
+const names = (from: number, count: number) =>
+  Array.from({ length: count }, (_, index) => run(`run-${from + index}`));
+
+describe('the count of a chain', () => {
+  test('grants no more slots to concurrent processes than to a single one', async () => {
+    const world = new FakeLimits();
+    const processes = Array.from({ length: 20 }, () => world.make(() => undefined));
+    const places = await Promise.all(
+      processes.flatMap((limits, index) =>
+        names(10 * index, 10).map((execution) => limits.count('hub', { execution, nowMs })),
+      ),
+    );
+    expect(places.filter((place) => place !== null)).toHaveLength(5);
+  });
+  test("handles one process's concurrent requests with one read", async () => {
+    const world = new FakeLimits();
+    let calls = 0;
+    const limits = world.make(() => (calls += 1));
+    await Promise.all(names(0, 300).map((execution) => limits.count('hub', { execution, nowMs })));
+    expect(calls).toBe(2);
+    await Promise.all(
+      names(300, 300).map((execution) => limits.count('hub', { execution, nowMs })),
+    );
+    expect(calls).toBe(3);
+  });
+  test('recovers after the table was unreachable', async () => {
+    const world = new FakeLimits();
+    let down = true;
+    const limits = world.make(() => {
+      if (down) throw new Error('no answer');
+    });
+    await expect(limits.count('hub', { execution: run('one'), nowMs })).rejects.toMatchObject({
+      code: 'LeaseUnreachable',
+    });
+    down = false;
+    expect(await limits.count('hub', { execution: run('one'), nowMs })).toMatchObject({
+      isNew: true,
+    });
+  });
+  test('gives up under constant contention, and counts nothing', async () => {
+    const world = new FakeLimits();
+    let version = 1;
+    const limits = world.make(() => {
+      version += 1;
+      world.table.set(
+        {
+          pk: { S: 'breaker#starts#hub' },
+          version: { N: String(version) },
+          most: { N: '5' },
+          started: { L: [] },
+        },
+        'another',
+      );
+    });
+    await expect(limits.count('hub', { execution: run('one'), nowMs })).rejects.toMatchObject({
+      code: 'LeaseUnreachable',
+    });
+  });
+});
+
+test('lets only one of two concurrent callers notify operators', async () => {
+  const world = new FakeLimits();
+  const limits = world.make(() => undefined);
+  await Promise.all(names(0, 5).map((execution) => limits.count('hub', { execution, nowMs })));
+  const markNotified = (id: string) =>
+    world.make(() => undefined).markNotified('hub', { notification: { id, by: 'limit' }, nowMs });
+  expect(
+    (await Promise.all(['one', 'two', 'three'].map(markNotified))).filter(Boolean),
+  ).toHaveLength(1);
+});

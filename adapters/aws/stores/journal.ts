@@ -1,0 +1,129 @@
+import * as z from 'zod';
+import { BatonError } from '../../../core/errors.ts';
+import { attempt, type Attempt, upsertAttempt } from '../../../core/failover/attempts.ts';
+import { getNoteShard, surveyNote, type SurveyNote } from '../../../core/fleet/survey-notes.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
+import {
+  toReportRef,
+  reportRef,
+  silence,
+  type ReportRef,
+  type Silence,
+} from '../../../core/watch/holder-health.ts';
+import { outage, type Outage } from '../../../core/watch/outage.ts';
+import { fromItem, itemKeys, putItem, readItem, readParsed, type Table } from './items.ts';
+import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
+
+const attempts = z.object({ version: z.number(), attempts: z.array(attempt) });
+const surveyShard = z.object({ notes: z.array(surveyNote.extend({ validator: z.string() })) });
+
+/** A malformed item counts as missing, and the next write replaces it. */
+const ignoreInvalid = (error: unknown): undefined => {
+  if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
+  throw error;
+};
+
+/**
+ * Records that no key release depends on. Attempts, outages and Survey's notes are for operators.
+ * The guards' wake-up signal and the silent holder only speed up a failover.
+ */
+export class Journal {
+  readonly #table: Table;
+
+  constructor(table: Table) {
+    this.#table = table;
+  }
+
+  /** Newest first. */
+  async readAttempts(validator: ValidatorId, signal?: AbortSignal): Promise<Attempt[]> {
+    return (
+      (await readParsed(this.#table, itemKeys.attempts(validator), attempts, signal))?.attempts ??
+      []
+    );
+  }
+
+  async recordAttempt(validator: ValidatorId, entry: Attempt, signal?: AbortSignal): Promise<void> {
+    const pk = itemKeys.attempts(validator);
+    const prepare = async (): Promise<ConditionalPut> => {
+      const stored = await readParsed(this.#table, pk, attempts, signal);
+      const item = {
+        ...stored,
+        version: (stored?.version ?? 0) + 1,
+        attempts: upsertAttempt(stored?.attempts ?? [], entry),
+      };
+      return { item, condition: sameVersion(stored) };
+    };
+    await readModifyWrite(this.#table, pk, prepare, { signal });
+  }
+
+  readOutage(
+    validator: ValidatorId,
+    vantage: string,
+    signal?: AbortSignal,
+  ): Promise<Outage | undefined> {
+    return readParsed(this.#table, itemKeys.outage(validator, vantage), outage, signal).catch(
+      ignoreInvalid,
+    );
+  }
+
+  async writeOutage(
+    validator: ValidatorId,
+    vantage: string,
+    record: Outage,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(this.#table, itemKeys.outage(validator, vantage), record, null, signal);
+  }
+
+  async sendWakeUp(report: ReportRef, signal?: AbortSignal): Promise<void> {
+    await putItem(this.#table, itemKeys.bell(), toReportRef(report), null, signal);
+  }
+
+  /** The report of the guard that sent the latest wake-up signal. */
+  async readWakeUp(signal?: AbortSignal): Promise<ReportRef | undefined> {
+    const item = await readItem(this.#table, itemKeys.bell(), signal, { eventual: true });
+    return item && fromItem(item, reportRef, itemKeys.bell());
+  }
+
+  /** Records that this report did not change although its guard was woken. */
+  async recordSilence(note: Silence, vantage: string, signal?: AbortSignal): Promise<void> {
+    const pk = itemKeys.silence(note.validator, vantage);
+    await putItem(this.#table, pk, note, null, signal);
+  }
+
+  readSilence(
+    validator: ValidatorId,
+    vantage: string,
+    signal?: AbortSignal,
+  ): Promise<Silence | undefined> {
+    return readParsed(this.#table, itemKeys.silence(validator, vantage), silence, signal);
+  }
+
+  /** By validator. The result may include validators that were not requested. */
+  async readSurvey(
+    validators: readonly ValidatorId[],
+    signal?: AbortSignal,
+  ): Promise<Map<string, SurveyNote>> {
+    const shards = await Promise.all(
+      [...new Set(validators.map(getNoteShard))].map((name) =>
+        readParsed(this.#table, itemKeys.survey(name), surveyShard, signal).catch(ignoreInvalid),
+      ),
+    );
+    return new Map(
+      shards
+        .flatMap((entry) => entry?.notes ?? [])
+        .map(({ validator, ...note }) => [validator, note]),
+    );
+  }
+
+  /** @param all the notes of the whole fleet. */
+  async writeSurvey(all: ReadonlyMap<string, SurveyNote>, signal?: AbortSignal): Promise<void> {
+    const entries = [...all].map(([validator, note]) => ({ validator, ...note }));
+    const shards = Map.groupBy(entries, ({ validator }) => getNoteShard(validator));
+    await Promise.all(
+      [...shards].map(([name, notes]) =>
+        putItem(this.#table, itemKeys.survey(name), { notes }, null, signal),
+      ),
+    );
+  }
+}

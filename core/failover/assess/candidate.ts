@@ -1,0 +1,244 @@
+import { nodeName } from '../../config/config.ts';
+import { findReleaseObstacle } from '../readiness/own-key.ts';
+import type { NodeId } from '../../safety/ids.ts';
+import type { Lease } from '../../safety/lease.ts';
+import { isAlreadyApproved, isMidMove } from '../../safety/resumption.ts';
+import { formatDuty } from '../../safety/watermark.ts';
+import type { AssessInput } from './assess-input.ts';
+import { needsOwnFence, needsTermToHold } from './holder-term.ts';
+import { findRestriction, isInterrupted } from './interrupted.ts';
+import {
+  adviseFailBack,
+  planLowering,
+  type FailBackAdvice,
+  type LoweredWatermark,
+} from '../lower-floor.ts';
+import { compareNodes } from '../placement/placement.ts';
+import {
+  truncateField,
+  toResult,
+  refuse,
+  type PreconditionResult,
+  type Refusal,
+} from './check-result.ts';
+import { getReadiness, type MoveKind } from '../readiness/standby.ts';
+
+/** Who signs in the next term: the best standby, or the holder with a lower starting watermark. */
+
+export interface Choice {
+  readonly results: readonly PreconditionResult[];
+  /** The node that would take over, or null if none can. */
+  readonly candidate: NodeId | null;
+  /** Set if the starting watermark is lowered instead of moving the key. */
+  readonly lower?: LoweredWatermark;
+}
+
+const noCandidate = (name: string, seen: string, required: string, refusal: Refusal): Choice => ({
+  results: [toResult(name, seen, required, refusal)],
+  candidate: null,
+});
+
+/** ReleaseKey would refuse too, but only after a fence has stopped the one signer. */
+export const findOwnKeyRefusal = (
+  { config, reports }: Pick<AssessInput, 'config' | 'reports'>,
+  lease: Lease,
+): Refusal | null => {
+  const obstacle = findReleaseObstacle({ config, lease, reports: Object.values(reports) });
+  return (
+    obstacle && refuse('NoCandidate', `No key is released: ${obstacle.message}.`, obstacle.fix)
+  );
+};
+
+const checkOwnKeys = (input: AssessInput, lease: Lease): Choice | null => {
+  const refusal = findOwnKeyRefusal(input, lease);
+  return refusal && noCandidate('candidate', 'a node has its own key', 'a hand-over', refusal);
+};
+
+/**
+ * Best first. A move that was interrupted goes to its candidate or back to the holder, because
+ * neither needs another approval. Placement orders the nodes within a tier.
+ */
+const tiers = [
+  'approved-candidate',
+  'approved-holder',
+  'approved-draining',
+  'standby',
+  'holder',
+  'draining',
+  'failed',
+] as const;
+
+const getTier = (input: AssessInput, lease: Lease, node: NodeId): (typeof tiers)[number] => {
+  const isApproved = isAlreadyApproved(lease, node);
+  if (node === lease.holder) return isApproved ? 'approved-holder' : 'holder';
+  const isDraining = input.drains?.[node] !== undefined;
+  if (isApproved) return isDraining ? 'approved-draining' : 'approved-candidate';
+  if (node === input.request.onward?.first) return 'failed';
+  return isDraining ? 'draining' : 'standby';
+};
+
+const compareCandidates = (
+  input: AssessInput,
+  lease: Lease,
+): ((a: NodeId, b: NodeId) => number) => {
+  const { config, reports, request } = input;
+  const failedFirst = request.kind === 'failover' ? request.onward?.first : undefined;
+  const leaving = failedFirst === undefined ? [lease.holder] : [lease.holder, failedFirst];
+  const compare = compareNodes(config, { leaving, reports });
+  const rank = (node: NodeId): number => tiers.indexOf(getTier(input, lease, node));
+  return (a, b) => rank(a) - rank(b) || compare(a, b);
+};
+
+const getMoveKind = ({ request, verdict }: AssessInput, lease: Lease): MoveKind => {
+  const isPlanned = request.kind === 'switchover';
+  const isOnward = request.onward !== undefined;
+  return {
+    // An operator may also request a failover of a validator that signs.
+    isDown: isOnward || isMidMove(lease) || (!isPlanned && verdict !== 'healthy'),
+    isPlanned,
+    comparesBuilds: !isOnward && !(isPlanned && request.cause.kind === 'operator'),
+    mayRenewHolder: true,
+  };
+};
+
+/**
+ * Chooses the node that takes over, and lists the preconditions of every node that was considered.
+ */
+export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
+  const { config, request } = input;
+  const { to, onward } = request;
+  const statusCommand = `baton status ${config.id}`;
+  const ownKey = checkOwnKeys(input, lease);
+  if (ownKey) return ownKey;
+  // A holder that has relinquished this term can sign again only in a new one. That gives the key
+  // to no other node.
+  // While the fleet is frozen, the purpose of a failover is to fence the holder.
+  const mayGoBack = isInterrupted(input, lease) && input.frozen === null;
+  const isHolderUnproven = needsOwnFence(input, lease);
+  const holderNeedsNewTerm =
+    mayGoBack ||
+    isHolderUnproven ||
+    needsTermToHold(input, lease) ||
+    (input.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
+  if (to === lease.holder && !holderNeedsNewTerm) {
+    return noCandidate(
+      'candidate',
+      to,
+      'not the holder',
+      refuse('CandidateIsHolder', `${nodeName(config, to)} is already the holder.`, statusCommand),
+    );
+  }
+  const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
+  const isHolderEligible = holderNeedsNewTerm && (input.frozen === null || standbyIds.length === 0);
+  const eligible = isHolderEligible ? [...standbyIds, lease.holder] : standbyIds;
+  const untried = eligible.filter((id) => !onward?.tried.includes(id));
+  if (onward && untried.length === 0) {
+    return noCandidate(
+      'candidate',
+      'all were tried',
+      'one that was not tried',
+      refuse('NoCandidate', 'Baton has already tried every node.', statusCommand),
+    );
+  }
+  const considered =
+    to === undefined ? untried : config.nodes.map(({ id }) => id).filter((id) => id === to);
+  if (considered.length === 0 && to !== undefined) {
+    return noCandidate(
+      'candidate',
+      to,
+      'a node of the validator',
+      refuse('NoCandidate', `${to} is not a node of ${config.id}.`, statusCommand),
+    );
+  }
+  if (considered.length === 0) {
+    const refusal = refuse(
+      'NoCandidate',
+      `${config.id} has no standby.`,
+      'Add a node to validators.yaml and apply it.',
+    );
+    return noCandidate('candidate', 'no standby', 'a standby', refusal);
+  }
+  const move = getMoveKind(input, lease);
+  const standbys = considered.map((node) => ({ node, ...getReadiness(input, node, move) }));
+  const restriction = findRestriction(input, lease);
+  const allowed = standbys.filter(({ node }) => restriction?.allows(node) ?? true);
+  const compare = compareCandidates(input, lease);
+  const [ready] = allowed
+    .filter(({ reason }) => reason === null)
+    .sort((a, b) => compare(a.node, b.node));
+  // The last resort is a holder whose guard runs. Its daemon may not start without the key.
+  const isGuardRunning =
+    isHolderUnproven ||
+    (mayGoBack &&
+      input.reports[lease.holder] !== undefined &&
+      !input.silent.includes(lease.holder));
+  const best = ready ?? allowed.find(({ node }) => isGuardRunning && node === lease.holder);
+  const reasons = standbys
+    .map(({ node, reason }) => `${nodeName(config, node)}: ${reason}`)
+    .join('; ');
+  const notReadyMessage =
+    to === undefined
+      ? `No standby is ready: ${reasons}.`
+      : `${nodeName(config, to)} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
+  const standbyResults = standbys.flatMap(({ node, preconditions }) =>
+    preconditions.map(({ gate, seen, required, why }): PreconditionResult => {
+      const verdict = why === null ? 'open' : 'closed';
+      return {
+        precondition: { gate, node, seen: truncateField(seen), required, verdict },
+        refusal: null,
+      };
+    }),
+  );
+  const next = standbys.find(({ unavailable }) => unavailable)?.unavailable?.next ?? statusCommand;
+  const refusal = restriction?.refusal ?? refuse('CandidateNotReady', notReadyMessage, next);
+  const chosen = toResult(
+    'candidate',
+    best?.node ?? 'none is ready',
+    'one that is ready',
+    best ? null : refusal,
+  );
+  return { results: [...standbyResults, chosen], candidate: best?.node ?? null };
+};
+
+/**
+ * Lets the holder continue with a lower starting watermark. Only an operator may request this, and
+ * only if that watermark is what keeps the holder from signing.
+ */
+export const checkLowering = (input: AssessInput, lease: Lease): Choice => {
+  const { config, awaited = null, head, waitsFor = null, request } = input;
+  const statusCommand = `baton status ${config.id}`;
+  const required = 'below the duty that the chain waits for';
+  const loweringInput = {
+    lease,
+    awaited,
+    head,
+    reports: input.reports,
+    earlierVotes: input.earlierVotes,
+  };
+  const lowering = planLowering(loweringInput);
+  const refuseLowering = (reason: string, advice: FailBackAdvice | null = null): Choice => {
+    const message = `The starting watermark of ${config.id} stays: ${reason}.${advice ? ` ${advice.message}` : ''}`;
+    return noCandidate(
+      'floor',
+      reason,
+      required,
+      refuse('FloorStays', message, advice?.command ?? statusCommand),
+    );
+  };
+  if (request.cause.kind !== 'operator') return refuseLowering('only an operator may request this');
+  const ownKey = checkOwnKeys(input, lease);
+  if (ownKey) return ownKey;
+  // The previous holder's last vote is known only after a release.
+  if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') {
+    return refuseLowering(`term ${lease.term} is ${lease.phase}; fail over first`);
+  }
+  if (waitsFor !== 'validator' && waitsFor !== 'network') {
+    return refuseLowering('the vantages do not show a halted chain that waits for this validator');
+  }
+  if ('why' in lowering) return refuseLowering(lowering.why, adviseFailBack(config, loweringInput));
+  return {
+    results: [toResult('floor', formatDuty(lowering.lower.from), required, null)],
+    candidate: lease.holder,
+    lower: lowering.lower,
+  };
+};

@@ -1,0 +1,164 @@
+import { nodeName, type ValidatorConfig } from '../../config/config.ts';
+import { getPowerConfig } from '../../config/power.ts';
+import { BatonError } from '../../errors.ts';
+import type { EvidenceKind } from '../../safety/evidence.ts';
+import type { Lease } from '../../safety/lease.ts';
+import type { NodeReport } from '../../safety/report.ts';
+import { isHolderDown, type WaitsFor } from '../../watch/halted-chain.ts';
+import type { VerdictState } from '../../watch/verdict.ts';
+import { parseFailureMessage } from '../failure-cause.ts';
+import type { Plan } from '../plan.ts';
+import { explainNoDuties } from './preconditions.ts';
+
+/**
+ * The rules of the last check before a term is taken. Taking the term stops the holder, so the
+ * check refuses a move that could not finish. It only protects uptime, and proves nothing.
+ */
+
+/**
+ * - `planned`: the holder is presumed to sign, so everything must be in place.
+ * - `automatic`: Baton saw the holder fail. Only what makes the fence pointless refuses it.
+ * - `none`: an operator wants the holder fenced, or the holder does not sign and cannot start to.
+ */
+export type PrecheckScope = 'planned' | 'automatic' | 'none';
+
+/** Whether taking the plan's term would stop the holder. */
+export const wouldStopHolder = (plan: Plan, lease: Lease | undefined): lease is Lease => {
+  // The conditional write reports what has happened to a lease that no longer matches the plan.
+  if (lease?.term !== plan.term || lease.phase !== plan.phase) return false;
+  return plan.phase !== 'FENCING' && plan.phase !== 'FENCED';
+};
+
+export const getPrecheckScope = (plan: Plan, lease: Lease | undefined): PrecheckScope => {
+  if (!wouldStopHolder(plan, lease)) return 'none';
+  if (plan.candidate === plan.holder) return 'none';
+  if (plan.kind === 'switchover') return 'planned';
+  // Baton itself decides to leave a new holder, even in an execution that an operator started.
+  const isOnward = plan.phase === 'RELEASED' && lease.claim === plan.execution;
+  return plan.cause.kind === 'operator' && !isOnward ? 'none' : 'automatic';
+};
+
+/** The error with which the state CheckRelease failed, as Step Functions reported it. */
+export interface ReleaseFailure {
+  readonly error: string;
+  readonly cause: string;
+}
+
+/** The errors of CheckRelease that show that the release itself would fail. */
+const releaseObstacles = ['KeyMissing', 'KeyServiceFailed', 'CandidateNotReady'] as const;
+
+/**
+ * Any other failure, such as a throttled function, says little about a release that is still a
+ * fence away. It refuses only a planned move, which can wait.
+ */
+export const checkReleaseFailure = (
+  { validator }: Plan,
+  scope: PrecheckScope,
+  failure: ReleaseFailure | undefined,
+): BatonError | null => {
+  if (failure === undefined) return null;
+  const fix = `baton doctor ${validator}`;
+  const code = releaseObstacles.find((obstacle) => obstacle === failure.error);
+  const reason = parseFailureMessage(failure.cause) || 'no reason given';
+  if (code !== undefined) return new BatonError(code, reason, { fix });
+  if (scope !== 'planned') return null;
+  if (failure.error === 'LeaseUnreachable') {
+    return new BatonError(
+      'KeyServiceFailed',
+      `Baton could not check the release, because DynamoDB failed before KMS was called: ${reason}`,
+      { fix },
+    );
+  }
+  const message = `the function ReleaseKey failed with ${failure.error}: ${reason}`;
+  return new BatonError('KeyServiceFailed', message, { fix });
+};
+
+export interface HolderProspects {
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+  readonly report: NodeReport | undefined;
+  /** Its guard did not respond to the wake-up signal. */
+  readonly isSilent: boolean;
+  /** Why its guard expects that no stop of the validator can be verified, or null. */
+  readonly stopObstacle: string | null;
+  /** The results of the latest fence test. */
+  readonly fenceTests: readonly {
+    readonly node: string;
+    readonly kind: EvidenceKind;
+    readonly code: string;
+  }[];
+}
+
+/** Why this kind of evidence is known to be unavailable, or null. */
+const explainUnavailable = (kind: EvidenceKind, holder: HolderProspects): string | null => {
+  const { config, lease, report, stopObstacle } = holder;
+  const failedTest = holder.fenceTests.find(
+    (result) => result.node === lease.holder && result.kind === kind && result.code !== 'works',
+  );
+  const testFailure = failedTest ? `its last fence test failed with ${failedTest.code}` : null;
+  switch (kind) {
+    case 'relinquished':
+      return holder.isSilent ? 'its guard is silent' : stopObstacle;
+    case 'stopped':
+      return stopObstacle ?? testFailure;
+    case 'powered-off': {
+      const node = config.nodes.find(({ id }) => id === lease.holder);
+      return node && getPowerConfig(node) ? testFailure : 'it has no power switch';
+    }
+    case 'lapsed':
+      return report?.armed === true && report.armedTerm === lease.releasedTerm
+        ? null
+        : 'its guard is not armed';
+    case 'attested':
+      return null;
+  }
+};
+
+/** Refuses if every kind of evidence that the policy accepts is known to be unavailable. */
+export const checkProofPossible = (holder: HolderProspects): BatonError | null => {
+  const { config, lease } = holder;
+  const reasons: string[] = [];
+  for (const kind of config.policy.evidence) {
+    const reason = explainUnavailable(kind, holder);
+    if (reason === null) return null;
+    reasons.push(`${kind}: ${reason}`);
+  }
+  return new BatonError(
+    'EvidenceImpossible',
+    `nothing could prove that ${nodeName(config, lease.holder)} has stopped (${reasons.join('; ')})`,
+    { fix: `baton doctor ${config.id}` },
+  );
+};
+
+export interface HolderObservation {
+  readonly verdict: VerdictState;
+  readonly waitsFor: WaitsFor;
+  readonly report: NodeReport | undefined;
+  readonly isSilent: boolean;
+}
+
+/** Refuses if the failure for which an automatic failover was approved has ended. */
+export const checkStillFailing = (
+  { validator }: Plan,
+  { verdict, waitsFor, report, isSilent }: HolderObservation,
+): BatonError | null => {
+  const fix = `baton status ${validator}`;
+  if (verdict === 'healthy' || verdict === 'suspect') {
+    return new BatonError('Recovered', `${validator} signs again`, { fix });
+  }
+  if (verdict === 'inactive')
+    return new BatonError('Unobservable', explainNoDuties(validator), { fix });
+  if (verdict === 'halted' && waitsFor !== 'validator') {
+    const message = `the chain has halted, and nothing shows that it waits for ${validator}`;
+    return new BatonError('ChainHalted', message, { fix });
+  }
+  if (
+    verdict === 'unobservable' &&
+    !isSilent &&
+    !isHolderDown({ before: undefined, now: report })
+  ) {
+    const message = `too few vantages can tell whether ${validator} signs, and the holder's guard reports that it does`;
+    return new BatonError('Unobservable', message, { fix });
+  }
+  return null;
+};

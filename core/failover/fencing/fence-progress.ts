@@ -1,0 +1,55 @@
+import * as z from 'zod';
+import { getTakeoverWait } from '../../guard/takeover-wait.ts';
+import { executionName } from '../../safety/ids.ts';
+import type { NodeReport } from '../../safety/report.ts';
+
+/**
+ * What one Fence pass hands to the next. It only decides when the power is cut: no proof depends on
+ * it. All times are the execution's `waitedMs`.
+ */
+
+const heartbeat = z.object({
+  value: z.string(),
+  /** When this value was first read. */
+  sinceMs: z.number(),
+  /** False if it is the first value that was read. */
+  hasChanged: z.boolean(),
+});
+export type Heartbeat = z.infer<typeof heartbeat>;
+
+export const fenceProgress = z.object({
+  claim: executionName,
+  /** Of each guard on the holder's machine, by validator and node. */
+  heartbeats: z.record(z.string(), heartbeat),
+  /** When another validator on the machine first prevented the cut. */
+  blockedMs: z.number().optional(),
+  /** A fence command has run and failed, so something on the machine may sign without a guard. */
+  hasStopFailed: z.boolean().optional(),
+  /** Since when it has waited for its turn at the switch of a shared machine. */
+  dueMs: z.number().optional(),
+  /** When the power switch first accepted the order. */
+  cutMs: z.number().optional(),
+});
+export type FenceProgress = z.infer<typeof fenceProgress>;
+
+type Beating = Pick<NodeReport, 'validator' | 'node' | 'sequence' | 'rival'>;
+
+/** Changes whenever the guard reports, or signals that it waits to take over the report. */
+const getHeartbeatValue = (report: Beating): string =>
+  `${report.sequence}/${getTakeoverWait(report) === null ? '' : report.rival}`;
+
+/** Adds a read of a report to `progress`, and returns that guard's heartbeat. */
+export const trackHeartbeat = (
+  { heartbeats }: Pick<FenceProgress, 'heartbeats'>,
+  report: Beating,
+  waitedMs: number,
+): Heartbeat => {
+  const key = `${report.validator}/${report.node}`;
+  const last = heartbeats[key];
+  const value = getHeartbeatValue(report);
+  if (last?.value === value) return last;
+  return (heartbeats[key] = { value, sinceMs: waitedMs, hasChanged: last !== undefined });
+};
+
+export const hasSameHeartbeat = (a: Beating, b: Beating): boolean =>
+  a.node === b.node && getHeartbeatValue(a) === getHeartbeatValue(b);

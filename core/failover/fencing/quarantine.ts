@@ -1,0 +1,119 @@
+import * as z from 'zod';
+import { reportsDistress } from '../../compat/legacy-text.ts';
+import { evidenceKinds } from '../../safety/evidence.ts';
+import { term } from '../../safety/ids.ts';
+import type { NodeReport } from '../../safety/report.ts';
+import { toOneLine } from '../../safety/text.ts';
+import type { Plan } from '../plan.ts';
+
+/**
+ * A fenced node is not a candidate until it has shown that it works, or an operator has readmitted
+ * it.
+ */
+
+export const quarantine = z.strictObject({
+  /** The term in which it was fenced. */
+  term,
+  kind: z.enum(evidenceKinds),
+  atMs: z.number().int().min(0),
+  /** Who readmitted it, and why. */
+  ended: z
+    .strictObject({
+      by: z.string().overwrite(toOneLine).min(1).max(2_048),
+      reason: z.string().overwrite(toOneLine).min(1).max(1_000),
+      atMs: z.number().int().min(0),
+    })
+    .optional(),
+});
+export type Quarantine = z.infer<typeof quarantine>;
+
+export const isQuarantined = (record: Quarantine | undefined): boolean =>
+  record !== undefined && record.ended === undefined;
+
+/**
+ * How a holder failed, which decides what shows that it works again.
+ * - `visible`: the health check of a standby shows this fault too.
+ * - `hidden`: its daemon failed, and cannot run without the key.
+ * - `unexplained`: it did not sign, and its guard had reported no cause.
+ */
+const holderFault = z.strictObject({
+  kind: z.enum(['visible', 'hidden', 'unexplained']),
+  /** The term that replaced it. */
+  term,
+  message: z.string().overwrite(toOneLine).max(500),
+});
+export type HolderFault = z.infer<typeof holderFault>;
+
+/** An item of its own, because earlier releases reject a quarantine record with other fields. */
+export const quarantineNotes = z.strictObject({
+  fault: holderFault.optional(),
+  rejoin: z
+    .strictObject({
+      /** The term of the quarantine record that this is about. */
+      term,
+      /** The rejoin document has verified the node's watermark and started its units. */
+      isStarted: z.boolean(),
+      /** How many times the document ran and refused. */
+      refusals: z.number().int().min(0),
+      /** Why the last attempt left the node in quarantine. */
+      obstacle: z.string().overwrite(toOneLine).max(1_000),
+    })
+    .optional(),
+});
+export type QuarantineNotes = z.infer<typeof quarantineNotes>;
+
+/** Distress that says nothing against the daemon. */
+const codesOfOtherParts = ['HealthUnknown', 'RecordLost', 'OpenInterrupted'] as const;
+
+/**
+ * Classifies the failure of the holder that a plan replaces, or returns null if it has not failed.
+ * @param holder `runsOnlyWithKey`: see the field of the same name in chains/chain.ts.
+ */
+export const findHolderFault = (
+  plan: Pick<Plan, 'kind' | 'cause' | 'phase' | 'holder' | 'candidate'>,
+  holder: { readonly report: NodeReport | undefined; readonly runsOnlyWithKey: boolean },
+): Omit<HolderFault, 'term'> | null => {
+  const { report, runsOnlyWithKey } = holder;
+  // Once the fence has begun, the report describes a standby, and the fault is already recorded.
+  const isFenced = plan.phase === 'FENCING' || plan.phase === 'FENCED';
+  if (!report || isFenced || plan.candidate === plan.holder) return null;
+  if (report.distress !== null) {
+    const isHidden =
+      runsOnlyWithKey && !codesOfOtherParts.some((code) => reportsDistress(report, code));
+    return { kind: isHidden ? 'hidden' : 'visible', message: report.distress };
+  }
+  if (plan.kind !== 'failover') return null;
+  if (plan.phase === 'RELEASED') {
+    const message = 'it got the key but was never seen signing';
+    return { kind: report.signing || runsOnlyWithKey ? 'unexplained' : 'visible', message };
+  }
+  if (plan.cause.kind === 'operator') return null;
+  // A guard that is restarting a broken daemon has not reported the failure yet.
+  return { kind: runsOnlyWithKey ? 'unexplained' : 'visible', message: 'it stopped signing' };
+};
+
+/** The recorded fault, unless the node has held a term since. */
+export const getCurrentFault = (
+  notes: QuarantineNotes | undefined,
+  report: NodeReport | undefined,
+): HolderFault | undefined =>
+  notes?.fault && notes.fault.term > (report?.armedTerm ?? 0) ? notes.fault : undefined;
+
+/**
+ * Why healthy reports cannot show that this node works, or null if they can.
+ * @param isValidatorDown if nobody signs, a node whose failure was never explained is worth a try.
+ */
+export const explainNeedsOperator = (
+  record: Quarantine,
+  fault: HolderFault | undefined,
+  isValidatorDown: boolean,
+): string | null => {
+  if (fault?.kind === 'hidden') {
+    return `its daemon failed (${fault.message}), and Baton cannot test it without the key`;
+  }
+  // With any other proof the guard did not respond, which explains the failure.
+  if (fault?.kind === 'unexplained' && record.kind === 'relinquished' && !isValidatorDown) {
+    return `${fault.message}, and Baton does not know why`;
+  }
+  return null;
+};

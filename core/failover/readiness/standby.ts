@@ -1,0 +1,216 @@
+import type { ValidatorConfig } from '../../config/config.ts';
+import { areBuildsCompatible, formatBuild } from '../../guard/builds.ts';
+import { describeDifferentSettings, listDifferentSettings } from '../../guard/settings-digest.ts';
+import { reportsDistress } from '../../compat/legacy-text.ts';
+import type { NodeId } from '../../safety/ids.ts';
+import type { Lease } from '../../safety/lease.ts';
+import type { NodeReport } from '../../safety/report.ts';
+import type { Outage } from '../../watch/outage.ts';
+import { findUnavailability, type PlacementFacts, type Unavailability } from '../placement/placement.ts';
+import { explainStuck, type Obstacle } from './stuck-standby.ts';
+
+/**
+ * Whether a node is ready to take over. Callers pass the validator's whole state and the kind of
+ * move, so that none of them can leave a check out.
+ */
+
+export interface NodeFacts {
+  readonly config: ValidatorConfig;
+  readonly lease: Pick<Lease, 'holder'> | undefined;
+  readonly reports: Readonly<Record<string, NodeReport | undefined>>;
+  /** Nodes whose guards were not seen reporting. A stored report alone does not show that. */
+  readonly silent: readonly string[];
+  /** Nodes that were fenced and have not been readmitted. */
+  readonly quarantined: readonly NodeId[];
+  /** Null if it is unknown. No node then counts as behind. */
+  readonly head: number | null;
+  /** The height that a standby must have passed to do better than the holder, if there is one. */
+  readonly obstacle: Obstacle | null;
+}
+
+export interface ValidatorState extends NodeFacts, PlacementFacts {
+  readonly lease: Lease | undefined;
+}
+
+export interface MoveKind {
+  /** The validator does not sign, so a machine that is being drained is better than none. */
+  readonly isDown: boolean;
+  /** The holder signs, so the move can wait until the node is exactly as configured. */
+  readonly isPlanned: boolean;
+  /** The node's guard must share a protocol with the holder's. */
+  readonly comparesBuilds: boolean;
+  /** The holder is judged as the candidate for a new term, and not as it is now. */
+  readonly mayRenewHolder: boolean;
+}
+
+export const moveKinds = {
+  outage: { isDown: true, isPlanned: false, comparesBuilds: true, mayRenewHolder: true },
+  /** An operator's failover of a validator that signs. */
+  manual: { isDown: false, isPlanned: false, comparesBuilds: true, mayRenewHolder: false },
+  /** An operator's switchover, which is also how an upgrade crosses several releases. */
+  planned: { isDown: false, isPlanned: true, comparesBuilds: false, mayRenewHolder: false },
+  /** The move is decided, or none is intended. Only the node's own health counts. */
+  none: { isDown: false, isPlanned: false, comparesBuilds: false, mayRenewHolder: false },
+} as const satisfies Record<string, MoveKind>;
+
+interface StandbyPrecondition {
+  readonly gate: string;
+  readonly seen: string;
+  readonly required: string;
+  /** Why this node cannot take over, or null if the precondition is met. */
+  readonly why: string | null;
+}
+
+const checkMachine = ({ code, reason }: Unavailability): StandbyPrecondition => ({
+  ...(code === 'Drained'
+    ? { gate: 'drain', required: 'not drained' }
+    : { gate: 'capacity', required: 'a free place' }),
+  seen: reason,
+  why: reason,
+});
+
+const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPrecondition[] => {
+  const { config, lease, reports, head, obstacle } = facts;
+  const report = reports[node];
+  if (!report) {
+    return [
+      {
+        gate: 'reported',
+        seen: 'no report',
+        required: 'a report',
+        why: 'its guard has never reported',
+      },
+    ];
+  }
+  const { maxLag, minDiskFreeBytes } = config.policy;
+  const { synced, height, diskFreeBytes } = report;
+  const build = move.comparesBuilds ? lease && reports[lease.holder]?.build : undefined;
+  const silent = facts.silent.includes(node);
+  const isRenewal = move.mayRenewHolder && node === lease?.holder;
+  // ReleaseKey quarantines the holder before the release, which may then fail.
+  const quarantined = !isRenewal && facts.quarantined.includes(node);
+  // A new term is exactly what a holder with a lost record needs.
+  const distress = isRenewal && reportsDistress(report, 'RecordLost') ? null : report.distress;
+  // A node with another outage policy can still sign, which is all that an emergency needs.
+  const differences = listDifferentSettings(config, report.build).filter(
+    (setting) => (move.isPlanned && !isRenewal) || setting !== 'onControlPlaneLoss',
+  );
+  const misconfigured =
+    differences.length === 0 ? null : describeDifferentSettings(config.id, differences);
+  const behind = height === null ? null : (head ?? height) - height;
+  const unsynced =
+    height === null
+      ? `its guard gets no height from it: check the node, and its address in /etc/baton/${config.id}.json`
+      : 'it is not synced';
+  const diskFull = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
+  return [
+    { gate: 'reported', seen: `report ${report.sequence}`, required: 'a report', why: null },
+    {
+      gate: 'quarantine',
+      seen: quarantined ? 'fenced, and not readmitted' : 'none',
+      required: 'none',
+      why: quarantined ? 'it was fenced and has not been readmitted (baton readmit)' : null,
+    },
+    {
+      gate: 'distress',
+      seen: distress ?? misconfigured ?? 'none',
+      required: 'none',
+      why: distress === null ? misconfigured : `its guard reports: ${distress}`,
+    },
+    {
+      gate: 'synced',
+      seen: String(synced),
+      required: 'true',
+      why: synced ? null : unsynced,
+    },
+    {
+      gate: 'height',
+      seen: String(height),
+      required: 'a height',
+      why: height === null ? 'it reports no height' : null,
+    },
+    {
+      gate: 'lag',
+      seen: `${behind ?? '?'} behind head ${head ?? '?'}`,
+      required: `at most ${maxLag}`,
+      why:
+        (behind ?? 0) > maxLag
+          ? `it is ${behind} behind the head, at most ${maxLag} allowed`
+          : null,
+    },
+    ...(!obstacle
+      ? []
+      : [
+          {
+            gate: 'progress',
+            seen: `at ${height ?? '?'}`,
+            required: `past ${obstacle.height}`,
+            why: explainStuck(report, obstacle),
+          },
+        ]),
+    {
+      gate: 'disk',
+      seen: `${diskFreeBytes ?? '?'} bytes free`,
+      required: `${minDiskFreeBytes} bytes`,
+      why: diskFull ? `${diskFreeBytes} bytes of disk are free, ${minDiskFreeBytes} needed` : null,
+    },
+    {
+      gate: 'build',
+      seen: formatBuild(report.build),
+      required: build === undefined ? 'any' : `works with ${formatBuild(build)}`,
+      why:
+        build !== undefined && !areBuildsCompatible([report.build, build])
+          ? `its guard is build ${formatBuild(report.build)}, but the holder's is ${formatBuild(build)}`
+          : null,
+    },
+    {
+      gate: 'alive',
+      seen: silent ? 'no new reports' : 'new reports',
+      required: 'new reports',
+      why: silent ? 'its guard is silent' : null,
+    },
+  ];
+};
+
+/**
+ * Quarantine and silence come first, because a silent guard's last report does not describe its
+ * node's current state.
+ */
+const findNotReadyReason = (preconditions: readonly StandbyPrecondition[]): string | null => {
+  const failed = preconditions.filter(({ why }) => why !== null);
+  const first = failed.find(({ gate }) => gate === 'quarantine' || gate === 'alive') ?? failed[0];
+  return first?.why ?? null;
+};
+
+export interface Readiness {
+  readonly preconditions: readonly StandbyPrecondition[];
+  /** Why the node cannot take over, or null. */
+  readonly reason: string | null;
+  readonly unavailable: Unavailability | null;
+}
+
+export const getReadiness = (state: ValidatorState, node: NodeId, move: MoveKind): Readiness => {
+  const unavailable = findUnavailability(state, state.lease, node, move);
+  const preconditions = unavailable ? [checkMachine(unavailable)] : checkNode(state, node, move);
+  return { preconditions, reason: findNotReadyReason(preconditions), unavailable };
+};
+
+/** For a node whose place on its machine is reserved, or does not matter. */
+export const explainNotReady = (facts: NodeFacts, node: NodeId, move: MoveKind): string | null =>
+  findNotReadyReason(checkNode(facts, node, move));
+
+/**
+ * The least that the chain has reached, for a reader that cannot probe it. A dead holder's last
+ * height counts, or its only standby would be compared with itself.
+ * An idle standby reports every 30 s, so pass reports from before the one that is judged.
+ */
+export const estimateHead = (
+  { config, lease, reports, silent }: Pick<NodeFacts, 'config' | 'lease' | 'reports' | 'silent'>,
+  outage: Outage | undefined,
+): number | null => {
+  const heights = config.nodes
+    .filter(({ id }) => id === lease?.holder || !silent.includes(id))
+    .flatMap(({ id }) => reports[id]?.height ?? []);
+  if (outage?.state === 'failing' && outage.head !== null) heights.push(outage.head);
+  return heights.length === 0 ? null : Math.max(...heights);
+};

@@ -1,0 +1,172 @@
+import { basename, dirname, join, resolve } from 'node:path';
+import type { RunProgram } from '../../chains/node.ts';
+import { registry } from '../../chains/registry.ts';
+import { BatonError } from '../../core/errors.ts';
+import { runCommand } from '../../adapters/os/commands.ts';
+import type { GuardConfig } from '../config.ts';
+import {
+  resolveExistingPart,
+  isTrusted,
+  listParents,
+  type FileFacts,
+  type Machine,
+} from './machine-facts.ts';
+
+/**
+ * Which user runs each of the guard's programs. A user who can replace a program must not become
+ * root through it, so a configured command runs as the user who owns it or a folder above it.
+ */
+
+type ChainSettings = Pick<GuardConfig, 'chain'>;
+
+interface GuardProgram {
+  readonly field: string;
+  /** The executable, and the script that it runs. */
+  readonly files: readonly string[];
+  /** The user who runs it. 0 is the guard's own user. */
+  readonly uid: number;
+}
+
+interface ConfiguredCommand extends GuardProgram {
+  readonly argv: readonly string[];
+}
+
+interface UnsafeProgram {
+  readonly field: string;
+  readonly path: string;
+  readonly uid: number;
+  /** The file or folder that a user other than `uid` and root can change. */
+  readonly changeable: string;
+}
+
+interface PathEntry extends FileFacts {
+  readonly path: string;
+  /** A sticky folder keeps its files in place. */
+  readonly protectsFiles: boolean;
+}
+
+const groupWrite = 0o020;
+const worldWrite = 0o002;
+const sticky = 0o1000;
+const nogroup = '65534';
+const timeoutMs = 5_000;
+
+/** These run the first file that their arguments name. */
+const launcherPattern = /^(env|nice|timeout|(ba|da|z)?sh|node|perl|ruby|python[\d.]*)$/;
+
+/**
+ * A bare name counts in every PATH folder up to the one that contains it, because a file placed in
+ * an earlier one would win.
+ */
+const listLookupPaths = (machine: Machine, name: string): string[] => {
+  if (name.includes('/')) return [resolve('/', name)];
+  const candidates = machine.path.map((folder) => resolve('/', folder, name));
+  return candidates.slice(0, candidates.findIndex((path) => machine.file(path) !== null) + 1);
+};
+
+const listExecutedFiles = (machine: Machine, [name, ...rest]: readonly string[]): string[] => {
+  if (name === undefined) return [];
+  const index = launcherPattern.test(basename(name))
+    ? rest.findIndex((arg) => /^\/\S+$/.test(arg))
+    : -1;
+  return [
+    ...listLookupPaths(machine, name),
+    ...(index === -1 ? [] : listExecutedFiles(machine, rest.slice(index))),
+  ];
+};
+
+/** Every entry on the way to a file, both as written and with links resolved. */
+const listEntries = (machine: Machine, file: string): PathEntry[] => {
+  const real = resolveExistingPart(machine, file);
+  return [...listParents(file), ...listParents(real), file, real].flatMap((path) => {
+    const facts = machine.file(path);
+    if (facts === null) return [];
+    const protectsFiles = facts.kind === 'folder' && (facts.mode & sticky) !== 0 && path !== real;
+    return [{ ...facts, path, protectsFiles }];
+  });
+};
+
+const listCommands = ({ chain }: ChainSettings, machine: Machine): ConfiguredCommand[] =>
+  Object.entries(registry[chain.kind]?.getCommands?.(chain) ?? {}).flatMap(([field, argv]) => {
+    if (argv === null) return [];
+    const files = listExecutedFiles(machine, argv);
+    const entries = files.flatMap((file) => listEntries(machine, file));
+    const uid = entries.find((entry) => !isTrusted(machine, entry))?.uid ?? 0;
+    return [{ field: `chain.${field}`, files, uid, argv }];
+  });
+
+/** The commands that must not run as root. */
+export const listUserCommands = (config: ChainSettings, machine: Machine): ConfiguredCommand[] =>
+  listCommands(config, machine).filter(({ uid }) => uid !== 0);
+
+/** A user's own files may be writable for its group, as Ubuntu's umask makes them. */
+const isChangeable = (machine: Machine, entry: PathEntry, uid: number): boolean => {
+  if (!isTrusted(machine, entry) && entry.uid !== uid) return true;
+  const refused = uid !== 0 && entry.uid === uid ? worldWrite : groupWrite | worldWrite;
+  return entry.kind !== 'link' && (entry.mode & refused) !== 0 && !entry.protectsFiles;
+};
+
+/**
+ * @param isInstalled before the installation the guard may be anywhere, because the installer
+ * copies it below /opt/baton.
+ */
+export const findUnsafePrograms = (
+  config: ChainSettings,
+  machine: Machine,
+  isInstalled: boolean,
+): UnsafeProgram[] => {
+  const { interpreter, program } = machine;
+  const guardFiles = isInstalled ? [program, join(dirname(program), 'blst.node')] : [];
+  const programs: GuardProgram[] = [
+    { field: 'node', files: interpreter === program ? [] : [interpreter], uid: 0 },
+    { field: 'guard', files: guardFiles, uid: 0 },
+    ...listCommands(config, machine),
+  ];
+  return programs.flatMap(({ field, files, uid }) =>
+    files.flatMap((path) => {
+      const entry = listEntries(machine, path).find((candidate) =>
+        isChangeable(machine, candidate, uid),
+      );
+      return entry ? [{ field, path, uid, changeable: entry.path }] : [];
+    }),
+  );
+};
+
+/** `setpriv` and `env` replace themselves with the command, so a timeout kills the command. */
+const buildPrefix = async (uid: number, run: RunProgram): Promise<string[]> => {
+  const { exitCode, stdout } = await run(['getent', 'passwd', String(uid)], { timeoutMs });
+  const [name = '', , , gid = nogroup, , home = '/'] = exitCode === 0 ? stdout.split(':') : [];
+  const groups = exitCode === 0 ? '--init-groups' : '--clear-groups';
+  return [
+    ...['setpriv', `--reuid=${uid}`, `--regid=${gid}`, groups, '--'],
+    ...['env', `HOME=${home}`, `USER=${name}`, `LOGNAME=${name}`],
+  ];
+};
+
+/**
+ * Returns a runner that runs a user's command as that user, even with extra arguments, and any
+ * other command as the guard.
+ * @throws BatonError PathUnsafe if the guard cannot become that user.
+ */
+export const createCommandRunner = async (
+  config: ChainSettings,
+  machine: Machine,
+  run: RunProgram = runCommand,
+): Promise<RunProgram> => {
+  const commands: { argv: readonly string[]; prefix: readonly string[] }[] = [];
+  for (const { field, uid, argv } of listUserCommands(config, machine)) {
+    const prefix = await buildPrefix(uid, run);
+    if ((await run([...prefix, 'true'], { timeoutMs })).exitCode !== 0) {
+      const message = `${field}: uid ${uid} owns this program, and the guard cannot run it as that user`;
+      throw new BatonError('PathUnsafe', message, {
+        field,
+        fix: "Install util-linux for setpriv, then install the guard again, which updates its unit's permissions.",
+      });
+    }
+    commands.push({ argv, prefix });
+  }
+  return (argv, options) => {
+    const command = commands.find((known) => known.argv.every((arg, index) => argv[index] === arg));
+    return run([...(command?.prefix ?? []), ...argv], options);
+  };
+};

@@ -1,0 +1,51 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { durationMs } from '../../core/safety/time.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
+import { tempDirForTest } from '../../test/support/temp-dir.ts';
+import { ServiceNotify } from './systemd-notify.ts';
+
+/** A fake systemd-notify records what is sent to systemd. */
+
+let dir = '';
+const { PATH: path = '' } = process.env;
+beforeEach(() => {
+  dir = tempDirForTest('notify-');
+  writeFileSync(join(dir, 'systemd-notify'), `#!/bin/sh\nshift\necho "$*" >>"${dir}/told"\n`, {
+    mode: 0o755,
+  });
+  vi.stubEnv('PATH', [dir, path].join(delimiter));
+  vi.stubEnv('NOTIFY_SOCKET', join(dir, 'socket'));
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+});
+
+test('READY is repeated with every watchdog message between READY and STOPPING, because the first may be lost', async () => {
+  const logFile = join(dir, 'told');
+  const notify = new ServiceNotify();
+  const expected: string[] = [];
+  for (const [message, line] of [
+    ['WATCHDOG=1', 'WATCHDOG=1'],
+    ['READY=1', 'READY=1'],
+    ['WATCHDOG=1', 'READY=1 WATCHDOG=1'],
+    ['WATCHDOG=1', 'READY=1 WATCHDOG=1'],
+    ['STOPPING=1', 'STOPPING=1'],
+    ['WATCHDOG=1', 'WATCHDOG=1'],
+  ] as const) {
+    expected.push(line);
+    const expectNotified = (): void => {
+      expect(existsSync(logFile) ? readFileSync(logFile, 'utf8').trim().split('\n') : []).toEqual(
+        expected,
+      );
+    };
+    notify.send(message);
+    // A watchdog message is skipped while another message is in flight.
+    await vi.waitFor(expectNotified, { timeout: 3_000 }).catch(() => {
+      notify.send(message);
+    });
+    await vi.waitFor(expectNotified, { timeout: 10_000 });
+    await systemClock.sleep(durationMs(100));
+  }
+});

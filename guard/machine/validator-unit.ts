@@ -1,0 +1,245 @@
+import { basename } from 'node:path';
+import { ensureStopped } from '../../chains/node.ts';
+import { noProofPrefix, formatObstacle, type StopObstacle } from '../../core/guard/client.ts';
+import type { Clock, DurationMs } from '../../core/safety/time.ts';
+import { Systemctl } from '../../adapters/os/commands.ts';
+import {
+  Containers,
+  isStopped,
+  type Container,
+  type ContainerHost,
+} from '../../adapters/os/containers.ts';
+import {
+  containerTools,
+  declareContainer,
+  resolveWorkload,
+  workloadProperties,
+  type Launches,
+  type ReadHead,
+  type Workload,
+} from '../../adapters/os/workload.ts';
+
+class StopUnproven extends Error {
+  override readonly name = 'StopUnproven';
+}
+
+/** What the validator's unit needs from its machine, besides systemd. */
+export interface UnitHost extends ContainerHost {
+  readonly readHead: ReadHead;
+  /** One line that outlives the guard and that the fence shares: see `#observe`. */
+  readonly observation: { read(): string; write(line: string): void };
+}
+
+export type ValidatorUnitOptions = ConstructorParameters<typeof Systemctl>[0] & {
+  readonly unit: string;
+  readonly launches: Launches | undefined;
+  readonly stopMs: DurationMs;
+  readonly clock: Clock;
+  readonly host: UnitHost;
+};
+
+/**
+ * The validator's unit together with the container that it launches, which runs outside the unit's
+ * cgroup. `isDown` is true if nothing is known to be running, so that a broken runtime or an
+ * unknown launcher does not keep a node from signing. A proof also needs `confirmStop`.
+ */
+export class ValidatorUnit extends Systemctl {
+  readonly #options: ValidatorUnitOptions;
+  #workload: Workload | null = null;
+  /** Why the last true result of `isDown` is not a proof. */
+  #unconfirmed: StopObstacle | null = null;
+
+  constructor(options: ValidatorUnitOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  /** Reads the unit's definition again. A masked unit has none, and keeps the last one. */
+  async resolve(): Promise<Workload> {
+    const { unit, launches, host } = this.#options;
+    const properties = await this.show(unit, workloadProperties);
+    if (this.#workload === null || /^ExecStart=./m.test(properties)) {
+      const workload = await resolveWorkload(properties, {
+        declared: launches,
+        readHead: host.readHead,
+        wasPlain: (program) => host.observation.read() === `right :${program}`,
+      });
+      // Without the unit's user and environment, the runtime might show other containers.
+      if (properties === '')
+        return { kind: 'unknown', reason: 'cannot be read', usesRuntime: false };
+      this.#workload = workload;
+    }
+    return this.#workload;
+  }
+
+  async #containers(): Promise<Containers | null> {
+    const workload = this.#workload ?? (await this.resolve());
+    return workload.kind === 'container' ? new Containers(workload, this.#options.host) : null;
+  }
+
+  override async start(unit: string): Promise<boolean> {
+    await this.resolve();
+    const started = await super.start(unit);
+    await (await this.#containers())?.settle();
+    return started;
+  }
+
+  override async stop(unit: string): Promise<void> {
+    const runtime = await this.#containers();
+    if (runtime === null) return super.stop(unit);
+    if (this.#options.host.observation.read() !== `right ${runtime.selector}`) await this.audit();
+    const graceSeconds = Math.floor(this.#options.stopMs / 2_000);
+    const stopContainers = async (): Promise<void> => {
+      const running = (await runtime.list())?.filter(({ status }) => status === 'running') ?? [];
+      await Promise.all(running.map((container) => runtime.stop(container, graceSeconds)));
+    };
+    await Promise.all([super.stop(unit), stopContainers()]);
+  }
+
+  override async kill(unit: string): Promise<void> {
+    const killContainers = async (): Promise<void> => {
+      const runtime = await this.#containers();
+      if (runtime === null) return;
+      const alive = (await runtime.list())?.filter((container) => !isStopped(container)) ?? [];
+      await Promise.all(alive.map((container) => runtime.kill(container)));
+    };
+    await Promise.all([super.kill(unit), killContainers()]);
+  }
+
+  override async isDown(unit: string): Promise<boolean> {
+    // The unit first: while it runs, it may start another container.
+    if (!(await super.isDown(unit))) return false;
+    const runtime = await this.#containers();
+    if (runtime === null) {
+      this.#unconfirmed = this.#workload === null ? { cause: `${unit} cannot be read` } : null;
+      return true;
+    }
+    const containers = await runtime.settle();
+    if (containers?.every(isStopped) === false) return false;
+    this.#unconfirmed = this.#runtimeObstacle(containers);
+    return true;
+  }
+
+  #runtimeObstacle(containers: readonly Container[] | null): StopObstacle | null {
+    if (this.#workload?.kind !== 'container') return null;
+    const { runtime, selector } = this.#workload;
+    if (containers === null) {
+      return {
+        cause: `${basename(runtime)} does not report the state of container ${selector}`,
+        fix: "check that it works for the unit's user",
+      };
+    }
+    return containers.some(({ restarts }) => restarts)
+      ? {
+          cause: `container ${selector} has a restart policy, which may start it after a reboot`,
+          fix: 'create it without one',
+        }
+      : null;
+  }
+
+  #launchObstacle(workload: Workload): StopObstacle | null {
+    const { unit, host } = this.#options;
+    if (workload.kind === 'unknown') {
+      return { cause: `${unit} ${workload.reason}`, fix: workload.fix };
+    }
+    const line = host.observation.read();
+    if (workload.kind === 'processes') {
+      return line === 'wrong :processes'
+        ? { cause: `${unit} ran a container runtime`, fix: declareContainer }
+        : null;
+    }
+    return line === `wrong ${workload.selector}`
+      ? {
+          cause: `${unit} was active without a container ${workload.selector}`,
+          fix: declareContainer,
+        }
+      : null;
+  }
+
+  /**
+   * Compares an active unit with what it should have launched. After the stop, a misspelled name
+   * would look like a removed container, and a hidden runtime like no container at all.
+   */
+  async #observe(workload: Workload, containers: readonly Container[] | null): Promise<void> {
+    const { unit, host } = this.#options;
+    const isActive = async (): Promise<boolean> =>
+      (await this.property(unit, 'ActiveState')) === 'active';
+    const before = host.observation.read();
+    let line = before;
+    if (workload.kind === 'processes') {
+      const programs = (await this.commandLines(unit)).map(
+        (command) => command.split(' ')[0] ?? '',
+      );
+      if (programs.some((program) => containerTools.test(basename(program)))) {
+        line = 'wrong :processes';
+      } else if (before !== 'wrong :processes' || (programs.length > 0 && (await isActive()))) {
+        line = `right :${workload.program}`;
+      }
+    } else if (workload.kind === 'container' && containers !== null) {
+      const right = `right ${workload.selector}`;
+      if (containers.length > 0) line = right;
+      else if (before !== right && (await isActive())) line = `wrong ${workload.selector}`;
+    } else if (before.startsWith('right :')) line = '';
+    if (line !== before) host.observation.write(line);
+  }
+
+  /**
+   * Turns restart policies off, because a machine that was fenced by a power-off must not boot into
+   * a signing container.
+   * @returns what would prevent a proof, with the fix, or null.
+   */
+  async audit(): Promise<StopObstacle | null> {
+    const workload = await this.resolve();
+    const runtime = await this.#containers();
+    const listed = runtime && (await runtime.list());
+    await this.#observe(workload, listed);
+    const containers = runtime && (await runtime.settle(listed));
+    return this.#launchObstacle(workload) ?? this.#runtimeObstacle(containers);
+  }
+
+  /** For the installer: like `audit`, but it changes nothing. */
+  async preview(): Promise<{ readonly kind: Workload['kind']; readonly obstacle: string | null }> {
+    const workload = await this.resolve();
+    const containers = (await (await this.#containers())?.list()) ?? null;
+    const obstacle = this.#launchObstacle(workload) ?? this.#runtimeObstacle(containers && []);
+    return { kind: workload.kind, obstacle: obstacle && formatObstacle(obstacle) };
+  }
+
+  /** See `DriverOptions.containerUid`. */
+  async containerUid(): Promise<number | null | undefined> {
+    const workload = await this.resolve();
+    if (workload.kind !== 'unknown') return (await this.#containers())?.findUid();
+    // An unknown launcher whose processes are in the unit needs no more than the unit's user.
+    const isOutside =
+      workload.usesRuntime || (await this.commandLines(this.#options.unit)).length === 0;
+    return isOutside ? null : undefined;
+  }
+
+  /** Whether the last true result of `isDown` covered everything that the unit launches. */
+  isStopConfirmed(): boolean {
+    return (
+      this.#workload !== null &&
+      this.#unconfirmed === null &&
+      this.#launchObstacle(this.#workload) === null
+    );
+  }
+
+  /**
+   * Call it after a demotion, before reporting a proof.
+   * @throws Error when something that the unit launched may still sign.
+   */
+  async confirmStop(): Promise<void> {
+    const { unit, stopMs, clock } = this.#options;
+    const workload = await this.resolve();
+    // A driver that removed the key from a running node leaves its unit up. Otherwise stop it once
+    // more, because the container daemon may complete a start after its client was killed.
+    if (
+      this.#unconfirmed !== null ||
+      (workload.kind === 'container' && (await super.isDown(unit)))
+    ) {
+      await ensureStopped({ unit, units: this, stopMs, clock });
+    }
+    const obstacle = this.#launchObstacle(workload) ?? this.#unconfirmed;
+    if (obstacle !== null) throw new StopUnproven(`${noProofPrefix}${formatObstacle(obstacle)}.`);
+  }
+}

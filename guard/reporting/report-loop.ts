@@ -1,0 +1,107 @@
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
+import type { Driver, Health } from '../../chains/driver.ts';
+import {
+  formatDistress,
+  healthUnknown,
+  type Distress,
+  type DistressCode,
+} from '../../core/guard/distress.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { clearPastOpenFailure } from '../open-failure.ts';
+import type { GuardOptions } from '../options.ts';
+import type { Pacer } from './pacer.ts';
+import { WakeSchedule, getWakeReason } from './wake-schedule.ts';
+
+/** The guard's loop that checks its node's health, reports when that is due, and wakes Watch. */
+
+const healthTimeoutMs = durationMs(2_000);
+const healthPollMs = 500;
+
+interface ReportedGuard {
+  readonly options: GuardOptions;
+  readonly driver: Pick<Driver, 'health' | 'watermark'>;
+  readonly pacer: Pacer;
+  isOpen(): boolean;
+  isHolder(): boolean;
+  reopen(hasCrashed: boolean): void;
+  /** Set while the daemon is down after a crash in the lease's term, or keeps crashing. */
+  getCrashDistress(): Distress | null;
+  /** Resolves with whether the table acknowledged the report. */
+  tryReport(): Promise<boolean>;
+}
+
+/**
+ * Reports distress while the lease names this node for a term that its guard gave up at start,
+ * because its files were older than its last report.
+ */
+const updateLostTermDistress = ({ reporter, config }: GuardOptions): void => {
+  const { lease, lostRecord, lastReport } = reporter;
+  const isHolderOfLostTerm =
+    lostRecord &&
+    lease?.holder === config.node &&
+    lease.phase === 'HELD' &&
+    lease.term === lastReport?.armedTerm;
+  const code: DistressCode = 'RecordLost';
+  if (isHolderOfLostTerm) {
+    const message = `this node gave up its term, because its watermark lacks some signatures. Next: baton failover ${config.validator}`;
+    reporter.distress = { code, message };
+  } else if (reporter.distress?.code === code) reporter.distress = null;
+};
+
+const publishLastDuty = async ({ options, driver }: ReportedGuard): Promise<void> => {
+  const report = options.reporter.lastReport;
+  if (!options.publishLastDuty || !report?.signing) return;
+  const duty = await driver.watermark();
+  if (duty) await options.publishLastDuty(report, duty);
+};
+
+export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): Promise<void> => {
+  const { options, driver, pacer } = guard;
+  const { clock, reporter } = options;
+  const wakeSchedule = new WakeSchedule();
+  let lastMs = clock.monotonicMs();
+  let lastState = '';
+  let failed = false;
+  while (!signal.aborted) {
+    const checked: Health = await driver
+      .health(guard.isOpen(), AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
+      .catch((error: unknown) => {
+        if (!signal.aborted) logFailure('The health check', error);
+        return { synced: false, height: null, distress: healthUnknown };
+      });
+    if (checked.stalled === true) guard.reopen(checked.crashed === true);
+    const crashDistress = guard.getCrashDistress();
+    const health: Health = { ...checked, distress: crashDistress ?? checked.distress };
+    reporter.health = health;
+    const wakeReason = getWakeReason(health, guard.isOpen() || crashDistress !== null);
+    const wakesWatch = wakeSchedule.isDue(wakeReason, pacer.lease?.call, clock.monotonicMs());
+    if (wakesWatch) pacer.wake();
+    const holds = guard.isHolder();
+    const needsProof =
+      (reporter.isAwaitingTakeover || pacer.isAwake(holds)) && reporter.explainUnproven() !== null;
+    updateLostTermDistress(options);
+    clearPastOpenFailure(options);
+    const state = `${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
+    const intervalMs = pacer.getReportIntervalMs(holds, failed);
+    const isDue =
+      health.wantsReport === true || elapsedMs(lastMs, clock.monotonicMs()) >= intervalMs;
+    const isRequested = pacer.takeReportRequest();
+    if (isRequested || needsProof || state !== lastState || isDue) {
+      lastState = state;
+      lastMs = clock.monotonicMs();
+      failed = !(await guard.tryReport());
+      if (failed && !reporter.isAwaitingTakeover) pacer.onFailure();
+    }
+    if (isRequested) {
+      publishLastDuty(guard).catch(logAndReturn('Publishing the last duty', undefined));
+    }
+    // After the report, which Watch reads first. A lost signal only costs time.
+    if (wakesWatch && reporter.lastReport) {
+      options.wakeWatch?.(reporter.lastReport).catch(logAndReturn('Waking Watch', undefined));
+    }
+    options.onCycle?.('report');
+    const pauseMs = durationMs(Math.min(healthPollMs, intervalMs / 2));
+    const wakeUp = AbortSignal.any([signal, pacer.reportRequested]);
+    await clock.sleep(pauseMs, wakeUp).catch(() => undefined);
+  }
+};

@@ -1,0 +1,147 @@
+import { readFileSync, readlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { realDisk, type Disk } from '../../chains/watermark-file.ts';
+import {
+  findWriterRecord,
+  withClosed,
+  withTakeover,
+  type Boot,
+  type Location,
+  type WriterRecord,
+  type WriterRecords,
+} from '../../core/safety/writer-record.ts';
+import { replaceDurably } from '../../adapters/os/durable.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
+
+/**
+ * This machine's records of the guards that reported from it. They are on the same disk as the
+ * watermark, so that a restored snapshot rolls all back together. There are two files, because
+ * earlier guards parse `writer.json` strictly.
+ */
+
+const number = z.number().int().min(0);
+const writerRecord = z.strictObject({
+  place: z.string().max(200),
+  writer: z.string().max(64),
+  acked: number,
+  sent: number,
+});
+
+const takeoverRecords = z.array(
+  z.object({
+    ...writerRecord.shape,
+    boot: z.object({ machine: z.string(), id: z.string() }).nullable(),
+    closed: z.boolean(),
+  }),
+);
+
+type Progress = Pick<WriterRecord, 'writer' | 'acked' | 'sent'>;
+
+export interface WriterStore extends Location {
+  /** The writer that an operator has stated, on this machine, to have exited. */
+  readonly statedEnded: string | null;
+  find(writer: string | undefined): WriterRecord | null;
+  /** For a guard that has not taken over yet. It keeps the previous guard's record. */
+  saveTakeover(progress: Progress): void;
+  save(progress: Progress): void;
+  saveClosed(writer: string): void;
+}
+
+/**
+ * This kernel boot and network namespace, within which only one guard can hold the lock. Two
+ * containers on one machine, or two copies of a container, have different namespaces. Null on a
+ * system without /proc.
+ */
+export const getLockScope = (): string | null => {
+  try {
+    return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/net')}`;
+  } catch {
+    return null;
+  }
+};
+
+export class WriterFile implements WriterStore {
+  readonly place: string | null;
+  readonly boot: Boot | null;
+  readonly statedEnded: string | null;
+  readonly #stateDir: string;
+  readonly #disk: Disk;
+  #records: WriterRecords;
+
+  constructor(options: {
+    stateDir: string;
+    place: string | null;
+    boot?: Boot | null;
+    disk?: Disk;
+  }) {
+    this.place = options.place;
+    this.boot = options.boot ?? null;
+    this.#stateDir = options.stateDir;
+    this.#disk = options.disk ?? realDisk;
+    this.#disk.mkdirSync(options.stateDir, { recursive: true, mode: 0o700 });
+    this.statedEnded = this.#readStatedEnded();
+    this.#records = {
+      last: this.#read('writer.json', writerRecord),
+      takeovers: this.#read('takeovers.json', takeoverRecords) ?? [],
+    };
+  }
+
+  #read<T>(name: string, schema: z.ZodType<T>): T | null {
+    const file = join(this.#stateDir, name);
+    try {
+      return schema.parse(JSON.parse(this.#disk.readFileSync(file, 'utf8')));
+    } catch (error) {
+      // Without a readable record the guard proves nothing, and only waits longer.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') logFailure(`Reading ${file}`, error);
+      return null;
+    }
+  }
+
+  #write(name: string, value: unknown): void {
+    const file = join(this.#stateDir, name);
+    try {
+      const text = JSON.stringify(value);
+      replaceDurably(
+        { file, temporary: `${file}.tmp`, text, description: 'the writer' },
+        this.#disk,
+      );
+    } catch (error) {
+      // A full disk must not keep the guard from reporting it. The next guard then waits longer.
+      logFailure(`Writing ${file}`, error);
+    }
+  }
+
+  #readStatedEnded(): string | null {
+    try {
+      return this.#disk.readFileSync(join(this.#stateDir, 'ended'), 'utf8').trim();
+    } catch {
+      // The file exists only after an operator has written it.
+      return null;
+    }
+  }
+
+  get last(): WriterRecord | null {
+    return this.#records.last;
+  }
+
+  find(writer: string | undefined): WriterRecord | null {
+    return findWriterRecord(this.#records, writer);
+  }
+
+  saveTakeover(progress: Progress): void {
+    const record = { ...progress, place: this.place ?? '', boot: this.boot, closed: false };
+    this.#records = withTakeover(this.#records, record);
+    this.#write('takeovers.json', this.#records.takeovers);
+  }
+
+  save(progress: Progress): void {
+    this.#records = { ...this.#records, last: { ...progress, place: this.place ?? '' } };
+    this.#write('writer.json', this.#records.last);
+  }
+
+  saveClosed(writer: string): void {
+    this.#records = withClosed(this.#records, writer);
+    this.#write('takeovers.json', this.#records.takeovers);
+  }
+}

@@ -1,0 +1,193 @@
+import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import { chainLabel, type ValidatorConfig } from '../../../../core/config/config.ts';
+import type { Starts } from '../../../../core/failover/limits/hourly-limit.ts';
+import type { Pause } from '../../../../core/failover/limits/pause.ts';
+import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
+import type { EvidenceKind } from '../../../../core/safety/evidence.ts';
+import type { Lease } from '../../../../core/safety/lease.ts';
+import type { NodeReport } from '../../../../core/safety/report.ts';
+import { covers } from '../../../../core/safety/watermark.ts';
+import type { Chain } from '../chain.ts';
+import { readWriterId } from '../cloud/documents.ts';
+import type { SimEc2 } from '../cloud/ec2.ts';
+import { publicKey as enrolledKey } from '../enrolment.ts';
+import type { Machine } from '../node/machine.ts';
+import { countFreePlaces, isDeclaredSafe } from '../machines/checker.ts';
+import type { Execution } from '../cloud/step-functions.ts';
+import type { Table } from '../cloud/table.ts';
+
+/**
+ * The only states in which Baton may wait for an operator. They follow from the simulated machines
+ * and from what operators did, never from Baton's verdicts, refusals or quarantine records. A state
+ * from which Baton could safely move on does not belong here.
+ */
+
+/** One validator, and the true state of everything around it. */
+export interface Deployment {
+  /** Unique within the run. */
+  readonly name: string;
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+  readonly machines: ReadonlyMap<string, Machine>;
+  readonly table: Table;
+  /** Its executions, oldest first. */
+  readonly executions: readonly Execution[];
+  readonly ec2: SimEc2;
+  readonly chain: Chain;
+  readonly publicKey: string;
+  /** When its key last signed. */
+  readonly lastSignedMs: number;
+  /** An operator gave the holder's guard the file for a new key before the move, so it has none. */
+  readonly isHolderRekeyed?: boolean;
+}
+
+const readItem = <T>({ table }: Deployment, pk: string): T | undefined => {
+  const item = table.items.get(pk);
+  return item && (unmarshall(item) as T);
+};
+
+const isTableRestored = (deployment: Deployment): boolean =>
+  deployment.table.restored && !deployment.table.items.has(itemKeys.table());
+
+const isBreakerOpen = (deployment: Deployment): boolean =>
+  (readItem<{ last: number }>(deployment, itemKeys.breaker('suspicions'))?.last ?? 0) >
+  (readItem<{ through: number }>(deployment, itemKeys.breaker('clearance'))?.through ?? 0);
+
+const isPaused = (deployment: Deployment): boolean =>
+  readItem<Partial<Pause>>(deployment, itemKeys.pause(deployment.config.id))?.reason !== undefined;
+
+/** The last decision is a denial. It no longer counts once the validator has recovered since. */
+const isDenied = (deployment: Deployment): boolean => {
+  const { table, config, lease, executions, lastSignedMs } = deployment;
+  const decided = [...table.items]
+    .filter(([pk]) => pk.startsWith(itemKeys.approval('')))
+    .map(([, item]) => unmarshall(item) as ApprovalRecord)
+    .findLast(
+      ({ validator, state }) =>
+        validator === config.id && (state === 'approved' || state === 'denied'),
+    );
+  if (decided?.state !== 'denied') return false;
+  const deniedMs = executions.find(({ name }) => name === decided.execution)?.endedMs ?? Infinity;
+  return lease.phase !== 'HELD' || lastSignedMs < deniedMs;
+};
+
+/** A slot of an execution that never took a term is a leak, so it does not count. */
+const isLimitReached = (deployment: Deployment): boolean => {
+  const { config, executions } = deployment;
+  const moves = executions.filter(({ entered }) => entered.has('Settle'));
+  if (moves.length >= config.policy.maxPerDay) return true;
+  const hourly = readItem<Starts>(deployment, `breaker#starts#${chainLabel(config.chain)}`);
+  if (!hourly) return false;
+  const used = hourly.started.filter(
+    ({ execution }) =>
+      executions.find(({ name }) => name === execution)?.entered.has('Fence') ?? true,
+  );
+  return used.length >= hourly.most;
+};
+
+/**
+ * The chain waits for another key, or for a duty at or below the starting watermark, which only two
+ * operators may lower.
+ */
+const isChainHalted = ({ chain: { awaitedDuty }, publicKey, lease }: Deployment): boolean => {
+  if (awaitedDuty === null) return false;
+  if (publicKey !== enrolledKey) return true;
+  return lease.watermark !== undefined && covers(lease.watermark, awaitedDuty);
+};
+
+const isRunning = ({ up, power }: Machine): boolean => up && power === 'running';
+
+const canPowerOff = ({ config, ec2 }: Deployment, { id, options }: Machine): boolean =>
+  config.policy.evidence.includes('powered-off') &&
+  options.node.power === true &&
+  !ec2.canHibernate(id);
+
+const readReport = (deployment: Deployment, { id }: Machine): NodeReport | undefined =>
+  readItem<NodeReport>(deployment, itemKeys.node(deployment.config.id, id));
+
+/** A copy of the machine, or a rogue program, wrote the node's last report. */
+const isImpersonated = (deployment: Deployment, machine: Machine): boolean =>
+  machine.sharedIdentity && readWriterId(machine) !== readReport(deployment, machine)?.writer;
+
+/**
+ * Its guard must stay closed, because another program really had the node's identity: it displaced
+ * the guard, or it holds a term in which it signs without AWS.
+ */
+const isLockedOut = (deployment: Deployment, machine: Machine): boolean => {
+  if (machine.sharedIdentity && machine.guard?.displaced === true) return true;
+  if (!isImpersonated(deployment, machine)) return false;
+  const report = readReport(deployment, machine);
+  return report?.armed === false && (report.armedTerm ?? 0) > (report.relinquished?.term ?? 0);
+};
+
+/** A machine without an identity cannot prove that a crash was a reboot, and not a copy. */
+const needsFence = ({ identity, guard }: Machine): boolean =>
+  identity === null && guard !== null && guard.unproven !== null;
+
+/** A node that Baton has stopped or must fence first counts, if Baton may start it again. */
+const isHealthy = (deployment: Deployment, machine: Machine): boolean => {
+  const { config, lease, ec2 } = deployment;
+  const { evidence, powerOn = false } = config.policy;
+  if (isLockedOut(deployment, machine)) return false;
+  if (machine.id === lease.holder && deployment.isHolderRekeyed === true) return false;
+  // After a copy's report it looks like a machine that an operator has started and stopped again.
+  if (ec2.isStoppedOnRequest(machine)) return powerOn && !isImpersonated(deployment, machine);
+  if (!isRunning(machine) || !(machine.nodeUp || machine.nodeMasked)) return false;
+  if (machine.id !== lease.holder || !needsFence(machine)) return true;
+  return evidence.includes('stopped') || (powerOn && canPowerOff(deployment, machine));
+};
+
+/** Operators have declared the machine off limits, or allowed it no further key. */
+const isClosed = ({ table, lease }: Deployment, machine: Machine): boolean =>
+  machine.id !== lease.holder &&
+  (isDeclaredSafe(table, machine.id) || countFreePlaces(table, machine) <= 0);
+
+const hasHealthyNode = (deployment: Deployment): boolean =>
+  deployment.config.nodes.some(({ id }) => {
+    const machine = deployment.machines.get(id);
+    return (
+      machine !== undefined && isHealthy(deployment, machine) && !isClosed(deployment, machine)
+    );
+  });
+
+/** True if the holder can sign again itself, or can be proven fenced without an operator. */
+const canProveFence = (deployment: Deployment): boolean => {
+  const { config, lease, machines } = deployment;
+  const holder = machines.get(lease.holder);
+  if (lease.phase === 'FENCED') return true;
+  if (!holder) return false;
+  if (isHealthy(deployment, holder)) return true;
+  const report = readReport(deployment, holder);
+  const isPossible: Record<EvidenceKind, boolean> = {
+    relinquished: isRunning(holder) && !isLockedOut(deployment, holder) && !needsFence(holder),
+    stopped: isRunning(holder) && !isImpersonated(deployment, holder),
+    'powered-off': canPowerOff(deployment, holder),
+    lapsed: report?.armed === true && report.armedTerm === lease.releasedTerm,
+    attested: false,
+  };
+  return config.policy.evidence.some((kind) => isPossible[kind]);
+};
+
+/** The operator sealed one key, and configured the probes for another. */
+const hasWrongKey = (deployment: Deployment): boolean =>
+  readItem<{ publicKey: string }>(deployment, itemKeys.vault(deployment.config.id))?.publicKey !==
+  deployment.publicKey;
+
+const rules = {
+  tableRestored: isTableRestored,
+  breakerOpen: isBreakerOpen,
+  paused: isPaused,
+  denied: isDenied,
+  limitReached: isLimitReached,
+  chainHalted: isChainHalted,
+  wrongKey: hasWrongKey,
+  noHealthyNode: (deployment) => !hasHealthyNode(deployment),
+  noProof: (deployment) => !canProveFence(deployment),
+} satisfies Record<string, (deployment: Deployment) => boolean>;
+
+export type Exemption = keyof typeof rules;
+
+/** Returns why this validator may wait for an operator, or null if Baton must recover it. */
+export const findExemption = (deployment: Deployment): Exemption | null =>
+  (Object.keys(rules) as Exemption[]).find((name) => rules[name](deployment)) ?? null;

@@ -1,0 +1,56 @@
+import type { Input } from './clients.ts';
+import type { SimValidator } from '../node/validator.ts';
+import { alertingEnds } from './workflow.ts';
+import type { World } from '../world.ts';
+
+/** A message to the topic. Its attributes are those of core/approvals/notice.ts. */
+export interface Published {
+  readonly atMs: number;
+  readonly subject: string;
+  readonly message: string;
+  readonly attributes: Readonly<Record<string, string | undefined>>;
+}
+
+/** SNS: what operators are notified of. */
+export class SimTopic {
+  readonly published: Published[] = [];
+  readonly #world: World;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  publish(input: Input): unknown {
+    const subject = String(input['Subject']);
+    const message = String(input['Message']);
+    this.#world.checkOutput(subject);
+    this.#world.checkOutput(message);
+    const typed = input['MessageAttributes'] as Record<string, { StringValue: string }>;
+    const attributes = Object.fromEntries(
+      Object.entries(typed).map(([name, { StringValue }]) => [name, StringValue]),
+    );
+    this.published.push({ atMs: this.#world.scheduler.nowMs, subject, message, attributes });
+    this.#world.log(`People are told: ${subject}.`);
+    return { MessageId: '1' };
+  }
+
+  /**
+   * An execution that fails after TakeTerm must alert an operator, unless a fault was injected into
+   * that alert.
+   */
+  requireAlert({ id, checker }: SimValidator, error: string): void {
+    const failed = this.#world.faults.struck.some((fault) => fault.startsWith('task CallPerson'));
+    // Of the failovers of a lost machine that end alike, only the first notifies.
+    const isIncident = [...this.#world.table.items.keys()].some((pk) =>
+      pk.endsWith(`#reported#${error}`),
+    );
+    if (
+      alertingEnds.has(error) &&
+      !failed &&
+      !isIncident &&
+      !this.#world.notices.includes(`Baton: ${error} ${id}`)
+    ) {
+      checker.violate(`it ended in ${error}, and nobody was called`);
+    }
+  }
+}

@@ -1,0 +1,61 @@
+import type { Prng } from '../prng.ts';
+import type { Scheduler } from '../scheduler.ts';
+
+/** Outages of a whole service, for all of its callers. faults.ts fails single calls instead. */
+
+export type ServiceName =
+  'dynamo' | 'kms' | 'sts' | 'ssm' | 'ec2' | 'sfn' | 'sns' | 'lambda' | `vantage ${string}`;
+
+/**
+ * - `down`: no request arrives, so each caller waits for its timeout.
+ * - `errors`: each request fails at once.
+ * - `brownout`: half of the requests fail, even after the SDK's retries. Some of those take effect.
+ */
+export type OutageKind = 'down' | 'errors' | 'brownout';
+
+/** `drop` is a request that never arrives. The others are faults of faults.ts. */
+export type OutageFault = 'drop' | 'refuse' | 'throttle' | 'lose';
+
+const brownoutShare = 0.5;
+const brownoutFaults: readonly OutageFault[] = ['drop', 'refuse', 'throttle', 'lose'];
+
+interface Outage {
+  readonly service: ServiceName;
+  readonly kind: OutageKind;
+  readonly untilMs: number;
+}
+
+export class ServiceOutages {
+  readonly #scheduler: Scheduler;
+  readonly #random: Prng;
+  #outages: Outage[] = [];
+
+  constructor(scheduler: Scheduler, random: Prng) {
+    this.#scheduler = scheduler;
+    this.#random = random;
+  }
+
+  begin(service: ServiceName, lengthMs: number, kind: OutageKind): void {
+    this.#outages.push({ service, kind, untilMs: this.#scheduler.nowMs + lengthMs });
+  }
+
+  endAll(): void {
+    this.#outages = [];
+  }
+
+  /** The kind of the service's current outage. Of several, the latest counts. */
+  getKind(service: ServiceName): OutageKind | undefined {
+    const { nowMs } = this.#scheduler;
+    return this.#outages.findLast((outage) => outage.service === service && outage.untilMs > nowMs)
+      ?.kind;
+  }
+
+  /** What happens to a request that is sent now. */
+  draw(service: ServiceName): OutageFault | undefined {
+    const kind = this.getKind(service);
+    if (kind === 'down') return 'drop';
+    if (kind === 'errors') return 'refuse';
+    if (kind === undefined || !this.#random.chance(brownoutShare)) return undefined;
+    return this.#random.pick(brownoutFaults);
+  }
+}

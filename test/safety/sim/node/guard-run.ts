@@ -1,0 +1,450 @@
+import { createRecords, type Records } from '../../../../adapters/aws/stores/records.ts';
+import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
+import type { Driver } from '../../../../chains/driver.ts';
+import { parseNode as parseDaemonNode } from '../../../../chains/systemd/config.ts';
+import { SystemdDriver } from '../../../../chains/systemd/driver.ts';
+import type { ValidatorUnit } from '../../../../guard/machine/validator-unit.ts';
+import { inspectLaunch, watchClient } from '../../../../guard/reporting/client-watch.ts';
+import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
+import { dirname } from 'node:path';
+import { Keys } from '../../../../adapters/aws/kms/keys.ts';
+import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
+import { TableCheck } from '../../../../adapters/aws/stores/table.ts';
+import { BatonError } from '../../../../core/errors.ts';
+import { durationMs, type Clock } from '../../../../core/safety/time.ts';
+import { guardConfig, type GuardConfig } from '../../../../guard/config.ts';
+import { CometbftDriver } from '../../../../chains/cometbft/driver.ts';
+import type { ConnectionOptions } from '../../../../chains/cometbft/privval/connection.ts';
+import type { CometbftMemberOptions } from '../../../../chains/cometbft/member-driver.ts';
+import type { Member } from '../../../../core/guard/member.ts';
+import { Guard } from '../../../../guard/guard.ts';
+import { Observer } from '../../../../guard/hand-over/observer.ts';
+import { identifyHomeTable } from '../../../../guard/state/table-file.ts';
+import { WriterFile } from '../../../../guard/state/writer-file.ts';
+import { refusalCodes } from '../../../../chains/cometbft/privval/write.ts';
+import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
+import { Signer } from '../../../../chains/cometbft/privval/signer.ts';
+import { Reporter } from '../../../../guard/reporting/reporter.ts';
+import { persistTerm, readHighestTerm } from '../../../../guard/state/term-file.ts';
+import { StateFile } from '../../../../chains/watermark-file.ts';
+import { createClients, type Clients, type Services } from '../cloud/clients.ts';
+import { createMemberGuard, createMemberTable } from './member-guard.ts';
+import type { OwnKey } from './own-key.ts';
+import { Proc } from './proc.ts';
+import type { Caller, Wire, connected } from '../cloud/network.ts';
+import type { NodeConfig, ValidatorConfig } from '../../../../core/config/config.ts';
+import type { Prng } from '../prng.ts';
+import type { Scheduler } from '../scheduler.ts';
+import { respondAtUpgrade, type NodeAtUpgrade } from './node-at-upgrade.ts';
+import { withSession, type CredentialSource } from '../cloud/sts.ts';
+import type { SimDisk } from './disk.ts';
+
+/**
+ * One process of the real guard, with the real driver, signer, reporter and state file, on a
+ * simulated machine.
+ */
+
+export const watermarkFile = '/var/lib/baton/hub-1/watermark.json';
+/** The file that guard/state/term-file.ts and the SSM documents share. */
+export const termFile = '/var/lib/baton/hub-1/term';
+export const statementFile = '/var/lib/baton/hub-1/ended';
+export const chainId = 'hub';
+export const tableName = 'baton';
+export const keyId = 'key-1';
+
+const configs = new WeakMap<object, GuardConfig>();
+
+export interface MachineOptions {
+  readonly config: ValidatorConfig;
+  readonly node: NodeConfig;
+  /** The stack's custody key. */
+  readonly keyId: string;
+  /** A real folder of its own, for code that uses real files. */
+  readonly folder?: string;
+  /** Guards before 0.4.0 do not. */
+  readonly publishesLastDuty?: boolean;
+  readonly rate: number;
+  readonly aheadMs: number;
+  readonly scheduler: Scheduler;
+  readonly random: Prng;
+  readonly wire: Wire;
+  readonly services: () => Services;
+  readonly head: () => number;
+  readonly log: (message: string) => void;
+  /** Its node's view of the current consensus round. */
+  readonly round: () => unknown;
+  readonly commit: (height: number) => unknown;
+  readonly onSigned: (duty: Vote | Proposal, signature: string, publicKey: string) => void;
+  readonly onDurable: (text: string) => void;
+}
+
+/** A validator that holds the key itself. Without a daemon, the guard is a CometBFT signer. */
+export interface Daemon {
+  /** Its part of the guard's file. */
+  readonly guardFile: Readonly<Record<string, unknown>>;
+  /** The key in the memory of its process. */
+  readonly publicKey: string | null;
+  /** The guard's view of the unit, which each guard process builds for itself. */
+  openUnit(config: GuardConfig, clock: Clock): ValidatorUnit;
+  /** Programs that `guard` starts run on this daemon's machine, as children of `proc`. */
+  hostGuard<T>(proc: Proc, guard: () => T): T;
+  requestSignature(duty: Vote | Proposal): void;
+  /** What the fence document does to it. False when the stop cannot be verified. */
+  fence(): boolean;
+  onBoot(): void;
+  onPowerLoss(): void;
+  onGuardExit(): void;
+}
+
+/** What a guard sees of its machine. */
+interface GuardHost {
+  readonly options: MachineOptions;
+  readonly disk: SimDisk;
+  readonly daemon: Daemon | null;
+  readonly ownKey: OwnKey | null;
+  readonly name: string;
+  readonly label: string;
+  readonly place: string;
+  readonly identity: string | null;
+  readonly line: typeof connected;
+  readonly stalePublicKey: string | null;
+  readonly credentials: CredentialSource | null;
+  readonly nodeUp: boolean;
+  readonly synced: boolean;
+  readonly upgrade: NodeAtUpgrade | null;
+  killNode(downMs: number): void;
+}
+
+const getChainId = ({ options: { config } }: GuardHost): string =>
+  config.chain.kind === 'cometbft' ? String(config.chain['chainId']) : chainId;
+
+const getGuardConfig = (machine: GuardHost): GuardConfig => {
+  const { config, node, keyId } = machine.options;
+  const known = configs.get(node);
+  if (known && machine.stalePublicKey === null) return known;
+  const parsed = guardConfig.parse({
+    validator: config.id,
+    node: node.id,
+    table: tableName,
+    keyId,
+    unit: 'gaiad.service',
+    paths: { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' },
+    build: 'sim',
+    custody: config.custody,
+    timing: config.timing,
+    onControlPlaneLoss: config.policy.onControlPlaneLoss,
+    ...(machine.daemon?.guardFile ?? {
+      chain: {
+        kind: 'cometbft',
+        chainId: getChainId(machine),
+        publicKey: machine.stalePublicKey ?? parseConfig(config.chain).publicKey,
+        socket: 'unix:///s',
+        rpc: 'http://127.0.0.1:26657',
+      },
+    }),
+  });
+  if (machine.stalePublicKey === null) configs.set(node, parsed);
+  return parsed;
+};
+
+export const derivePublicKey = (seed: Buffer): string =>
+  getRawPublicKey(toPrivateKey(seed)).toString('base64');
+
+const noBlock = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
+/**
+ * A duty below every starting watermark. It can never be signed, and is requested only to see
+ * whether the gate is open.
+ */
+const probeDuty: Vote = {
+  kind: 'vote',
+  type: voteTypes.prevote,
+  height: 1n,
+  round: 0,
+  blockId: noBlock,
+  timestamp: { seconds: 0n, nanos: 0 },
+  address: new Uint8Array(20),
+  index: 0,
+  extension: new Uint8Array(),
+};
+
+const deadlineTickMs = durationMs(1_000);
+const restartMs = 500;
+
+export class GuardRun {
+  readonly proc: Proc;
+  maySign: () => boolean = () => false;
+  /** It stays closed until it is restarted. */
+  displaced = false;
+  /** The previous guard's id, if that guard has not provably exited. */
+  unproven: string | null = null;
+  /** The public key of the key that it opened last. */
+  publicKey = '';
+  readonly #machine: GuardHost;
+  readonly #stopper = new AbortController();
+  #signer: ConnectionOptions['signer'] | null = null;
+  #beforeDuty: ConnectionOptions['beforeDuty'];
+  /** A node requests one duty at a time. */
+  #pendingRequests = Promise.resolve();
+
+  constructor(machine: GuardHost) {
+    this.#machine = machine;
+    const { scheduler, rate, aheadMs } = machine.options;
+    this.proc = new Proc(scheduler, `guard ${machine.name}`, { rate, aheadMs });
+  }
+
+  /**
+   * Probes the real gate with a duty that it can only refuse. False for an active-active member,
+   * for which the arbiter decides.
+   */
+  canSign(): boolean {
+    if (!this.maySign() || !(this.#signer instanceof Signer)) return false;
+    const result = this.#signer.sign(probeDuty, getChainId(this.#machine));
+    if (result.ok) throw new Error('a duty below the floor was signed');
+    return result.code === refusalCodes.watermark;
+  }
+
+  requestSignature(duty: Vote | Proposal, onSigned: (signature: string) => void): void {
+    const respond = async (): Promise<void> => {
+      await this.#beforeDuty?.(Number(duty.height));
+      if (this.proc.dead) return;
+      const outcome = await this.#signer?.sign(duty, getChainId(this.#machine));
+      if (outcome?.ok === true && !this.proc.dead) {
+        onSigned(Buffer.from(outcome.signed.signature).toString('hex'));
+      }
+    };
+    this.proc.deliver(() => {
+      this.#pendingRequests = this.#pendingRequests.then(respond);
+    });
+  }
+
+  stop(): void {
+    this.#stopper.abort();
+  }
+
+  start(onEnd: () => void): void {
+    const { scheduler } = this.#machine.options;
+    const end = (): void => {
+      scheduler.after(0, `${this.proc.name} ended`, () => {
+        if (!this.proc.dead) onEnd();
+        this.proc.kill();
+      });
+    };
+    const run = (): Promise<void> => this.#build().run(this.#stopper.signal);
+    (this.#machine.daemon?.hostGuard(this.proc, run) ?? run()).then(end, end);
+  }
+
+  #clients(config: GuardConfig): Clients {
+    const { options, credentials: source } = this.#machine;
+    const caller: Caller = {
+      proc: this.proc,
+      actor: `guard ${this.#machine.label}`,
+      arn: options.node.principal,
+      timeoutMs: config.timing.readTimeoutMs,
+      line: () => this.#machine.line,
+    };
+    const { scheduler, wire } = options;
+    const clients = createClients(wire, options.services(), caller);
+    return source ? withSession(clients, { scheduler, wire, caller, source }) : clients;
+  }
+
+  #build(): Pick<Guard, 'run'> {
+    const config = getGuardConfig(this.#machine);
+    const { clock } = this.proc;
+    const clients = this.#clients(config);
+    const table = { client: clients.dynamo, table: tableName };
+    const [lease, records] = [new LeaseStore(table), createRecords(table)];
+    const keys = new Keys({ client: clients.kms, keyId: config.keyId });
+    const unit = this.#machine.daemon?.openUnit(config, clock);
+    if (unit) this.#auditUnit(unit, config, records);
+    const parts = { config, clock, table };
+    const restart = (): void => {
+      this.stop();
+    };
+    const memberTable =
+      config.custody === 'gate'
+        ? createMemberTable(parts, this.#machine.disk.asDisk(), restart)
+        : null;
+    const { place, identity } = this.#machine;
+    const reporter = new Reporter({
+      confirmStop: unit && (() => unit.confirmStop()),
+      config,
+      clock,
+      writer: this.#machine.options.random.hex(16),
+      memory: new WriterFile({
+        stateDir: dirname(watermarkFile),
+        place,
+        boot: identity === null ? null : { machine: identity, id: place },
+        disk: this.#machine.disk.asDisk(),
+      }),
+      deleteWatermark: () => {
+        new StateFile(watermarkFile, this.#machine.disk.asDisk()).remove();
+      },
+      read: (signal) => records.readReport(config.validator, config.node, signal),
+      write: (report, condition, signal) => records.writeReport(report, condition, signal),
+      markRival: (report, rival, signal) => records.markRival(report, rival, signal),
+      diskFreeBytes: () => (this.#machine.disk.full ? 0 : 5_000_000_000),
+      pause: (signal) => clock.sleep(durationMs(500), signal),
+      timeout: () => clock.timeout(config.timing.readTimeoutMs),
+      home: () =>
+        identifyHomeTable({
+          stateDir: dirname(watermarkFile),
+          disk: this.#machine.disk.asDisk(),
+          identity: () =>
+            new TableCheck(table).identity(clock.timeout(config.timing.readTimeoutMs)),
+          publishClaim: async (id) => {
+            if (memberTable) {
+              await memberTable.requireRecorded(id, clock.timeout(config.timing.readTimeoutMs));
+            }
+            const claim = {
+              table: id,
+              term: readHighestTerm(dirname(watermarkFile), this.#machine.disk.asDisk()),
+            };
+            return records.writeRest(config, claim, clock.timeout(config.timing.readTimeoutMs));
+          },
+          log: (message) => {
+            this.#machine.options.log(`Guard of ${this.#machine.name}: ${message}`);
+          },
+        }),
+      readLease: (signal) => lease.read(config.validator, signal),
+      readHighestTerm: () => readHighestTerm(dirname(watermarkFile), this.#machine.disk.asDisk()),
+      onTableRolledBack: restart,
+    });
+    const openKey = async (
+      { sealed }: Pick<Member, 'sealed'>,
+      signal: AbortSignal,
+    ): Promise<Buffer> => {
+      if (sealed?.node !== config.node) {
+        throw new BatonError('KeyMissing', 'no key is sealed for this node', {
+          fix: 'baton failover',
+        });
+      }
+      const key = await keys.open({ sealed, validator: config.validator }, signal);
+      this.publicKey = derivePublicKey(key);
+      return key;
+    };
+    const log = (message: string): void => {
+      if (message.startsWith('NodeCloned: another guard has this node identity')) {
+        this.displaced = true;
+      }
+      this.unproven =
+        /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(message)?.[1] ?? this.unproven;
+      this.#machine.options.log(`Guard of ${this.#machine.name}: ${message}`);
+    };
+    if (this.#machine.ownKey) {
+      const readProgress = async () => {
+        const { nodeUp, synced, options } = this.#machine;
+        return { synced, height: nodeUp ? options.head() : null };
+      };
+      return new Observer({ clock, reporter, log, readProgress, onCycle: () => undefined });
+    }
+    if (memberTable) {
+      const { folder } = this.#machine.options;
+      if (folder === undefined) throw new TypeError('a member needs a real folder');
+      const node = this.#connectNode();
+      return createMemberGuard(parts, { reporter, log, openKey, memberTable, folder, node });
+    }
+    return new Guard({
+      config,
+      clock,
+      reporter,
+      wakeWatch: (report) =>
+        records.journal.sendWakeUp(report, clock.timeout(config.timing.readTimeoutMs)),
+      publishLastDuty:
+        this.#machine.options.publishesLastDuty && !unit
+          ? (report, duty) =>
+              records.writeLastDuty(report, duty, clock.timeout(config.timing.readTimeoutMs))
+          : undefined,
+      deadlineTickMs,
+      log,
+      persistTerm: (term) => {
+        persistTerm(dirname(watermarkFile), term, this.#machine.disk.asDisk());
+      },
+      driver: (maySign) => this.#driver(config, maySign, unit),
+      unit,
+      readLease: (signal) => lease.read(config.validator, signal),
+      peekLease: (signal) => lease.peek(config.validator, signal),
+      openKey: ({ sealed, term }, signal) =>
+        openKey({ sealed: sealed?.term === term ? sealed : null }, signal),
+    });
+  }
+
+  #auditUnit(unit: ValidatorUnit, config: GuardConfig, records: Records): void {
+    const { clock } = this.proc;
+    void watchClient(
+      {
+        chain: config.chain,
+        clock,
+        check: undefined,
+        launch: () => inspectLaunch(unit, config.unit),
+        audit: () => unit.audit(),
+        write: (info) =>
+          records.writeClient(config, info, clock.timeout(config.timing.readTimeoutMs)),
+      },
+      this.#stopper.signal,
+    );
+  }
+
+  #driver(config: GuardConfig, maySign: () => boolean, unit: ValidatorUnit | undefined): Driver {
+    this.maySign = maySign;
+    const node = this.#connectNode();
+    if (unit) {
+      return new SystemdDriver({
+        config: { ...config, chain: parseDaemonNode(config.chain) },
+        state: node.state,
+        clock: this.proc.clock,
+        systemctl: unit,
+        isStopConfirmed: () => unit.isStopConfirmed(),
+      });
+    }
+    return new CometbftDriver({
+      ...node,
+      config: { ...config, chain: parseNode(config.chain) },
+      clock: this.proc.clock,
+      maySign,
+    });
+  }
+
+  /** The state file, and the socket and RPC of the machine's CometBFT node. */
+  #connectNode(): Required<
+    Pick<CometbftMemberOptions, 'state' | 'dial' | 'fetchJson' | 'restart'>
+  > {
+    const machine = this.#machine;
+    return {
+      state: new StateFile(watermarkFile, machine.disk.asDisk()),
+      dial: ({ signer, beforeDuty, signal }) => {
+        this.#signer = signer;
+        this.#beforeDuty = beforeDuty;
+        const ended = new Promise<void>((resolve) => {
+          signal.addEventListener('abort', () => {
+            resolve();
+          });
+        });
+        return {
+          get connected() {
+            return machine.nodeUp;
+          },
+          run: () => ended,
+        };
+      },
+      restart: async () => {
+        machine.killNode(restartMs);
+        return true;
+      },
+      fetchJson: async (_, path) => {
+        if (!machine.nodeUp) throw new Error('the node is down');
+        if (machine.upgrade) return respondAtUpgrade(machine.upgrade, path);
+        if (path === '/consensus_state') return machine.options.round();
+        const commitHeight = /^\/commit\?height=(\d+)$/.exec(path)?.[1];
+        if (commitHeight !== undefined) return machine.options.commit(Number(commitHeight));
+        const height = machine.synced
+          ? machine.options.head()
+          : Math.max(1, machine.options.head() - 10);
+        return {
+          result: {
+            sync_info: { latest_block_height: String(height), catching_up: !machine.synced },
+          },
+        };
+      },
+    };
+  }
+}

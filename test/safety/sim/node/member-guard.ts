@@ -1,0 +1,69 @@
+import { ArbiterStore } from '../../../../adapters/aws/stores/arbiter.ts';
+import type { Table } from '../../../../adapters/aws/stores/items.ts';
+import { MemberStore } from '../../../../adapters/aws/stores/members.ts';
+import { TableCheck } from '../../../../adapters/aws/stores/table.ts';
+import { parseNode } from '../../../../chains/cometbft/config.ts';
+import {
+  CometbftMemberDriver,
+  type CometbftMemberOptions,
+} from '../../../../chains/cometbft/member-driver.ts';
+import type { Disk } from '../../../../chains/watermark-file.ts';
+import type { Clock } from '../../../../core/safety/time.ts';
+import type { GuardConfig } from '../../../../guard/config.ts';
+import { MemberGuard, type MemberGuardOptions } from '../../../../guard/member/member-guard.ts';
+import { MemberTable } from '../../../../guard/member/member-table.ts';
+
+/** The real guard of an active-active member, assembled as in guard/main.ts. */
+
+interface MemberParts {
+  readonly config: GuardConfig;
+  readonly clock: Clock;
+  readonly table: Table;
+}
+
+export const createMemberTable = (
+  { config, clock, table }: MemberParts,
+  disk: Disk,
+  onReplaced: () => void,
+): MemberTable => {
+  const members = new MemberStore(table);
+  return new MemberTable({
+    stateDir: config.paths.stateDir,
+    timing: config.timing,
+    clock,
+    disk,
+    identity: (signal) => new TableCheck(table).identity(signal),
+    readMember: (signal) => members.read(config.validator, config.node, signal),
+    readAdmission: (signal) => members.readAdmission(config.validator, config.node, signal),
+    onReplaced,
+  });
+};
+
+export const createMemberGuard = (
+  { config, clock, table }: MemberParts,
+  options: Pick<MemberGuardOptions, 'reporter' | 'log' | 'openKey'> & {
+    readonly memberTable: MemberTable;
+    /** A real folder: the driver keeps the arbiter's write count there. */
+    readonly folder: string;
+    readonly node: Pick<CometbftMemberOptions, 'state' | 'dial' | 'fetchJson' | 'restart'>;
+  },
+): MemberGuard => {
+  const { memberTable, folder, node, ...ports } = options;
+  const arbiter = new ArbiterStore(table);
+  const paths = { ...config.paths, stateDir: folder };
+  return new MemberGuard({
+    ...ports,
+    config,
+    clock,
+    readMember: (signal) => memberTable.read(signal),
+    driver: (maySign) =>
+      new CometbftMemberDriver({
+        ...node,
+        config: { ...config, paths, chain: parseNode(config.chain) },
+        clock,
+        maySign: () => maySign() && memberTable.isCurrent(),
+        claim: (claim, signal) => arbiter.claim(claim, signal),
+        readArbiter: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
+      }),
+  });
+};

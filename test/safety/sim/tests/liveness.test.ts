@@ -1,0 +1,89 @@
+import { describe, expect, test } from 'vitest';
+import type { Action } from '../../../../functions/middleware/handler.ts';
+import { amber, birch } from '../../../support/core.ts';
+import { suspectAfter } from '../breaker.ts';
+import { parsePlannedFault } from '../faults/faults.ts';
+import { restoreAfter } from '../restore.ts';
+import { getScenario } from '../scenarios.ts';
+import { simulate, type RunOptions } from '../simulate.ts';
+import { storm } from '../storm.ts';
+import type { Scenario, World } from '../world.ts';
+
+/** The liveness check exempts only what needs an operator, and fails when Baton gives up. */
+
+const run = async (scenario: Scenario, options: Partial<RunOptions> = {}) => {
+  const { violations, liveness, lines } = await simulate({ seed: 1, scenario, ...options });
+  const repaired = lines.some((line) => line.includes('An operator repairs'));
+  return { violations, results: liveness.map(({ result }) => result), repaired };
+};
+
+/** The holder's machine is lost, and nobody requests a failover. */
+const lost = (overrides: Partial<Scenario> = {}, also?: (world: World) => void): Scenario => ({
+  ...getScenario('crash'),
+  ...overrides,
+  begin: (world) => {
+    world.injectFault(amber, 'crash', 0);
+    also?.(world);
+  },
+});
+
+describe('Baton recovers without an operator', () => {
+  test('when nobody has requested a failover', async () => {
+    expect(await run(lost())).toEqual({ violations: [], results: ['recovered'], repaired: false });
+  });
+  test('twice, when the new holder fails too', async () => {
+    expect(await run({ ...getScenario('crash'), nextFailure: 'killNode' })).toEqual({
+      violations: [],
+      results: ['recovered', 'recovered'],
+      repaired: false,
+    });
+  });
+  test('when the holder fails seconds after a switchover was denied', async () => {
+    expect(await run({ ...getScenario('denied'), nextFailure: 'crash' })).toEqual({
+      violations: [],
+      results: ['recovered', 'recovered'],
+      repaired: false,
+    });
+  });
+});
+
+test.each<[string, Scenario]>([
+  ['noProof', lost({ power: false })],
+  ['noHealthyNode', lost({}, (world) => world.injectFault(birch, 'powerOff', 0))],
+  ['breakerOpen', lost({}, (world) => suspectAfter(world, 0))],
+  ['tableRestored', lost({}, (world) => restoreAfter(world, { copyMs: 0, restoreMs: 500 }))],
+  ['limitReached', lost({}, storm(5).begin)],
+  [
+    'denied',
+    lost({ mode: 'approve', answerers: ['denier'] }, (world) => world.startWatch('home', 0)),
+  ],
+])(
+  'a run is exempt as %s, and recovers after an operator has stepped in',
+  async (name, scenario) => {
+    expect(await run(scenario)).toEqual({ violations: [], results: [name], repaired: true });
+  },
+);
+
+describe('the check fails', () => {
+  const withoutWatch = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
+    name === 'Watch' ? () => Promise.reject(new Error('disabled')) : act;
+
+  test('if nobody signs beside a healthy standby', async () => {
+    expect(await run(lost(), { plant: withoutWatch })).toEqual({
+      violations: [expect.stringContaining('Term 1 is HELD with holder amber. amber is crashed')],
+      results: ['stuck'],
+      repaired: false,
+    });
+  });
+  test('if the holder signs, but its lease never returns to HELD', async () => {
+    const planned = [
+      parsePlannedFault('task Verify#1=slow'),
+      parsePlannedFault('enter Verify#1=stop'),
+    ];
+    expect(await run(getScenario('crash'), { seed: 3, planned, plant: withoutWatch })).toEqual({
+      violations: [expect.stringMatching(/Term 2 is RELEASED with holder birch.* birch signs/)],
+      results: ['stuck'],
+      repaired: false,
+    });
+  });
+});

@@ -1,0 +1,93 @@
+import type { ModalView } from '@slack/types';
+import type { SlackSettings } from '../../../adapters/aws/secrets/slack-settings.ts';
+import type { Thread } from '../../../adapters/aws/stores/slack-threads.ts';
+import type { SlackMessageRef } from '../../../core/config/slack-names.ts';
+import type { SlackMessage } from '../../../core/slack/message.ts';
+import type { Deps } from '../../../functions/middleware/deps.ts';
+
+const empty: Thread = { messages: [], said: [] };
+
+/** An in-memory Slack client for handlers. It records calls, and accepts none while it is down. */
+export class FakeSlackClient {
+  up = false;
+  settings: SlackSettings | null = null;
+  posted: SlackMessage[] = [];
+  /** The parent message of each post. */
+  under: (SlackMessageRef | undefined)[] = [];
+  updated: { at: SlackMessageRef; message: SlackMessage }[] = [];
+  opened: { trigger: string; view: ModalView }[] = [];
+  replies: { url: string; text: string }[] = [];
+  /** The table's thread records, by execution. */
+  threads = new Map<string, Thread>();
+  /** Called while an edit is in flight. */
+  editing: (() => void) | undefined;
+
+  #thread(execution: string): Thread {
+    return this.threads.get(execution) ?? empty;
+  }
+
+  /** @param mustBeUp throws if the test has taken the named service down. */
+  parts(
+    mustBeUp: (service: string) => void,
+  ): Pick<Deps, 'slack' | 'slackSettings' | 'slackThreads'> {
+    return {
+      slack: {
+        post: async (message, _, under) => {
+          this.posted.push(message);
+          this.under.push(under);
+          return this.up ? { channel: 'C0BATON', ts: '1700000000.000100' } : null;
+        },
+        update: async (at, message) => {
+          this.updated.push({ at, message });
+          this.editing?.();
+          return this.up;
+        },
+        open: async (trigger, view) => {
+          this.opened.push({ trigger, view });
+          return this.up;
+        },
+        reply: async (url, text) => {
+          this.replies.push({ url, text });
+          return this.up;
+        },
+      },
+      slackSettings: {
+        read: async () => {
+          mustBeUp('slack');
+          return this.settings;
+        },
+      },
+      slackThreads: {
+        read: async (execution) => {
+          mustBeUp('threads');
+          return this.#thread(execution);
+        },
+        add: async (execution, at) => {
+          mustBeUp('threads');
+          const { messages, said } = this.#thread(execution);
+          this.threads.set(execution, { said, messages: [...messages, { ...at, closed: false }] });
+        },
+        close: async (execution, ts) => {
+          const { messages, said } = this.#thread(execution);
+          this.threads.set(execution, {
+            said,
+            messages: messages.map((message) =>
+              message.ts === ts ? { ...message, closed: true } : message,
+            ),
+          });
+        },
+        claim: async (execution, eventKey) => {
+          mustBeUp('threads');
+          const { messages, said } = this.#thread(execution);
+          if (said.includes(eventKey)) return false;
+          this.threads.set(execution, { messages, said: [...said, eventKey] });
+          return true;
+        },
+        forget: async (execution, eventKey) => {
+          const { messages, said } = this.#thread(execution);
+          this.threads.set(execution, { messages, said: said.filter((item) => item !== eventKey) });
+        },
+      },
+    };
+  }
+}

@@ -1,0 +1,126 @@
+import {
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { runCommand } from '../../../adapters/os/commands.ts';
+import type { Invocation } from '../../../chains/launch.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import type { GuardConfig } from '../../../guard/config.ts';
+import type { NodeMachine } from '../../../guard/hand-over/machine.ts';
+import { readMarker, writeMarker } from '../../../guard/hand-over/marker.ts';
+import { makeReport } from '../core.ts';
+import { makeGuardConfig } from './guard-harness.ts';
+import { makeInvocation, makeLaunch } from './launch.ts';
+import { tempDirForTest } from '../temp-dir.ts';
+import { VirtualClock } from '../virtual-clock.ts';
+
+/** A node whose files are in a folder, with a fake systemd. The rig runs the same on a real one. */
+export const openFakeMachine = (config: GuardConfig, dir: string) => {
+  const write = (name: string, text: string): void => {
+    mkdirSync(dirname(join(dir, name)), { recursive: true });
+    writeFileSync(join(dir, name), text);
+  };
+  const read = (name: string): string => readFileSync(join(dir, name), 'utf8');
+  const { stateDir } = config.paths;
+  const unitFile = `units/${config.unit}`;
+  const readCommand = (): Invocation => makeInvocation(read(unitFile), { userHome: dir });
+  const state = {
+    lease: undefined as Lease | undefined,
+    running: null as Invocation | null,
+    isEnabled: true,
+    runs: 0,
+    startedUs: 'unknown',
+    guards: 0,
+    /** The command is killed at this call of the machine. */
+    stepsLeft: Infinity,
+    onGuardStart: (): void => undefined,
+    onClientStart: (): void => undefined,
+  };
+  const step = (): void => {
+    state.stepsLeft -= 1;
+    if (state.stepsLeft < 0) throw new Error('killed');
+  };
+  const startClient = (): void => {
+    state.running = readCommand();
+    state.runs += 1;
+    state.onClientStart();
+  };
+  const guard = `baton-guard@${config.validator}.service`;
+  const readProperties = (unit: string): Record<string, string> => ({
+    LoadState: 'loaded',
+    ActiveState: unit === guard || state.running ? 'active' : 'inactive',
+    UnitFileState: state.isEnabled ? 'enabled' : 'disabled',
+    ExecMainStartTimestampMonotonic: state.startedUs,
+    InvocationID: String(state.runs),
+    ...{ KillMode: 'mixed', SendSIGKILL: 'yes', Restart: 'no', TimeoutStopUSec: '2s' },
+    ...{ BindsTo: guard, After: guard },
+  });
+  const clock = new VirtualClock();
+  const machine: NodeMachine = {
+    config,
+    clock,
+    print: step,
+    run: runCommand,
+    systemctl: async (verb, ...units) => {
+      step();
+      if (verb === 'enable' || verb === 'disable') state.isEnabled = verb === 'enable';
+      if (verb !== 'start') return;
+      if (units.includes(config.unit)) return startClient();
+      state.guards += 1;
+      state.onGuardStart();
+    },
+    property: async (unit, name) => readProperties(unit)[name] ?? '',
+    stopValidator: async () => {
+      step();
+      state.running = null;
+    },
+    launch: async () =>
+      makeLaunch({
+        next: [readCommand()],
+        running: state.running ? [state.running] : [],
+        files: [join(dir, unitFile)],
+      }),
+    findUid: async () => 0,
+    readLease: async () => state.lease,
+    readReport: async () =>
+      makeReport({
+        writer: String(state.guards),
+        distress: readMarker(stateDir) === null ? null : 'OwnKey: yes',
+      }),
+    unitFolder: join(dir, 'units'),
+    readDropIn: () => {
+      step();
+      return '[Unit]\n';
+    },
+  };
+  /** Everything outside the guard's own folders, with owners and modes. */
+  const snapshot = (): Record<string, string> => {
+    const names = readdirSync(dir, { recursive: true, encoding: 'utf8' });
+    const describe = (name: string): [string, string] => {
+      const facts = lstatSync(join(dir, name));
+      const target = facts.isSymbolicLink() ? readlinkSync(join(dir, name)) : '';
+      return [
+        name,
+        `${facts.uid}:${facts.gid} ${facts.mode.toString(8)} ${facts.isFile() ? read(name) : target}`,
+      ];
+    };
+    return Object.fromEntries(
+      names.filter((name) => !/^(state|keys)(\/|$)/.test(name)).map(describe),
+    );
+  };
+  const setCommand = (command: string): void => write(unitFile, command);
+  return { dir, config, clock, machine, state, write, read, setCommand, startClient, snapshot };
+};
+
+/** A prepared node without any files. */
+export const createFakeMachine = (getChain: (dir: string) => object) => {
+  const dir = tempDirForTest('hand-over-');
+  const paths = { keyDir: join(dir, 'keys'), stateDir: join(dir, 'state') };
+  writeMarker(paths.stateDir, 'found');
+  return openFakeMachine(makeGuardConfig({ paths, chain: getChain(dir) }), dir);
+};

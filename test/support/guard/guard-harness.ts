@@ -1,0 +1,339 @@
+import type { Activation, Driver, Handover, Health } from '../../../chains/driver.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { meetsReportCondition } from '../../../core/safety/sole-writer.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
+import {
+  findWriterRecord,
+  withClosed,
+  withTakeover,
+  type Boot,
+  type WriterRecord,
+  type WriterRecords,
+} from '../../../core/safety/writer-record.ts';
+import { guardConfig, type GuardConfig } from '../../../guard/config.ts';
+import { Guard } from '../../../guard/guard.ts';
+import type { GateState } from '../../../guard/companions/supervisor.ts';
+import type { GuardStatus } from '../../../guard/reporting/metrics.ts';
+import type { GuardOptions } from '../../../guard/options.ts';
+import { Reporter } from '../../../guard/reporting/reporter.ts';
+import type { HomeTable } from '../../../guard/state/table-file.ts';
+import type { Loop } from '../../../guard/machine/watchdog.ts';
+import type { WriterStore } from '../../../guard/state/writer-file.ts';
+import { amber, makeLease, v } from '../core.ts';
+import { VirtualClock } from '../virtual-clock.ts';
+
+/**
+ * Runs a guard on a virtual clock, with a lease, a table and a validator that can each be made to
+ * fail.
+ */
+
+export const makeGuardConfig = (options: Record<string, unknown> = {}): GuardConfig =>
+  guardConfig.parse({
+    validator: v,
+    node: amber,
+    table: 'baton',
+    keyId: 'k',
+    unit: 'x.service',
+    paths: { keyDir: '/run/k', stateDir: '/var/s' },
+    build: 'b1',
+    chain: {
+      kind: 'systemd',
+      healthCommand: ['h'],
+      readinessCommand: ['r'],
+      watermarkCommand: null,
+      stateCheckCommand: null,
+    },
+    ...options,
+  });
+
+/** Runs a guard until `act` ends, and waits for it to stop. */
+export const runDuring = async (
+  clock: VirtualClock,
+  guard: { run(signal: AbortSignal): Promise<unknown> },
+  act: () => Promise<void>,
+): Promise<void> => {
+  const stop = new AbortController();
+  const running = guard.run(stop.signal);
+  // A rejection surfaces below, where the promise is awaited.
+  running.catch(() => undefined);
+  await clock.run(
+    act().finally(() => {
+      stop.abort();
+    }),
+  );
+  await clock.run(running);
+};
+
+class TestDriver implements Driver {
+  open = false;
+  lost = false;
+  failActivate = false;
+  failDemote = false;
+  stalled = false;
+  worry: Partial<Health> = {};
+  onActivate: () => void = () => undefined;
+  readonly log: string[] = [];
+  activations: Omit<Activation, 'key'>[] = [];
+  handed: Handover | null = null;
+  expected: number | null = null;
+  mark: Watermark | null = { kind: 'consensus', height: 50, round: 0, step: 3 };
+  async run(signal: AbortSignal): Promise<void> {
+    await new Promise<void>((resolve) => {
+      signal.addEventListener('abort', () => {
+        resolve();
+      });
+    });
+  }
+  expectKey(version: number | null): void {
+    this.expected = version;
+  }
+  prepare(): void {
+    this.log.push('prepare');
+  }
+  async activate({ floor, term, handover }: Activation): Promise<void> {
+    this.activations.push({
+      floor,
+      ...(term === undefined ? {} : { term }),
+      handover: handover ?? null,
+    });
+    if (this.failActivate) throw new Error('it does not start');
+    this.onActivate();
+    this.open = true;
+    this.stalled = false;
+    this.log.push('activate');
+  }
+  closeGate(): void {
+    this.open = false;
+  }
+  async demote(): Promise<void> {
+    if (this.failDemote) throw new Error('it does not stop');
+    this.open = false;
+    this.log.push('demote');
+  }
+  async watermark(): Promise<Watermark | null> {
+    return this.mark;
+  }
+  async handover(): Promise<Handover | null> {
+    return this.handed;
+  }
+  lostWatermark(): boolean {
+    return this.lost;
+  }
+  async health(): Promise<Health> {
+    return {
+      synced: true,
+      height: 60,
+      distress: this.stalled ? { code: 'SignerStopped', message: 'x' } : null,
+      stalled: this.stalled,
+      ...this.worry,
+    };
+  }
+}
+
+/**
+ * The guard's local state. By default it is that of a machine on which the guard that wrote the
+ * stored report has just exited.
+ */
+export class TestMemory implements WriterStore {
+  records: WriterRecords;
+  place: string | null;
+  boot: Boot | null = null;
+  readonly statedEnded: string | null;
+  constructor(
+    stored: NodeReport | undefined,
+    options: { place?: string | null; stated?: string } = {},
+  ) {
+    this.statedEnded = options.stated ?? null;
+    this.place = options.place === undefined ? 'here' : options.place;
+    const last =
+      stored?.writer === undefined
+        ? null
+        : { writer: stored.writer, acked: stored.sequence, sent: stored.sequence, place: 'here' };
+    this.records = { last, takeovers: [] };
+  }
+  find(writer: string | undefined): WriterRecord | null {
+    return findWriterRecord(this.records, writer);
+  }
+  saveTakeover(progress: Omit<WriterRecord, 'place'>): void {
+    const record = { ...progress, place: this.place ?? '', boot: this.boot };
+    this.records = withTakeover(this.records, record);
+  }
+  save(progress: Omit<WriterRecord, 'place'>): void {
+    this.records = { ...this.records, last: { ...progress, place: this.place ?? '' } };
+  }
+  saveClosed(writer: string): void {
+    this.records = withClosed(this.records, writer);
+  }
+}
+
+export interface GuardHarness {
+  clock: VirtualClock;
+  driver: TestDriver;
+  lease: Lease | undefined;
+  /** What an eventually consistent read returns. Undefined means the current lease. */
+  peeked: Lease | undefined;
+  reads: number;
+  peeks: number;
+  reachable: boolean;
+  writable: boolean;
+  /** The table's latency. */
+  writeMs: number;
+  readMs: number;
+  stored: NodeReport | undefined;
+  reporter: Reporter | null;
+  maySign: () => boolean;
+  getStatus: () => GuardStatus;
+  getGate: () => GateState;
+  opens: number;
+  /** Writers that marked a report as contested because they could not overwrite it. */
+  rivalMarks: string[];
+  /** How often the guard was made to exit because its table had been rolled back. */
+  rollbackExits: number;
+  logLines: string[];
+  /** The stored distress at the time of each wake-up signal. */
+  wakeUps: (string | null | undefined)[];
+  memory: WriterStore;
+  onCycle: (loop: Loop) => void;
+  during: (ms: number) => Promise<void>;
+}
+
+export const withGuard = async (
+  options: {
+    config?: Record<string, unknown>;
+    stored?: NodeReport;
+    deadlineTickMs?: number;
+    writer?: string;
+    memory?: WriterStore;
+    home?: Partial<HomeTable>;
+    highestTermSeen?: number;
+    peers?: GuardOptions['peers'];
+    unit?: GuardOptions['unit'];
+    requireNoOwnKey?: () => Promise<void>;
+    publishLastDuty?: GuardOptions['publishLastDuty'];
+    lease?: Lease;
+    /** A real driver, in place of `harness.driver`. */
+    createDriver?: (clock: VirtualClock) => Driver;
+  },
+  act: (harness: GuardHarness) => Promise<void>,
+): Promise<GuardHarness> => {
+  const clock = new VirtualClock();
+  const driver = new TestDriver();
+  const config = makeGuardConfig(options.config);
+  const harness: GuardHarness = {
+    clock,
+    driver,
+    lease: options.lease ?? makeLease(),
+    peeked: undefined,
+    reads: 0,
+    peeks: 0,
+    reachable: true,
+    writable: true,
+    writeMs: 0,
+    readMs: 0,
+    stored: options.stored,
+    reporter: null,
+    maySign: () => false,
+    getStatus: () => guard.status,
+    getGate: () => guard.gateState,
+    opens: 0,
+    rivalMarks: [],
+    rollbackExits: 0,
+    logLines: [],
+    wakeUps: [],
+    memory: options.memory ?? new TestMemory(options.stored),
+    onCycle: () => undefined,
+    during: (ms) => clock.sleep(durationMs(ms)),
+  };
+  const reporter = new Reporter({
+    config,
+    clock,
+    writer: options.writer ?? 'a'.repeat(32),
+    memory: harness.memory,
+    deleteWatermark: () => {
+      driver.log.push('forget');
+      driver.lost = true;
+    },
+    markRival: async (report, rival) => {
+      if (!harness.reachable || !harness.writable) throw new Error('no table');
+      const { stored } = harness;
+      if (stored?.writer !== report.writer || stored?.sequence !== report.sequence) return false;
+      harness.rivalMarks.push(rival);
+      harness.stored = { ...report, rival };
+      return true;
+    },
+    confirmStop: options.unit?.confirmStop,
+    diskFreeBytes: () => 1,
+    home: async () => ({ moved: false, commit: async () => undefined, ...options.home }),
+    readLease: async () => harness.lease,
+    readHighestTerm: () => options.highestTermSeen ?? 0,
+    onTableRolledBack: () => {
+      harness.rollbackExits += 1;
+    },
+    pause: (signal) => clock.sleep(durationMs(500), signal),
+    timeout: () => clock.timeout(config.timing.readTimeoutMs),
+    read: async () => {
+      if (!harness.reachable) throw new Error('no table');
+      return harness.stored;
+    },
+    write: async (report, over) => {
+      if (!harness.reachable || !harness.writable) throw new Error('no table');
+      if (harness.writeMs > 0) await clock.sleep(durationMs(harness.writeMs));
+      if (!meetsReportCondition(harness.stored, over, report.sequence)) {
+        return { outcome: 'refused', found: harness.stored };
+      }
+      const rival = harness.stored?.rival ?? null;
+      harness.stored = report;
+      return { outcome: 'done', rival };
+    },
+  });
+  harness.reporter = reporter;
+  const guard: Guard = new Guard({
+    config,
+    peers: options.peers,
+    unit: options.unit,
+    publishLastDuty: options.publishLastDuty,
+    ...(options.requireNoOwnKey && { requireNoOwnKey: options.requireNoOwnKey }),
+    clock,
+    reporter,
+    wakeWatch: async () => {
+      harness.wakeUps.push(harness.stored?.distress);
+    },
+    log: (message) => {
+      harness.logLines.push(message);
+    },
+    onCycle: (loop) => {
+      harness.onCycle(loop);
+    },
+    onDemoted: () => {
+      harness.driver.log.push('ready');
+    },
+    ...(options.deadlineTickMs === undefined
+      ? {}
+      : { deadlineTickMs: durationMs(options.deadlineTickMs) }),
+    readLease: async () => {
+      if (!harness.reachable) throw new Error('no table');
+      if (harness.readMs > 0) await clock.sleep(durationMs(harness.readMs));
+      harness.reads += 1;
+      return harness.lease;
+    },
+    peekLease: async () => {
+      if (!harness.reachable) throw new Error('no table');
+      harness.peeks += 1;
+      return harness.peeked === undefined ? harness.lease : harness.peeked;
+    },
+    openKey: async () => {
+      if (!harness.reachable) throw new Error('no KMS');
+      harness.opens += 1;
+      driver.log.push('key');
+      return Buffer.alloc(32, 1);
+    },
+    driver: (maySign) => {
+      harness.maySign = maySign;
+      return options.createDriver?.(clock) ?? driver;
+    },
+  });
+  await runDuring(clock, guard, () => act(harness));
+  return harness;
+};
