@@ -109,7 +109,7 @@ export default {
     ),
     forbid(
       'real-commands-avoid-the-simulation',
-      { path: '^cli/', pathNot: [tests, '^cli/(local|cost|eject)/', '^cli/drill/(?!real[.]ts)'] },
+      { path: '^cli/', pathNot: [tests, '^cli/(local|cost|eject)/', '^cli/commands/drill/(?!real[.]ts)'] },
       { path: '^(local|infra)/' },
     ),
     forbid(

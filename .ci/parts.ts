@@ -1,4 +1,4 @@
-import { scenarioNames, scenarios } from '../cli/drill/scenarios.ts';
+import { scenarioNames, scenarios } from '../cli/operations/sandbox/scenarios.ts';
 import { controls, scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active/bugs.ts';

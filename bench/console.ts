@@ -6,7 +6,7 @@ import { buildFleetView } from '../functions/console/fleet-view.ts';
 import { renderDocument, styleSheet, renderWidget } from '../functions/console/page.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { closeServer, listen } from '../local/loopback.ts';
-import { headers } from '../cli/shared/page-server.ts';
+import { headers } from '../cli/io/page-server.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { launch } from '../test/system/browser/chromium.ts';
 import { makeFleet, nowMs } from '../test/support/console.ts';

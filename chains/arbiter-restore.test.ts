@@ -4,8 +4,20 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { NodeId } from '../core/safety/ids.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { amber, birch, v } from '../test/support/core.ts';
-import { chainRoot, keyFile, publicKeys, makeVoteRequest } from '../test/support/chains/ethereum.ts';
-import { block, createMemberSigner, dir, seed, useFolder, vote } from '../test/support/chains/privval.ts';
+import {
+  chainRoot,
+  keyFile,
+  publicKeys,
+  makeVoteRequest,
+} from '../test/support/chains/ethereum.ts';
+import {
+  block,
+  createMemberSigner,
+  dir,
+  seed,
+  useFolder,
+  vote,
+} from '../test/support/chains/privval.ts';
 import { FakeArbiter } from '../test/support/fake-arbiter.ts';
 import { ArbiterVersions } from './arbiter-versions.ts';
 import type { MemberSigner } from './cometbft/privval/member-signer.ts';

@@ -1,19 +1,19 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander';
 import { BatonError } from '../core/errors.ts';
-import { registerCost } from './cost/command.ts';
-import { registerDrill } from './drill/command.ts';
-import { registerEject } from './eject/command.ts';
-import { registerLocal } from './local/command.ts';
-import { registerWatch } from './watch/command.ts';
+import { registerCost } from './commands/cost/command.ts';
+import { registerDrill } from './commands/drill/command.ts';
+import { registerEject } from './commands/eject/command.ts';
+import { registerLocal } from './commands/local/command.ts';
+import { registerWatch } from './commands/watch/command.ts';
 import { formatFailure, setFailureLog } from '../adapters/os/failure-log.ts';
 import { version } from '../adapters/os/installation.ts';
 import { setUpNetwork } from '../adapters/os/network.ts';
-import type { Context } from './shared/context.ts';
-import type { GlobalOptions } from './shared/global-options.ts';
-import { createOutput, type Output } from './shared/output.ts';
-import type { Program, Run, RunOffline } from './program/action.ts';
-import { registerCompletion } from './program/completion.ts';
+import type { Context } from './operations/context.ts';
+import type { GlobalOptions } from './io/global-options.ts';
+import { createOutput, type Output } from './io/output.ts';
+import type { Program, Run, RunOffline } from './operations/action.ts';
+import { registerCompletion } from './commands/completion/command.ts';
 import { registerControls } from './program/controls.ts';
 import { addExamples } from './program/examples.ts';
 import { groupCommands } from './program/help.ts';
@@ -25,7 +25,7 @@ import { registerMaintenance } from './program/maintenance.ts';
 type ContextFactory = (output: Output, options: GlobalOptions) => Context | Promise<Context>;
 
 const contextFromSettings: ContextFactory = async (output, options) =>
-  (await import('./shared/context.ts')).connect(output, options);
+  (await import('./operations/context.ts')).connect(output, options);
 
 const exitCodeHelp = `
 Exit codes:

@@ -5,7 +5,11 @@ import { node } from '../chains/systemd/config.ts';
 import { SystemdDriver } from '../chains/systemd/driver.ts';
 import { StateFile } from '../chains/watermark-file.ts';
 import { birch, fencing, makeLease, t } from '../test/support/core.ts';
-import { makeGuardConfig, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
+import {
+  makeGuardConfig,
+  withGuard,
+  type GuardHarness,
+} from '../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
 
 /** The guard and the driver of kind `systemd`, with a daemon that crashes under `Restart=no`. */

@@ -1,7 +1,12 @@
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import type { NodeHttpHandler } from '@smithy/node-http-handler';
 import { describe, expect, test } from 'vitest';
-import { createWire, Refusal, someSignal, type FakeResponse } from '../../test/support/chains/wire.ts';
+import {
+  createWire,
+  Refusal,
+  someSignal,
+  type FakeResponse,
+} from '../../test/support/chains/wire.ts';
 import { CloudWatch, createCloudWatchClient } from './cloudwatch.ts';
 
 const metric = {

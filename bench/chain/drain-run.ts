@@ -1,10 +1,10 @@
 import { toAddress } from '../../chains/cometbft/identity.ts';
-import { submitDecision } from '../../cli/approve.ts';
-import { drain } from '../../cli/drain/drain.ts';
-import { createSilentOutput } from '../../cli/drill/enrol.ts';
-import { cloudContext } from '../../cli/local/context.ts';
-import { buildLocalPolicy, type ValidatorSpec } from '../../cli/local/fleet-spec.ts';
-import { startFleet, type RunningFleet } from '../../cli/local/fleet.ts';
+import { submitDecision } from '../../cli/operations/move/decision.ts';
+import { drain } from '../../cli/commands/drain/drain.ts';
+import { createSilentOutput } from '../../cli/operations/sandbox/enrol.ts';
+import { cloudContext } from '../../cli/operations/sandbox/context.ts';
+import { buildLocalPolicy, type ValidatorSpec } from '../../cli/commands/local/fleet-spec.ts';
+import { startFleet, type RunningFleet } from '../../cli/commands/local/fleet.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { operatorArns } from '../../local/cloud.ts';

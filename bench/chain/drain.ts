@@ -4,7 +4,7 @@ import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { exitCodes } from '../../cli/shared/exit-codes.ts';
+import { exitCodes } from '../../cli/io/exit-codes.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { writeSection } from '../page.ts';
 import { measureDrain, type DrainSample } from './drain-run.ts';

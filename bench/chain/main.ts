@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { availableParallelism, cpus, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import { exitCodes } from '../../cli/shared/exit-codes.ts';
+import { exitCodes } from '../../cli/io/exit-codes.ts';
 import { elapsedMs } from '../../core/safety/time.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { systemClock } from '../../adapters/os/clock.ts';

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { gate } from '../../cli/gate.ts';
+import { gate } from '../../cli/operations/gate/gate.ts';
 import type { NodeSandbox } from '../../local/node/sandbox.ts';
 import { guardUnit, id, names, nodeUnit, type Name, type World } from './world.ts';
 

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { exitCodes } from '../../cli/shared/exit-codes.ts';
+import { exitCodes } from '../../cli/io/exit-codes.ts';
 import { writeSection } from '../page.ts';
 import { catalogue, selectEvents } from './catalogue.ts';
 import { measure } from './measure.ts';

@@ -1,7 +1,13 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { block, createDialledDriver, dir, useFolder, vote } from '../../test/support/chains/privval.ts';
+import {
+  block,
+  createDialledDriver,
+  dir,
+  useFolder,
+  vote,
+} from '../../test/support/chains/privval.ts';
 import { TermRecordFile } from '../term-record.ts';
 import { StateFile } from '../watermark-file.ts';
 

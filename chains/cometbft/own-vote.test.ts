@@ -2,7 +2,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { block, createDialledDriver, dir, useFolder, vote } from '../../test/support/chains/privval.ts';
+import {
+  block,
+  createDialledDriver,
+  dir,
+  useFolder,
+  vote,
+} from '../../test/support/chains/privval.ts';
 import { invalidateTermRecord } from '../term-record.ts';
 import { StateFile } from '../watermark-file.ts';
 import { at } from '../../test/support/core.ts';

@@ -3,7 +3,12 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
-import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../test/support/chains/ethereum.ts';
+import {
+  chainRoot,
+  folder,
+  publicKeys,
+  useEthereumFolder,
+} from '../../test/support/chains/ethereum.ts';
 import { TlsServer } from '../../test/support/tls-server.ts';
 import { node } from './config.ts';
 import { ethereum } from './index.ts';

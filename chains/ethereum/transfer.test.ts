@@ -10,7 +10,12 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../test/support/chains/ethereum.ts';
+import {
+  chainRoot,
+  folder,
+  publicKeys,
+  useEthereumFolder,
+} from '../../test/support/chains/ethereum.ts';
 import { makeInvocation, makeLaunch } from '../../test/support/guard/launch.ts';
 import {
   atEpoch,

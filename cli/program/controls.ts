@@ -1,8 +1,8 @@
 import { Option } from 'commander';
-import type { DecisionOptions } from '../approve.ts';
-import type { Context } from '../shared/context.ts';
-import type { CommandResult } from '../shared/output.ts';
-import { collect, type Program, type Run } from './action.ts';
+import type { DecisionOptions } from '../operations/move/decision.ts';
+import type { Context } from '../operations/context.ts';
+import type { CommandResult } from '../io/output.ts';
+import { collect, type Program, type Run } from '../operations/action.ts';
 
 /** Commands that approve, deny or hold back failovers, and manage active-active members. */
 
@@ -20,7 +20,7 @@ const registerPauses = (program: Program, run: Run): void => {
     .option('--for <length>', 'how long, such as 15m or 2h, at most 30d (default: until resume)')
     .action(
       run(async (context, names, options) => {
-        const { pause } = await import('../pause.ts');
+        const { pause } = await import('../operations/pause/pause.ts');
         return pause(context, names, options);
       }),
     );
@@ -35,7 +35,7 @@ const registerPauses = (program: Program, run: Run): void => {
     .option('--all', 'resume every validator')
     .action(
       run(async (context, names, options) => {
-        const { resume } = await import('../pause.ts');
+        const { resume } = await import('../operations/pause/pause.ts');
         return resume(context, names, options);
       }),
     );
@@ -58,7 +58,7 @@ const registerBreaker = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, options) => {
-        const { breaker } = await import('../breaker/breaker.ts');
+        const { breaker } = await import('../commands/breaker/breaker.ts');
         return breaker(context, options);
       }),
     );
@@ -73,7 +73,7 @@ const registerGate = (program: Program, run: Run): void => {
     .option('--yes', 'do not ask for confirmation')
     .action(
       run(async (context, subcommand, validator, node, options) => {
-        const { gate } = await import('../gate.ts');
+        const { gate } = await import('../operations/gate/gate.ts');
         return gate(context, { subcommand, validator, node }, options);
       }),
     );
@@ -89,7 +89,7 @@ const decide = async (
   validator: string,
   options: DecisionOptions,
 ): Promise<CommandResult> => {
-  const { submitDecision } = await import('../approve.ts');
+  const { submitDecision } = await import('../operations/move/decision.ts');
   return submitDecision(context, validator, options);
 };
 
@@ -108,7 +108,8 @@ const registerDecisions = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, validator, { show, ...options }) => {
-        if (show) return (await import('../approve.ts')).showPlan(context, validator);
+        if (show)
+          return (await import('../operations/move/decision.ts')).showPlan(context, validator);
         return decide(context, validator, {
           ...options,
           answer: 'approve',

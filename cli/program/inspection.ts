@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import type { Program, Run, RunOffline } from './action.ts';
+import type { Program, Run, RunOffline } from '../operations/action.ts';
 
 /** Commands that inspect, test and keep records. */
 
@@ -14,8 +14,8 @@ const registerStatus = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, validator, { watch = false, all = false }) => {
-        const { watchStatus } = await import('../status/watch.ts');
-        const { status } = await import('../status/status.ts');
+        const { watchStatus } = await import('../commands/status/watch.ts');
+        const { status } = await import('../commands/status/status.ts');
         return (watch ? watchStatus : status)(context, validator, all);
       }),
     );
@@ -40,10 +40,10 @@ const registerDoctor = (program: Program, run: Run): void => {
     .action(
       run(async (context, validator, options) => {
         if (options.selfTest) {
-          const { selfTest } = await import('../doctor/self-test/self-test.ts');
+          const { selfTest } = await import('../commands/doctor/self-test/self-test.ts');
           return selfTest(context, validator);
         }
-        const { doctor } = await import('../doctor/doctor.ts');
+        const { doctor } = await import('../commands/doctor/doctor.ts');
         return doctor(context, validator, options);
       }),
     );
@@ -56,7 +56,7 @@ const registerHistory = (program: Program, run: Run): void => {
     .option('--last <number>', 'how many failovers to list, at most 50', '5')
     .action(
       run(async (context, validator, options) => {
-        const { history } = await import('../history.ts');
+        const { history } = await import('../commands/history/history.ts');
         return history(context, validator, options);
       }),
     );
@@ -76,7 +76,7 @@ const registerReport = (program: Program, run: Run): void => {
     .option('--objective <seconds>', 'the target time until a new holder signs', '45')
     .action(
       run(async (context, validator, options) => {
-        const { report } = await import('../report/report.ts');
+        const { report } = await import('../commands/report/report.ts');
         return report(context, validator, options);
       }),
     );
@@ -90,7 +90,7 @@ const registerBundle = (program: Program, run: Run): void => {
     .option('--force', 'overwrite an existing file')
     .action(
       run(async (context, execution, options) => {
-        const { bundle } = await import('../bundle/bundle.ts');
+        const { bundle } = await import('../commands/bundle/bundle.ts');
         return bundle(context, execution, options);
       }),
     );
@@ -105,7 +105,7 @@ const registerAlertTest = (program: Program, run: Run): void => {
     .option('--status', 'show the result of the latest test without sending one')
     .action(
       run(async (context, options) => {
-        const { alertTest } = await import('../alert-test.ts');
+        const { alertTest } = await import('../commands/alert-test/alert-test.ts');
         return alertTest(context, options);
       }),
     );
@@ -118,7 +118,7 @@ const registerFenceTest = (program: Program, run: Run): void => {
     .option('--node <node>', 'test only this node, given by name or id')
     .action(
       run(async (context, validator, options) => {
-        const { fenceTest } = await import('../fence-test.ts');
+        const { fenceTest } = await import('../commands/fence-test/fence-test.ts');
         return fenceTest(context, validator, options);
       }),
     );
@@ -139,7 +139,7 @@ export const registerInspection = (program: Program, run: Run, runOffline: RunOf
     )
     .action(
       run(async (context, name, validator) => {
-        const { runExplain } = await import('../explain/policy.ts');
+        const { runExplain } = await import('../commands/explain/policy.ts');
         return runExplain(context, name, validator);
       }),
     );
@@ -149,7 +149,7 @@ export const registerInspection = (program: Program, run: Run, runOffline: RunOf
     .option('--expect <hash>', 'the last hash that baton bundle printed')
     .action(
       runOffline(async (_output, file, options) => {
-        const { verifyBundle } = await import('../verify-bundle/verify-bundle.ts');
+        const { verifyBundle } = await import('../commands/verify-bundle/verify-bundle.ts');
         return verifyBundle(file, options);
       }),
     );

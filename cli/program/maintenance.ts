@@ -1,5 +1,5 @@
 import { Argument, Option } from 'commander';
-import { chainNotSeen, type Program, type Run } from './action.ts';
+import { chainNotSeen, type Program, type Run } from '../operations/action.ts';
 
 /** Commands by which nodes and validators join, are upgraded, and leave. */
 
@@ -37,8 +37,8 @@ const registerNode = (program: Program, run: Run): void => {
       run(async (context, subcommand, names, options) => {
         const act =
           subcommand === 'add'
-            ? (await import('../node/add.ts')).addNodes
-            : (await import('../node/remove.ts')).removeNodes;
+            ? (await import('../commands/node/add.ts')).addNodes
+            : (await import('../commands/node/remove.ts')).removeNodes;
         return act(context, names, options);
       }),
     );
@@ -76,7 +76,7 @@ const registerUpgrade = (program: Program, run: Run): void => {
     .option(...yes)
     .action(
       run(async (context, validators, options) =>
-        (await import('../upgrade/upgrade.ts')).upgrade(context, validators, options),
+        (await import('../commands/upgrade/upgrade.ts')).upgrade(context, validators, options),
       ),
     );
 };
@@ -92,7 +92,7 @@ export const registerMaintenance = (program: Program, run: Run): void => {
     .option(...chainNotSeen)
     .action(
       run(async (context, validator, options) => {
-        const { undo } = await import('../undo.ts');
+        const { undo } = await import('../commands/undo/undo.ts');
         return undo(context, validator, options);
       }),
     );
@@ -108,7 +108,7 @@ export const registerMaintenance = (program: Program, run: Run): void => {
     .option(...yes)
     .action(
       run(async (context, validator, options) => {
-        const { retire } = await import('../retire.ts');
+        const { retire } = await import('../commands/retire/retire.ts');
         return retire(context, validator, options);
       }),
     );
@@ -123,7 +123,7 @@ export const registerMaintenance = (program: Program, run: Run): void => {
     .option(...yes)
     .action(
       run(async (context, validator, options) => {
-        const { exportKey } = await import('../export-key.ts');
+        const { exportKey } = await import('../commands/export-key/export-key.ts');
         return exportKey(context, validator, options);
       }),
     );
@@ -132,6 +132,8 @@ export const registerMaintenance = (program: Program, run: Run): void => {
     .command('import-key <file>')
     .description('store a key that export-key has sealed for this stack')
     .action(
-      run(async (context, file) => (await import('../import-key.ts')).importKey(context, file)),
+      run(async (context, file) =>
+        (await import('../commands/import-key/import-key.ts')).importKey(context, file),
+      ),
     );
 };

@@ -1,5 +1,5 @@
 import { Option, type CommandUnknownOpts } from 'commander';
-import { collect, type Program, type Run } from './action.ts';
+import { collect, type Program, type Run } from '../operations/action.ts';
 
 /** Commands that move the right to sign. */
 
@@ -19,7 +19,7 @@ const registerRecover = (program: Program, run: Run): void => {
     .option('--wait', 'wait up to ten minutes for the node, then follow the failover')
     .action(
       run(async (context, validator, options) => {
-        const { recover } = await import('../recover/recover.ts');
+        const { recover } = await import('../operations/recover/recover.ts');
         return recover(context, validator, options);
       }),
     );
@@ -34,7 +34,7 @@ const registerFailover = (program: Program, run: Run): void => {
     .option('--no-wait', 'do not wait for the result')
     .action(
       run(async (context, validator, options) => {
-        const { failover } = await import('../failover/failover.ts');
+        const { failover } = await import('../operations/move/failover.ts');
         return failover(context, validator, { ...options, kind: 'failover' });
       }),
     );
@@ -79,10 +79,10 @@ const registerSwitchover = (program: Program, run: Run): void => {
     .action(
       run(async (context, names, options) => {
         if (options.preferred) {
-          const { returnToPreferred } = await import('../drain/preferred.ts');
+          const { returnToPreferred } = await import('../commands/switchover/preferred.ts');
           return returnToPreferred(context, names, options);
         }
-        const { failover } = await import('../failover/failover.ts');
+        const { failover } = await import('../operations/move/failover.ts');
         return failover(context, names[0] ?? '', { ...options, kind: 'switchover' });
       }),
     );
@@ -114,7 +114,7 @@ const registerDrain = (program: Program, run: Run): void => {
     .option('--yes', 'do not ask for confirmation')
     .action(
       run(async (context, names, options) => {
-        const { drain } = await import('../drain/drain.ts');
+        const { drain } = await import('../commands/drain/drain.ts');
         return drain(context, names, options);
       }),
     );
@@ -139,7 +139,7 @@ export const registerMoves = (program: Program, run: Run): void => {
     .option('--no-wait', 'do not wait for the result')
     .action(
       run(async (context, validator, options) => {
-        const { lowerFloor } = await import('../lower-floor.ts');
+        const { lowerFloor } = await import('../operations/move/lower-floor.ts');
         return lowerFloor(context, validator, options);
       }),
     );
@@ -150,7 +150,7 @@ export const registerMoves = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, execution) => {
-        const { cancel } = await import('../cancel.ts');
+        const { cancel } = await import('../commands/cancel/cancel.ts');
         return cancel(context, execution);
       }),
     );
@@ -160,7 +160,7 @@ export const registerMoves = (program: Program, run: Run): void => {
     .option('--reason <text>', 'what you fixed', 'readmitted by hand')
     .action(
       run(async (context, validator, node, options) => {
-        const { readmit } = await import('../readmit.ts');
+        const { readmit } = await import('../commands/readmit/readmit.ts');
         return readmit(context, validator, node, options);
       }),
     );

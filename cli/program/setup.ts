@@ -1,6 +1,6 @@
-import type { GlobalOptions } from '../shared/global-options.ts';
-import type { GuardStack } from '../init/next-steps.ts';
-import { chainNotSeen, type Program, type Run, type RunOffline } from './action.ts';
+import type { GlobalOptions } from '../io/global-options.ts';
+import type { GuardStack } from '../operations/draft/next-steps.ts';
+import { chainNotSeen, type Program, type Run, type RunOffline } from '../operations/action.ts';
 
 /** Commands that bring a validator in, or change it. */
 
@@ -12,7 +12,7 @@ const registerPlan = (program: Program, run: Run): void => {
     .option('--detailed-exitcode', 'exit with 9 if anything would change')
     .action(
       run(async (context, file, options) => {
-        const { plan } = await import('../plan/plan.ts');
+        const { plan } = await import('../commands/plan/plan.ts');
         return plan(context, file, options);
       }),
     );
@@ -47,10 +47,10 @@ const registerApply = (program: Program, run: Run): void => {
     .action(
       run(async (context, file, options) => {
         if (options.wait ?? options.identity ?? options.recoveryCopy ?? options.withoutRecovery) {
-          const { applyAndWait } = await import('../apply/protect/protect.ts');
+          const { applyAndWait } = await import('../commands/apply/protect.ts');
           return applyAndWait(context, file, options);
         }
-        const { apply } = await import('../apply/apply.ts');
+        const { apply } = await import('../operations/apply/apply.ts');
         return apply(context, file, options);
       }),
     );
@@ -69,7 +69,7 @@ const registerAdopt = (program: Program, run: Run): void => {
     .option(...chainNotSeen)
     .action(
       run(async (context, file, options) => {
-        const { adoptTable } = await import('../adopt-table/adopt-table.ts');
+        const { adoptTable } = await import('../commands/adopt-table/adopt-table.ts');
         return adoptTable(context, file, options);
       }),
     );
@@ -111,7 +111,7 @@ const registerSeal = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, validator, { keyFile, ...options }) => {
-        const { seal } = await import('../seal/seal.ts');
+        const { seal } = await import('../operations/seal/seal.ts');
         return seal(context, validator, keyFile, options);
       }),
     );
@@ -130,7 +130,7 @@ const registerExport = (program: Program, run: Run): void => {
     .option(...chainNotSeen)
     .action(
       run(async (context, validator, options) => {
-        const { exportState } = await import('../export-state.ts');
+        const { exportState } = await import('../commands/export-state/export-state.ts');
         return exportState(context, validator, options);
       }),
     );
@@ -145,7 +145,7 @@ const registerLockSecrets = (program: Program, run: Run): void => {
     .option('--yes', 'do not ask for confirmation')
     .action(
       run(async (context, options) => {
-        const { lockSecrets } = await import('../lock-secrets.ts');
+        const { lockSecrets } = await import('../commands/lock-secrets/lock-secrets.ts');
         return lockSecrets(context, options);
       }),
     );
@@ -162,7 +162,7 @@ export const registerSetup = (program: Program, run: Run): void => {
 
 const loadGuardStack = async (options: GlobalOptions): Promise<GuardStack | undefined> => {
   if ((options.stack ?? options.settings) === undefined) return undefined;
-  const { loadSettings } = await import('../shared/settings.ts');
+  const { loadSettings } = await import('../operations/stack/settings.ts');
   await loadSettings(options);
   const {
     AWS_REGION: region = '',
@@ -186,10 +186,10 @@ export const registerInit = (program: Program, runOffline: RunOffline): void => 
     .option('--yes', 'do not ask for confirmation')
     .action(
       runOffline(async (_output, options) => {
-        const { init } = await import('../init/init.ts');
-        const { openTerminal } = await import('../init/terminal.ts');
+        const { init } = await import('../commands/init/init.ts');
+        const { openTerminal } = await import('../io/prompt.ts');
         const stack = await loadGuardStack(program.opts());
-        const { readDeployTarget } = await import('../shared/samconfig.ts');
+        const { readDeployTarget } = await import('../io/samconfig.ts');
         const stackName =
           program.opts().stack ?? process.env['BATON_STACK'] ?? (await readDeployTarget()).stack;
         return init({ ...options, stack, stackName, terminal: openTerminal });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
-import { checkValidatorReading } from '../../cli/doctor/check-validator.ts';
+import { checkValidatorReading } from '../../cli/operations/checks/check-validator.ts';
 import {
   amber,
   birch,

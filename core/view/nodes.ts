@@ -1,7 +1,12 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { hasSameHeartbeat } from '../failover/fencing/fence-progress.ts';
 import type { DrainState } from '../failover/placement/placement.ts';
-import { estimateHead, getReadiness, moveKinds, type ValidatorState } from '../failover/readiness/standby.ts';
+import {
+  estimateHead,
+  getReadiness,
+  moveKinds,
+  type ValidatorState,
+} from '../failover/readiness/standby.ts';
 import { formatBuild } from '../guard/builds.ts';
 import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { findFreeze, createOperatorStop, addSuspicion } from '../../core/failover/limits/breaker.ts';
+import {
+  findFreeze,
+  createOperatorStop,
+  addSuspicion,
+} from '../../core/failover/limits/breaker.ts';
 import { nowMs, makeSnapshot } from '../../test/support/console.ts';
 import { robin } from '../../test/support/core.ts';
 import { buildFleetView } from './fleet-view.ts';

@@ -24,7 +24,11 @@ import {
 import { BatonError } from '../../core/errors.ts';
 import { truncateText } from '../../core/failover/attempts.ts';
 import { buildMoveStart, createBatch, type Batch } from '../../core/failover/requests/batch.ts';
-import type { DrainRequest, RequestResponse, StartRequest } from '../../core/failover/requests/request.ts';
+import type {
+  DrainRequest,
+  RequestResponse,
+  StartRequest,
+} from '../../core/failover/requests/request.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { maxConcurrentReads, readFleetConfigs, requireBatch } from '../queries/drain.ts';

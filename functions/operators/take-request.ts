@@ -1,6 +1,10 @@
 import type * as z from 'zod';
 import { executeRequest } from '../../adapters/aws/workflow/execute-request.ts';
-import { isDrainRequest, maxRequestBytes, operatorRequest } from '../../core/failover/requests/request.ts';
+import {
+  isDrainRequest,
+  maxRequestBytes,
+  operatorRequest,
+} from '../../core/failover/requests/request.ts';
 import { takeRequest as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';

@@ -16,7 +16,11 @@ import {
 } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isByWatch } from '../../core/failover/attempts.ts';
-import { getMoveExecution, type Batch, type BatchMove } from '../../core/failover/requests/batch.ts';
+import {
+  getMoveExecution,
+  type Batch,
+  type BatchMove,
+} from '../../core/failover/requests/batch.ts';
 import { isStartedInTerm } from '../../core/failover/execution-names.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
 import { estimateReportAge, getGuardLiveness } from '../../core/guard/report-age.ts';

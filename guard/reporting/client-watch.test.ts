@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { clientCheck as cometbft } from '../../chains/cometbft/client-check.ts';
 import { clientCheck as ethereum } from '../../chains/ethereum/client-check.ts';
-import { checkClients } from '../../cli/doctor/check-client.ts';
+import { checkClients } from '../../cli/operations/checks/check-client.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
 import { amber, makeConfig } from '../../test/support/core.ts';
 import { tempDirForFile } from '../../test/support/temp-dir.ts';

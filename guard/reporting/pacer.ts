@@ -12,7 +12,12 @@ import {
 } from '../../core/guard/pace.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { elapsedMs, type Clock, type DurationMs, type MonotonicMs } from '../../core/safety/time.ts';
+import {
+  elapsedMs,
+  type Clock,
+  type DurationMs,
+  type MonotonicMs,
+} from '../../core/safety/time.ts';
 import type { Timing } from '../../core/safety/timing.ts';
 
 export interface PacerOptions {

@@ -3,7 +3,11 @@ import { BatonError } from '../../core/errors.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { formatDistress, type Distress } from '../../core/guard/distress.ts';
 import { maxReportIntervalMs } from '../../core/guard/pace.ts';
-import { encodeTakeoverWait, getTakeoverWait, waitSignalMs } from '../../core/guard/takeover-wait.ts';
+import {
+  encodeTakeoverWait,
+  getTakeoverWait,
+  waitSignalMs,
+} from '../../core/guard/takeover-wait.ts';
 import { digestSettings } from '../../core/guard/settings-digest.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import {

@@ -1,16 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { submitDecision } from '../../cli/approve.ts';
-import { failover } from '../../cli/failover/failover.ts';
+import { submitDecision } from '../../cli/operations/move/decision.ts';
+import { failover } from '../../cli/operations/move/failover.ts';
 import { appendProtocols, formatBuild } from '../../core/guard/builds.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
-import type { DrillNode } from '../../cli/drill/chain.ts';
-import { validator } from '../../cli/drill/enrol.ts';
-import { runDrill } from '../../cli/drill/run.ts';
-import { scenarios } from '../../cli/drill/scenarios.ts';
+import type { DrillNode } from '../../cli/operations/sandbox/chain.ts';
+import { validator } from '../../cli/operations/sandbox/enrol.ts';
+import { runDrill } from '../../cli/commands/drill/run.ts';
+import { scenarios } from '../../cli/operations/sandbox/scenarios.ts';
 import { until } from '../../local/until.ts';
-import { guardMain, guardUnit, startWorld, type World } from '../../cli/drill/world.ts';
+import {
+  guardMain,
+  guardUnit,
+  startWorld,
+  type World,
+} from '../../cli/operations/sandbox/world.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { releasedTree, releases } from './tree.ts';
 

@@ -10,7 +10,11 @@ import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { TableSafety } from '../../adapters/aws/stores/table.ts';
 import type { VoteLog } from '../../adapters/aws/stores/vote-log.ts';
 import type { WatchRecord } from '../../adapters/aws/stores/watch-records.ts';
-import type { ExecutionSummary, Execution, WorkflowEvent } from '../../adapters/aws/workflow/workflow.ts';
+import type {
+  ExecutionSummary,
+  Execution,
+  WorkflowEvent,
+} from '../../adapters/aws/workflow/workflow.ts';
 import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import type { FullEvent } from '../../adapters/aws/workflow/workflow.ts';
-import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
+import { checkBundle, type BundleRecord } from '../../cli/operations/bundle/format.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { putPendingApproval } from './fake-approvals.ts';
 import { baton, client, dir, enrolled, executions, hub, records } from './cli/cli-harness.ts';

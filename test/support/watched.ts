@@ -1,4 +1,4 @@
-import type { WatchView } from '../../cli/watch/view.ts';
+import type { WatchView } from '../../cli/commands/watch/view.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { toMonitored } from '../../core/config/monitored.ts';
 import type { HealthReading } from '../../core/health/reading.ts';

@@ -2,7 +2,12 @@ import { EC2Client } from '@aws-sdk/client-ec2';
 import { describe, expect, test } from 'vitest';
 import { amber, birch } from '../../../test/support/core.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { Power } from './power.ts';
 
 const powerWith = (answer: FakeResponse) => {

@@ -4,7 +4,12 @@ import { createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, expect, test, vi } from 'vitest';
 import { kmsKeyArn } from '../../../core/config/kms-key.ts';
 import { toPrivateKey } from '../../os/ed25519.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { KmsKey, KmsKeys, readKmsKey } from './kms-key.ts';
 
 const arn = kmsKeyArn.parse(

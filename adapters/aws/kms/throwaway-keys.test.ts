@@ -1,7 +1,12 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { describe, expect, test } from 'vitest';
 import { amber, t, v } from '../../../test/support/core.ts';
-import { createWire, Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  createWire,
+  Refusal,
+  someSignal,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { ThrowawayKeys } from './throwaway-keys.ts';
 
 const keyId = 'arn:aws:kms:us-east-1:123456789012:key/custody';

@@ -1,6 +1,11 @@
 import { SNSClient } from '@aws-sdk/client-sns';
 import { expect, test } from 'vitest';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
 import { Notify } from './notify.ts';
 

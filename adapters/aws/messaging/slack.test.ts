@@ -4,7 +4,13 @@ import { BatonError } from '../../../core/errors.ts';
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { buildSlackMessage } from '../../../core/slack/message.ts';
 import { makeApproval } from '../../../test/support/core.ts';
-import { botToken, channel, signingSecret, FakeSlack, team } from '../../../test/support/alerts/slack.ts';
+import {
+  botToken,
+  channel,
+  signingSecret,
+  FakeSlack,
+  team,
+} from '../../../test/support/alerts/slack.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
 import { Slack } from './slack.ts';
 import type { SlackSettings } from '../secrets/slack-settings.ts';

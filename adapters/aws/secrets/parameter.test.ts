@@ -3,7 +3,12 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { durationMs } from '../../../core/safety/time.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { SecretParameter } from './parameter.ts';
 
 const name = '/baton/relay';

@@ -1,7 +1,12 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
-import { createWire, Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  createWire,
+  Refusal,
+  someSignal,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { StackSecrets } from './secrets.ts';
 
 const alias = 'alias/prod-secrets';

@@ -1,9 +1,18 @@
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../../core/safety/time.ts';
-import { slackSettings as settings, botToken, signingSecret } from '../../../test/support/alerts/slack.ts';
+import {
+  slackSettings as settings,
+  botToken,
+  signingSecret,
+} from '../../../test/support/alerts/slack.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { SlackParameter } from './slack-settings.ts';
 
 const name = '/baton/slack';

@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { ApprovalRecord, Decision } from '../../../core/safety/approval.ts';
 import { alex, birch, makeApproval, robin, sam, t, v } from '../../../test/support/core.ts';
-import { Refusal, someSignal, type FakeResponse, type Sent } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  type FakeResponse,
+  type Sent,
+} from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';

@@ -2,7 +2,13 @@ import { expect, test } from 'vitest';
 import type { DrainRecord } from '../../../core/drain/record.ts';
 import { drainId } from '../../../test/support/batch.ts';
 import { amber, birch } from '../../../test/support/core.ts';
-import { get, ifAbsent, ifVersion, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
+import {
+  get,
+  ifAbsent,
+  ifVersion,
+  put,
+  stored,
+} from '../../../test/support/aws/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { DrainRecords } from './drain-records.ts';

@@ -1,7 +1,13 @@
 import { deflateRawSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { v } from '../../../test/support/core.ts';
-import { get, ifAbsent, ifVersion, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
+import {
+  get,
+  ifAbsent,
+  ifVersion,
+  put,
+  stored,
+} from '../../../test/support/aws/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { HealthRecords, type SentAlert } from './health-records.ts';

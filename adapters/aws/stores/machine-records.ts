@@ -1,6 +1,9 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { fenceProgress, type FenceProgress } from '../../../core/failover/fencing/fence-progress.ts';
+import {
+  fenceProgress,
+  type FenceProgress,
+} from '../../../core/failover/fencing/fence-progress.ts';
 import { powerCut, type PowerCut } from '../../../core/failover/fencing/power-on.ts';
 import { sharedPower, type SharedPower } from '../../../core/failover/fencing/shared-power.ts';
 import { listMachines, listValidatorsOn } from '../../../core/failover/placement/machines.ts';

@@ -1,5 +1,10 @@
 import * as z from 'zod';
-import { batch, batchEnd, type Batch, type BatchEnd } from '../../../core/failover/requests/batch.ts';
+import {
+  batch,
+  batchEnd,
+  type Batch,
+  type BatchEnd,
+} from '../../../core/failover/requests/batch.ts';
 import { approvalRecord } from '../../../core/safety/approval.ts';
 import type { BatchId } from '../../../core/safety/ids.ts';
 import { absent, itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';

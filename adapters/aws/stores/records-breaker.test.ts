@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { BreakerRecord, ClearanceEntry, NewSuspicion } from '../../../core/failover/limits/breaker.ts';
+import type {
+  BreakerRecord,
+  ClearanceEntry,
+  NewSuspicion,
+} from '../../../core/failover/limits/breaker.ts';
 import type { Quarantine } from '../../../core/failover/fencing/quarantine.ts';
 import { amber, t, v } from '../../../test/support/core.ts';
 import type { FakeResponse, Sent } from '../../../test/support/chains/wire.ts';

@@ -4,7 +4,16 @@ import { validatorConfig } from '../../../core/config/config.ts';
 import type { PlannedMove } from '../../../core/failover/requests/planned-move.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import type { ReportCondition } from '../../../core/safety/sole-writer.ts';
-import { alex, amber, birch, makeConfig, makeReport, run, t, v } from '../../../test/support/core.ts';
+import {
+  alex,
+  amber,
+  birch,
+  makeConfig,
+  makeReport,
+  run,
+  t,
+  v,
+} from '../../../test/support/core.ts';
 import { someSignal } from '../../../test/support/chains/wire.ts';
 import { conditionFailed, recordsWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { toItem } from './items.ts';

@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { Refusal, someSignal, type FakeResponse, type Sent } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  type FakeResponse,
+  type Sent,
+} from '../../../test/support/chains/wire.ts';
 import { getPuts, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { toItem } from './items.ts';
 import { RelayLog } from './relay-log.ts';

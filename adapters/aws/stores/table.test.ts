@@ -5,7 +5,12 @@ import { durationMs, monotonicMs } from '../../../core/safety/time.ts';
 import { conditionFailed, getPuts, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { toItem } from './items.ts';
 import { TableCheck, describeRestore } from './table.ts';
 

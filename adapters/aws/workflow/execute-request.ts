@@ -1,5 +1,9 @@
 import { BatonError } from '../../../core/errors.ts';
-import { findFreeze, isOperatorStop, frozenEffectMessage } from '../../../core/failover/limits/breaker.ts';
+import {
+  findFreeze,
+  isOperatorStop,
+  frozenEffectMessage,
+} from '../../../core/failover/limits/breaker.ts';
 import type {
   DrainRequest,
   OperatorRequest,

@@ -2,7 +2,12 @@ import { SFNClient } from '@aws-sdk/client-sfn';
 import { describe, expect, test } from 'vitest';
 import { noToken } from '../../../core/safety/approval.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { DecisionSender, TaskCanceller } from './task-tokens.ts';
 
 const tasksWith = (answer: FakeResponse) => {

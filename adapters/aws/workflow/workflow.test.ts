@@ -1,7 +1,12 @@
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { describe, expect, test } from 'vitest';
 import { run } from '../../../test/support/core.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+} from '../../../test/support/chains/wire.ts';
 import { Workflow } from './workflow.ts';
 
 const stateMachine = 'arn:aws:states:us-east-1:123456789012:stateMachine:baton';

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
-import { cloudContext } from '../../../cli/local/context.ts';
-import { buildSteps } from '../../../cli/explain/explain.ts';
-import { failover } from '../../../cli/failover/failover.ts';
-import type { Context } from '../../../cli/shared/context.ts';
+import { cloudContext } from '../../../cli/operations/sandbox/context.ts';
+import { buildSteps } from '../../../cli/commands/explain/explain.ts';
+import { failover } from '../../../cli/operations/move/failover.ts';
+import type { Context } from '../../../cli/operations/context.ts';
 import { shortLease } from '../../../core/config/short-lease.ts';
 import { alertMs } from '../../../core/guard/pace.ts';
 import { executionName } from '../../../core/safety/ids.ts';
@@ -17,8 +17,8 @@ import {
   ids,
   createSilentOutput,
   validator,
-} from '../../../cli/drill/enrol.ts';
-import { untilStandbyReady, untilWatched } from '../../../cli/drill/ready.ts';
+} from '../../../cli/operations/sandbox/enrol.ts';
+import { untilStandbyReady, untilWatched } from '../../../cli/commands/drill/ready.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { cloudAddress } from '../../../test/system/rig/net.ts';

@@ -1,6 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { byHand, makeAssessInput } from '../../../test/support/assess.ts';
-import { amber, birch, fencing, makeConfig, makeReport, proof } from '../../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  fencing,
+  makeConfig,
+  makeReport,
+  proof,
+} from '../../../test/support/core.ts';
 import type { ValidatorConfig } from '../../config/config.ts';
 import { encodeTakeoverWait } from '../../guard/takeover-wait.ts';
 import { durationMs, type DurationMs } from '../../safety/time.ts';

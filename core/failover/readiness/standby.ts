@@ -6,7 +6,11 @@ import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import type { NodeReport } from '../../safety/report.ts';
 import type { Outage } from '../../watch/outage.ts';
-import { findUnavailability, type PlacementFacts, type Unavailability } from '../placement/placement.ts';
+import {
+  findUnavailability,
+  type PlacementFacts,
+  type Unavailability,
+} from '../placement/placement.ts';
 import { explainStuck, type Obstacle } from './stuck-standby.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { loadSamBuild } from '../../../infra/build/artifacts.ts';
-import { runDrill } from '../../../cli/drill/run.ts';
-import type { ScenarioName } from '../../../cli/drill/scenarios.ts';
+import { runDrill } from '../../../cli/commands/drill/run.ts';
+import type { ScenarioName } from '../../../cli/operations/sandbox/scenarios.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { PolicyEnforcer } from '../iam/policy-enforcer.ts';
 import { resolveStack } from '../iam/stack.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { loadTemplate } from '../../../cli/node/ejected.ts';
-import { maxHomeStackName } from '../../../cli/node/sites.ts';
+import { loadTemplate } from '../../../cli/operations/nodes/ejected.ts';
+import { maxHomeStackName } from '../../../cli/operations/nodes/sites.ts';
 import { type Resolved, resolveTemplate, type Template } from '../../../local/template/index.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { execute } from '../asl/harness.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { loadTemplate } from '../../../cli/node/ejected.ts';
+import { loadTemplate } from '../../../cli/operations/nodes/ejected.ts';
 import type { Resolved, Template } from '../../../local/template/index.ts';
 import { readYaml } from '../../../local/template/read.ts';
 import { checkovFindings, parseCheckovReport, lintIgnoreFindings } from './checkov.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { loadTemplate } from '../../../cli/node/ejected.ts';
+import { loadTemplate } from '../../../cli/operations/nodes/ejected.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { maxValidatorsPerMachine } from '../../../core/guard/machine-limit.ts';
 import { evaluateAccess, type AccessRequest } from './ask.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { loadTemplate, type TemplateName } from '../../../cli/node/ejected.ts';
+import { loadTemplate, type TemplateName } from '../../../cli/operations/nodes/ejected.ts';
 import type { Site } from '../../../core/config/site.ts';
 import { findResourcesByType } from '../../../local/aws/sites.ts';
 import { type Resolved, resolveTemplate } from '../../../local/template/index.ts';

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { cliJson } from '../../../cli/json/index.ts';
+import { cliJson } from '../../../cli/program/json.ts';
 import { loadDeployment } from '../../../local/deployment.ts';
 import { root, version } from '../../../adapters/os/installation.ts';
 import { oldestNode } from '../../../infra/build/libraries.ts';

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { contextFromEnvironment } from '../../../cli/shared/context.ts';
-import { createOutput } from '../../../cli/shared/output.ts';
+import { contextFromEnvironment } from '../../../cli/operations/context.ts';
+import { createOutput } from '../../../cli/io/output.ts';
 import { takeRequest as contract } from '../../../functions/contract.ts';
 import { createHttpHandler } from '../../../functions/middleware/http.ts';
 import { parseEvent, takeRequest } from '../../../functions/operators/take-request.ts';

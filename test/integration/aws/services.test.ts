@@ -14,7 +14,7 @@ import { Keys, maxPlaintextBytes } from '../../../adapters/aws/kms/keys.ts';
 import { Notify } from '../../../adapters/aws/messaging/notify.ts';
 import { Power } from '../../../adapters/aws/fencing/power.ts';
 import { Command } from '../../../adapters/aws/fencing/ssm-command.ts';
-import { createStackReader } from '../../../cli/doctor/stack-reader-aws.ts';
+import { createStackReader } from '../../../cli/operations/stack/stack-reader-aws.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { localEc2 } from '../../../local/aws/ec2.ts';

@@ -4,12 +4,12 @@ import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { KeyClaims } from '../../../adapters/aws/stores/key-claims.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
-import { listKeys } from '../../../cli/shared/admission/keys.ts';
-import { apply } from '../../../cli/apply/apply.ts';
-import { gate } from '../../../cli/gate.ts';
-import { undo } from '../../../cli/undo.ts';
+import { listKeys } from '../../../cli/operations/admission/keys.ts';
+import { apply } from '../../../cli/operations/apply/apply.ts';
+import { gate } from '../../../cli/operations/gate/gate.ts';
+import { undo } from '../../../cli/commands/undo/undo.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import {
   chainSignedBy,
   enrolKey,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
-import { createOutput } from '../../../cli/shared/output.ts';
+import { createOutput } from '../../../cli/io/output.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
 import {

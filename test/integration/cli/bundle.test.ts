@@ -2,8 +2,8 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
-import { formatBundle, type BundleRecord } from '../../../cli/bundle/format.ts';
-import { createOutput } from '../../../cli/shared/output.ts';
+import { formatBundle, type BundleRecord } from '../../../cli/operations/bundle/format.ts';
+import { createOutput } from '../../../cli/io/output.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import {
   baton,

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { buildProgram } from '../../../cli/baton.ts';
-import { listKnownNames } from '../../../cli/program/known-names.ts';
-import { listCompletions } from '../../../cli/program/completion.ts';
+import { listKnownNames } from '../../../cli/commands/completion/known-names.ts';
+import { listCompletions } from '../../../cli/commands/completion/command.ts';
 import { yaml } from '../../support/core.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 

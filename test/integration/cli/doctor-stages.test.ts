@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
-import type { Finding } from '../../../cli/doctor/finding.ts';
+import type { Finding } from '../../../cli/operations/checks/finding.ts';
 import { BatonError } from '../../../core/errors.ts';
 import {
   buildFenceTestRecord,

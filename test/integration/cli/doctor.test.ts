@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
 import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
-import type { Finding } from '../../../cli/doctor/finding.ts';
+import type { Finding } from '../../../cli/operations/checks/finding.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { takeTerm } from '../../../core/safety/lease.ts';
 import {

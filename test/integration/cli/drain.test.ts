@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { RouteMissing } from '../../../adapters/aws/workflow/approvals-endpoint.ts';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
-import { drain } from '../../../cli/drain/drain.ts';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
-import type { Context } from '../../../cli/shared/context.ts';
+import { drain } from '../../../cli/commands/drain/drain.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
+import type { Context } from '../../../cli/operations/context.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { operatorRequest } from '../../../core/failover/requests/request.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';

@@ -4,11 +4,15 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { promptAnswers, readAnswers, type AnswerOptions } from '../../../cli/eject/answers.ts';
-import { createFolder } from '../../../cli/eject/folder.ts';
-import { fillSamconfig } from '../../../cli/eject/samconfig.ts';
-import { parseDeployTarget } from '../../../cli/shared/samconfig.ts';
-import { readFleet } from '../../../cli/watch/fleet.ts';
+import {
+  promptAnswers,
+  readAnswers,
+  type AnswerOptions,
+} from '../../../cli/commands/eject/answers.ts';
+import { createFolder } from '../../../cli/commands/eject/folder.ts';
+import { fillSamconfig } from '../../../cli/commands/eject/samconfig.ts';
+import { parseDeployTarget } from '../../../cli/io/samconfig.ts';
+import { readFleet } from '../../../cli/operations/discovery/fleet.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { fakeLookup, hubChain, scriptedTerminal } from '../../support/cli/init.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
-import { endLease } from '../../../cli/shared/end-lease.ts';
-import { fenceByCommand } from '../../../cli/node/fence.ts';
+import { endLease } from '../../../cli/operations/end-lease.ts';
+import { fenceByCommand } from '../../../cli/commands/node/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';
 import { durationMs, monotonicMs } from '../../../core/safety/time.ts';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import {
   chainSignedBy,
   enrolKey,

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import { Keys } from '../../../adapters/aws/kms/keys.ts';
 import { buildProgram } from '../../../cli/baton.ts';
-import { createOutput } from '../../../cli/shared/output.ts';
+import { createOutput } from '../../../cli/io/output.ts';
 import type { Sealed } from '../../../core/safety/lease.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { rootArn, startAwsServer } from '../../../local/aws/server.ts';

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
-import { guardFilePath } from '../../../cli/init/next-steps.ts';
-import { parseYaml } from '../../../cli/shared/yaml.ts';
+import { guardFilePath } from '../../../cli/operations/draft/next-steps.ts';
+import { parseYaml } from '../../../cli/io/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import {
   baton,

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
-import { removeNodes } from '../../../cli/node/remove.ts';
-import { explainsSignatures, precedesProof } from '../../../cli/shared/admission/own-signer.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
+import { removeNodes } from '../../../cli/commands/node/remove.ts';
+import { explainsSignatures, precedesProof } from '../../../cli/operations/admission/own-signer.ts';
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { isEnded } from '../../../core/safety/lease.ts';

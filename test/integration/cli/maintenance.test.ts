@@ -2,10 +2,15 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
-import { removeFromConfig } from '../../../cli/node/remove.ts';
-import { chooseNodes, dropEntry, type NodeEntry, writeField } from '../../../cli/node/entries.ts';
-import { findHealthProblem } from '../../../cli/upgrade/actions.ts';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import { removeFromConfig } from '../../../cli/commands/node/remove.ts';
+import {
+  chooseNodes,
+  dropEntry,
+  type NodeEntry,
+  writeField,
+} from '../../../cli/operations/nodes/entries.ts';
+import { findHealthProblem } from '../../../cli/commands/upgrade/actions.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import { chainSignedBy } from '../../support/cli/admission-harness.ts';
 import {
   alive,

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { loadFleetSpec } from '../../../cli/local/fleet-spec.ts';
-import { chooseNodes, writeField } from '../../../cli/node/entries.ts';
+import { loadFleetSpec } from '../../../cli/commands/local/fleet-spec.ts';
+import { chooseNodes, writeField } from '../../../cli/operations/nodes/entries.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
 import { applyReading, emptyHealthRecord } from '../../../core/health/record.ts';
 import { hashChain } from '../../../core/health/stored.ts';

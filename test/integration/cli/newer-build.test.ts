@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { baton, enrolled, hub, records, useCli, expectError } from '../../support/cli/cli-harness.ts';
+import {
+  baton,
+  enrolled,
+  hub,
+  records,
+  useCli,
+  expectError,
+} from '../../support/cli/cli-harness.ts';
 
 /** An older command line, used on what a newer version has stored. */
 

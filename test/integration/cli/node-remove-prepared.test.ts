@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { root } from '../../../adapters/os/installation.ts';
-import type { Admin } from '../../../cli/node/admin.ts';
-import { removeNodes } from '../../../cli/node/remove.ts';
-import type { Output } from '../../../cli/shared/output.ts';
+import type { Admin } from '../../../cli/operations/nodes/admin.ts';
+import { removeNodes } from '../../../cli/commands/node/remove.ts';
+import type { Output } from '../../../cli/io/output.ts';
 import {
   baton,
   createTestContext,

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
-import { pause } from '../../../cli/pause.ts';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import { pause } from '../../../cli/operations/pause/pause.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
 import type { Pause } from '../../../core/failover/limits/pause.ts';
 import { nodeId, validatorId, type ValidatorId } from '../../../core/safety/ids.ts';

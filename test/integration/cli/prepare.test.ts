@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import type { Admin } from '../../../cli/node/admin.ts';
-import type { Output } from '../../../cli/shared/output.ts';
-import { createRollActions } from '../../../cli/upgrade/actions.ts';
+import type { Admin } from '../../../cli/operations/nodes/admin.ts';
+import type { Output } from '../../../cli/io/output.ts';
+import { createRollActions } from '../../../cli/commands/upgrade/actions.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
 import {
   alive,

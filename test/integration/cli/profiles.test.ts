@@ -14,9 +14,13 @@ import {
 } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { checkPeople } from '../../../cli/doctor/check-people.ts';
-import { checkProfiles } from '../../../cli/doctor/check-profiles.ts';
-import { loadCredentials, localProfiles, openProfile } from '../../../cli/shared/credentials.ts';
+import { checkPeople } from '../../../cli/operations/checks/check-people.ts';
+import { checkProfiles } from '../../../cli/operations/checks/check-profiles.ts';
+import {
+  loadCredentials,
+  localProfiles,
+  openProfile,
+} from '../../../cli/operations/stack/credentials.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import { ServiceError, startAwsServer, type AwsServer } from '../../../local/aws/server.ts';
 import { localSts } from '../../../local/aws/sts-sns.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Finding } from '../../../cli/doctor/finding.ts';
-import { exitCodes } from '../../../cli/shared/exit-codes.ts';
+import type { Finding } from '../../../cli/operations/checks/finding.ts';
+import { exitCodes } from '../../../cli/io/exit-codes.ts';
 import { enrol } from '../../../core/safety/lease.ts';
 import * as cli from '../../support/cli/cli-harness.ts';
 import {

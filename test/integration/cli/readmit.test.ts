@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { baton, enrolled, hub, records, printedJson, useCli } from '../../support/cli/cli-harness.ts';
+import {
+  baton,
+  enrolled,
+  hub,
+  records,
+  printedJson,
+  useCli,
+} from '../../support/cli/cli-harness.ts';
 import { birch, robin, t } from '../../support/core.ts';
 
 useCli();

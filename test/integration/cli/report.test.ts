@@ -6,8 +6,8 @@ import {
   sparkline,
   computeTrend,
   type FailoverRun,
-} from '../../../cli/report/figures.ts';
-import { computeTimings } from '../../../cli/report/timings.ts';
+} from '../../../cli/commands/report/figures.ts';
+import { computeTimings } from '../../../cli/operations/timings.ts';
 import { executionName } from '../../../core/safety/ids.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
 import {

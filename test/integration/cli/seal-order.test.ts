@@ -2,8 +2,8 @@ import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { base58 } from '../../../chains/base58.ts';
-import { seal as sealCommand } from '../../../cli/seal/seal.ts';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import { seal as sealCommand } from '../../../cli/operations/seal/seal.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import {
   client,
   createTestContext,

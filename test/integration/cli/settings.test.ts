@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
-import { loadSettings } from '../../../cli/shared/settings.ts';
+import { loadSettings } from '../../../cli/operations/stack/settings.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localCloudFormation } from '../../../local/aws/stack.ts';

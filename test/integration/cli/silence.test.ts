@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { chains } from '../../../chains/index.ts';
-import { createOutput } from '../../../cli/shared/output.ts';
-import { requireSilence } from '../../../cli/shared/admission/silence.ts';
+import { createOutput } from '../../../cli/io/output.ts';
+import { requireSilence } from '../../../cli/operations/admission/silence.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import type { DurationMs, EpochMs } from '../../../core/safety/time.ts';
 import { genesisHash } from '../../system/chains/fakes/polkadot/relay-rpc.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { createChains, type Connect } from '../../../chains/index.ts';
 import { monitors } from '../../../chains/monitors.ts';
-import { discover, graceMs } from '../../../cli/watch/discover.ts';
-import { parseFleet } from '../../../cli/watch/fleet.ts';
-import { watchOnce } from '../../../cli/watch/once.ts';
+import { discover, graceMs } from '../../../cli/operations/discovery/discover.ts';
+import { parseFleet } from '../../../cli/operations/discovery/fleet.ts';
+import { watchOnce } from '../../../cli/commands/watch/once.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { dayStartMs, type SimulatedNetwork } from '../../system/watch/network.ts';

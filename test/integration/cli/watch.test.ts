@@ -9,7 +9,7 @@ import { text as readText } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { watchJson } from '../../../cli/json/watch.ts';
+import { watchJson } from '../../../cli/commands/watch/json.ts';
 import { closeServer, freePort, listen } from '../../../local/loopback.ts';
 import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';

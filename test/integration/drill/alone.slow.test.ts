@@ -2,16 +2,16 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { bundle } from '../../../cli/bundle/bundle.ts';
-import { checkBundle } from '../../../cli/bundle/format.ts';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
-import { scenarios } from '../../../cli/drill/scenarios.ts';
-import { startWorld } from '../../../cli/drill/world.ts';
-import { failover } from '../../../cli/failover/failover.ts';
-import { history } from '../../../cli/history.ts';
-import { cloudContext } from '../../../cli/local/context.ts';
-import type { Context } from '../../../cli/shared/context.ts';
-import { checkClaims } from '../../../cli/verify-bundle/claims.ts';
+import { bundle } from '../../../cli/commands/bundle/bundle.ts';
+import { checkBundle } from '../../../cli/operations/bundle/format.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
+import { scenarios } from '../../../cli/operations/sandbox/scenarios.ts';
+import { startWorld } from '../../../cli/operations/sandbox/world.ts';
+import { failover } from '../../../cli/operations/move/failover.ts';
+import { history } from '../../../cli/commands/history/history.ts';
+import { cloudContext } from '../../../cli/operations/sandbox/context.ts';
+import type { Context } from '../../../cli/operations/context.ts';
+import { checkClaims } from '../../../cli/commands/verify-bundle/claims.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 
 /** One person at one terminal, with the real functions and guards on the local cloud. */

@@ -1,24 +1,24 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { checkClaims } from '../../../cli/verify-bundle/claims.ts';
-import { checkBundle } from '../../../cli/bundle/format.ts';
-import { submitDecision } from '../../../cli/approve.ts';
-import { bundle } from '../../../cli/bundle/bundle.ts';
-import { failover } from '../../../cli/failover/failover.ts';
-import { untilWatched } from '../../../cli/drill/ready.ts';
-import { explain } from '../../../cli/explain/explain.ts';
-import { history } from '../../../cli/history.ts';
-import { toConsoleDeps } from '../../../cli/local/web/deps.ts';
-import { report } from '../../../cli/report/report.ts';
-import { status } from '../../../cli/status/status.ts';
+import { checkClaims } from '../../../cli/commands/verify-bundle/claims.ts';
+import { checkBundle } from '../../../cli/operations/bundle/format.ts';
+import { submitDecision } from '../../../cli/operations/move/decision.ts';
+import { bundle } from '../../../cli/commands/bundle/bundle.ts';
+import { failover } from '../../../cli/operations/move/failover.ts';
+import { untilWatched } from '../../../cli/commands/drill/ready.ts';
+import { explain } from '../../../cli/commands/explain/explain.ts';
+import { history } from '../../../cli/commands/history/history.ts';
+import { toConsoleDeps } from '../../../cli/operations/sandbox/web/deps.ts';
+import { report } from '../../../cli/commands/report/report.ts';
+import { status } from '../../../cli/commands/status/status.ts';
 import { formatDuration } from '../../../core/format.ts';
 import { renderDocument } from '../../../functions/console/page.ts';
 import { buildEndMessage } from '../../../functions/operators/announce-text.ts';
 import { readPage, type PageRequest } from '../../../functions/operators/console-read.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
-import { scenarios } from '../../../cli/drill/scenarios.ts';
-import { startWorld } from '../../../cli/drill/world.ts';
+import { scenarios } from '../../../cli/operations/sandbox/scenarios.ts';
+import { startWorld } from '../../../cli/operations/sandbox/world.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 
 /** The real functions, guards and SSM documents, on the local cloud. */

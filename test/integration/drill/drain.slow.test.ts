@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { root } from '../../../adapters/os/installation.ts';
 import { parseConfig } from '../../../chains/systemd/config.ts';
-import { cliJson } from '../../../cli/json/index.ts';
-import { statusJson } from '../../../cli/json/inspect.ts';
-import { exitCodes } from '../../../cli/shared/exit-codes.ts';
-import { parseValidatorsText } from '../../../cli/shared/validators-text.ts';
+import { cliJson } from '../../../cli/program/json.ts';
+import { statusJson } from '../../../cli/commands/status/json.ts';
+import { exitCodes } from '../../../cli/io/exit-codes.ts';
+import { parseValidatorsText } from '../../../cli/io/validators-text.ts';
 import {
   startLocalTerminal,
   waitUntilPrinted,

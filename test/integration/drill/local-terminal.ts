@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { root } from '../../../adapters/os/installation.ts';
-import { cliJson } from '../../../cli/json/index.ts';
+import { cliJson } from '../../../cli/program/json.ts';
 
 /** `baton local` and the commands that an operator types beside it, each as a real process. */
 

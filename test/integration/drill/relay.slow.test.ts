@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { cloudContext } from '../../../cli/local/context.ts';
-import { alertTest } from '../../../cli/alert-test.ts';
-import { createOutput } from '../../../cli/shared/output.ts';
+import { cloudContext } from '../../../cli/operations/sandbox/context.ts';
+import { alertTest } from '../../../cli/commands/alert-test/alert-test.ts';
+import { createOutput } from '../../../cli/io/output.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { everySecret, hookSecret, oldHookSecret, Receivers } from '../../support/alerts/relay.ts';
 import { operatorArns, startCloud, type Cloud } from '../../../local/cloud.ts';

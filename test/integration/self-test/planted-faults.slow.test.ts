@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { isMap, isScalar, visit, type Document, type Node } from 'yaml';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { createTickerView, type TickerView } from '../../../cli/drill/chain-ticker.ts';
+import { createTickerView, type TickerView } from '../../../cli/operations/sandbox/chain-ticker.ts';
 import { buildStack } from '../../../infra/build/build-stack.ts';
 import { closeServer } from '../../../local/loopback.ts';
 import { tempDirForFile } from '../../support/temp-dir.ts';

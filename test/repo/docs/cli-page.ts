@@ -1,5 +1,5 @@
 import type { CommandUnknownOpts, Option } from 'commander';
-import { toExitCode } from '../../../cli/shared/exit-codes.ts';
+import { toExitCode } from '../../../cli/io/exit-codes.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import {
   errorCodes,

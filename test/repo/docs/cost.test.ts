@@ -5,12 +5,12 @@ import { registry } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { nodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { estimateCost } from '../../../cli/cost/estimate.ts';
-import { countMinute, countGuardUnits } from '../../../cli/cost/idle-minute.ts';
-import { buildSampleConfig } from '../../../cli/cost/samples.ts';
-import { readPrices } from '../../../cli/cost/prices.ts';
-import { formatCostTables, resolveDefaultStack } from '../../../cli/cost/table.ts';
-import { priceWarmUp } from '../../../cli/cost/warm.ts';
+import { estimateCost } from '../../../cli/commands/cost/estimate.ts';
+import { countMinute, countGuardUnits } from '../../../cli/commands/cost/idle-minute.ts';
+import { buildSampleConfig } from '../../../cli/commands/cost/samples.ts';
+import { readPrices } from '../../../cli/commands/cost/prices.ts';
+import { formatCostTables, resolveDefaultStack } from '../../../cli/commands/cost/table.ts';
+import { priceWarmUp } from '../../../cli/commands/cost/warm.ts';
 
 /** Checks that docs/reference/costs.md matches the current code, template and prices. */
 

@@ -2,31 +2,31 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
-import { healthStates } from '../../../cli/doctor/finding.ts';
-import { checkClients } from '../../../cli/doctor/check-client.ts';
+import { healthStates } from '../../../cli/operations/checks/finding.ts';
+import { checkClients } from '../../../cli/operations/checks/check-client.ts';
 import {
   checkDeployment,
   checkMachines,
   silentAlarmMs,
   skewMs,
-} from '../../../cli/doctor/check-stack.ts';
+} from '../../../cli/operations/checks/check-stack.ts';
 import {
   checkFleet,
   checkValidatorReading,
   overdueDays,
   type ValidatorReading,
-} from '../../../cli/doctor/check-validator.ts';
-import { checkPlacement } from '../../../cli/doctor/check-placement.ts';
-import { checkCompanions } from '../../../cli/doctor/check-companions.ts';
-import { checkDryRun } from '../../../cli/doctor/check-dry-run.ts';
-import { checkPeople } from '../../../cli/doctor/check-people.ts';
-import { stepNames } from '../../../cli/doctor/stage.ts';
-import { checkOutage } from '../../../cli/doctor/check-outage.ts';
-import { checkSharedKeys } from '../../../cli/doctor/check-shared-keys.ts';
-import { checkSharedMachines } from '../../../cli/doctor/check-shared-machines.ts';
-import type { StackFacts, ValidatorFacts } from '../../../cli/doctor/stack-reader.ts';
-import { checkWatchers } from '../../../cli/doctor/check-watchers.ts';
-import { exitCodes } from '../../../cli/shared/exit-codes.ts';
+} from '../../../cli/operations/checks/check-validator.ts';
+import { checkPlacement } from '../../../cli/operations/checks/check-placement.ts';
+import { checkCompanions } from '../../../cli/operations/checks/check-companions.ts';
+import { checkDryRun } from '../../../cli/operations/checks/check-dry-run.ts';
+import { checkPeople } from '../../../cli/operations/checks/check-people.ts';
+import { stepNames } from '../../../cli/commands/doctor/stage.ts';
+import { checkOutage } from '../../../cli/operations/checks/check-outage.ts';
+import { checkSharedKeys } from '../../../cli/operations/checks/check-shared-keys.ts';
+import { checkSharedMachines } from '../../../cli/operations/checks/check-shared-machines.ts';
+import type { StackFacts, ValidatorFacts } from '../../../cli/operations/stack/stack-reader.ts';
+import { checkWatchers } from '../../../cli/operations/checks/check-watchers.ts';
+import { exitCodes } from '../../../cli/io/exit-codes.ts';
 import { noProofPrefix } from '../../../core/guard/client.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { validatorMetrics, watcherMetrics } from '../../../cli/watch/metrics.ts';
+import { validatorMetrics, watcherMetrics } from '../../../cli/commands/watch/metrics.ts';
 import { conditionTypes, type ConditionType } from '../../../core/config/health.ts';
 import { applyConditions } from '../../../core/health/record.ts';
 import { buildInfo } from '../../../core/prometheus.ts';

@@ -5,7 +5,7 @@ import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
 import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
-import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import { attemptId, batchId, executionName, nodeId } from '../../../core/safety/ids.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';

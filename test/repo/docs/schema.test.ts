@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { validatorsFile } from '../../../chains/registry.ts';
-import { cliJson } from '../../../cli/json/index.ts';
+import { cliJson } from '../../../cli/program/json.ts';
 import { yaml } from '../../support/core.ts';
 import {
   cliFile,

@@ -6,7 +6,7 @@ import ts from 'typescript';
 import { z } from 'zod';
 import { validatorsFile } from '../../../chains/registry.ts';
 import { buildProgram } from '../../../cli/baton.ts';
-import { cliJson } from '../../../cli/json/index.ts';
+import { cliJson } from '../../../cli/program/json.ts';
 import { renderCliPage } from './cli-page.ts';
 
 /**

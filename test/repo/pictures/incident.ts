@@ -1,9 +1,9 @@
 import type { Browser } from 'playwright-core';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { scenarios } from '../../../cli/drill/scenarios.ts';
-import { startWorld } from '../../../cli/drill/world.ts';
-import { toConsoleDeps } from '../../../cli/local/web/deps.ts';
-import { startWeb } from '../../../cli/local/web/server.ts';
+import { scenarios } from '../../../cli/operations/sandbox/scenarios.ts';
+import { startWorld } from '../../../cli/operations/sandbox/world.ts';
+import { toConsoleDeps } from '../../../cli/operations/sandbox/web/deps.ts';
+import { startWeb } from '../../../cli/operations/sandbox/web/server.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 
 /** Photographs the console and the simulated Slack before and during the drill's crash. */

@@ -19,8 +19,8 @@ export const targets: readonly Target[] = [
   },
   {
     name: 'aws',
-    mutate: ['adapters/aws/{lease,arbiter,keys}.ts'],
-    tests: ['adapters/aws/*.test.ts'],
+    mutate: ['adapters/aws/stores/{lease,arbiter}.ts', 'adapters/aws/kms/keys.ts'],
+    tests: ['adapters/aws/stores/{lease,arbiter}*.test.ts', 'adapters/aws/kms/keys*.test.ts'],
     minScore: 100,
   },
 ];

@@ -1,6 +1,6 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
-import { breaker } from '../../../cli/breaker/breaker.ts';
+import { breaker } from '../../../cli/commands/breaker/breaker.ts';
 import { findFreeze } from '../../../core/failover/limits/breaker.ts';
 import { createClients } from './cloud/clients.ts';
 import { validator } from './enrolment.ts';

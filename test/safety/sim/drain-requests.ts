@@ -1,4 +1,4 @@
-import type { Context } from '../../../cli/shared/context.ts';
+import type { Context } from '../../../cli/operations/context.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { DrainProgress } from '../../../core/drain/progress.ts';
 import type {

@@ -1,6 +1,6 @@
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
-import { submitDecision } from '../../../cli/approve.ts';
-import { readmit } from '../../../cli/readmit.ts';
+import { submitDecision } from '../../../cli/operations/move/decision.ts';
+import { readmit } from '../../../cli/commands/readmit/readmit.ts';
 import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
 import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
 import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
@@ -12,7 +12,7 @@ import { Notify } from '../../../adapters/aws/messaging/notify.ts';
 import { LimitRecords } from '../../../adapters/aws/stores/hourly-limit.ts';
 import { TableCheck } from '../../../adapters/aws/stores/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow/workflow.ts';
-import type { Context } from '../../../cli/shared/context.ts';
+import type { Context } from '../../../cli/operations/context.ts';
 import {
   decisionResponse,
   type DecisionResponse,

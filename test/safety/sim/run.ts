@@ -3,7 +3,14 @@ import { isMainThread, parentPort, Worker, workerData } from 'node:worker_thread
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { parsePlannedFault } from './faults/faults.ts';
 import { runActiveActive } from './active-active/run.ts';
-import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './node/jobs.ts';
+import {
+  emptyTally,
+  runBatch,
+  type Batch,
+  type Failure,
+  type Share,
+  type Tally,
+} from './node/jobs.ts';
 import { simulate, type Outcome } from './simulate.ts';
 import { runMachines } from './machines/run.ts';
 import { machineScenarios } from './machines/scenarios.ts';

@@ -24,10 +24,10 @@ import type {
 import { chains } from '../../../chains/index.ts';
 import { getChain } from '../../../chains/registry.ts';
 import { buildProgram } from '../../../cli/baton.ts';
-import type { Context } from '../../../cli/shared/context.ts';
-import type { StackReader } from '../../../cli/doctor/stack-reader.ts';
-import { cliJson } from '../../../cli/json/index.ts';
-import { createOutput, type Output } from '../../../cli/shared/output.ts';
+import type { Context } from '../../../cli/operations/context.ts';
+import type { StackReader } from '../../../cli/operations/stack/stack-reader.ts';
+import { cliJson } from '../../../cli/program/json.ts';
+import { createOutput, type Output } from '../../../cli/io/output.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { validatorId } from '../../../core/safety/ids.ts';

@@ -9,7 +9,11 @@ import {
   type DrainEnd,
 } from '../../../core/drain/record.ts';
 import type { Attempt } from '../../../core/failover/attempts.ts';
-import { getMoveExecution, type Batch, type BatchMove } from '../../../core/failover/requests/batch.ts';
+import {
+  getMoveExecution,
+  type Batch,
+  type BatchMove,
+} from '../../../core/failover/requests/batch.ts';
 import { validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { batonTable, records, set } from './cli-harness.ts';

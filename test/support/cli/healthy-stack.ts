@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import type { StackReader } from '../../../cli/doctor/stack-reader.ts';
+import type { StackReader } from '../../../cli/operations/stack/stack-reader.ts';
 
 /** A `StackReader` for a healthy stack and healthy machines. */
 
-const root = join(import.meta.dirname, '..', '..');
+const root = join(import.meta.dirname, '..', '..', '..');
 const alarmNames = readdirSync(join(root, 'docs', 'runbooks')).flatMap(
   (file) => (/^([A-Z]\w+)\.md$/.exec(file)?.[1] ?? 'README').replace('README', '') || [],
 );

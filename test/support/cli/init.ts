@@ -1,8 +1,8 @@
 import { systemClock } from '../../../adapters/os/clock.ts';
 import type { HttpRequest } from '../../../chains/http.ts';
 import { monitors } from '../../../chains/monitors.ts';
-import type { LookupDeps } from '../../../cli/init/lookup.ts';
-import type { Terminal } from '../../../cli/init/terminal.ts';
+import type { LookupDeps } from '../../../cli/operations/discovery/lookup.ts';
+import type { Terminal } from '../../../cli/io/prompt.ts';
 import { PlainCometbft } from '../chains/plain-cometbft.ts';
 
 /** Scripted input for `baton init`, line by line. */

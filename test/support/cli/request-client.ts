@@ -1,4 +1,7 @@
-import { executeRequest, type RequestDeps } from '../../../adapters/aws/workflow/execute-request.ts';
+import {
+  executeRequest,
+  type RequestDeps,
+} from '../../../adapters/aws/workflow/execute-request.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import {
   isDrainRequest,

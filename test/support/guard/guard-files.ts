@@ -1,5 +1,5 @@
 import { registry } from '../../../chains/registry.ts';
-import { buildNodeSteps } from '../../../cli/init/next-steps.ts';
+import { buildNodeSteps } from '../../../cli/operations/draft/next-steps.ts';
 import { validatorConfig } from '../../../core/config/config.ts';
 import { buildChainSchema } from '../../../core/config/validators-file.ts';
 import { freePort } from '../../../local/loopback.ts';

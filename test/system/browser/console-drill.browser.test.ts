@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runDrill } from '../../../cli/drill/run.ts';
+import { runDrill } from '../../../cli/commands/drill/run.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { launch, saveScreenshot, collectPageErrors } from './chromium.ts';
 import { findAllViolations } from './console-pages.ts';

@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, type TestContext, vi } from 'vitest';
-import { type ScenarioName, scenarios } from '../../../cli/drill/scenarios.ts';
+import { type ScenarioName, scenarios } from '../../../cli/operations/sandbox/scenarios.ts';
 import { launch } from './chromium.ts';
 import { OnCall, eventually } from './on-call.ts';
 

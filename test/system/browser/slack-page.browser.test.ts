@@ -1,6 +1,12 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { actions, WorkspaceHarness, modal, plain, section } from '../../support/alerts/slack-workspace.ts';
+import {
+  actions,
+  WorkspaceHarness,
+  modal,
+  plain,
+  section,
+} from '../../support/alerts/slack-workspace.ts';
 import { findViolations } from './axe.ts';
 import { launch, saveScreenshot, collectPageErrors } from './chromium.ts';
 

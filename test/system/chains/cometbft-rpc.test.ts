@@ -10,7 +10,12 @@ import { probeUntilVerdict } from '../../../functions/watch/probe-vantages.ts';
 import { watchValidator } from '../../../functions/watch/watch-round.ts';
 import { initialWatchState } from '../../../functions/watch/watch-state.ts';
 import { closeServer, freePort, listen } from '../../../local/loopback.ts';
-import { makeBlock, makeCommit, makeStatus, makeValidators } from '../../support/chains/cometbft-rpc.ts';
+import {
+  makeBlock,
+  makeCommit,
+  makeStatus,
+  makeValidators,
+} from '../../support/chains/cometbft-rpc.ts';
 import { makeConfig, v } from '../../support/core.ts';
 import { never, FakeWorld } from '../../support/deps.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { DrillResult } from '../../../cli/drill/options.ts';
-import { runDrill } from '../../../cli/drill/run.ts';
+import type { DrillResult } from '../../../cli/commands/drill/options.ts';
+import { runDrill } from '../../../cli/commands/drill/run.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import type { ChainFacts, ReturnFacts } from './facts.ts';
 import { nearFacts } from './near.ts';

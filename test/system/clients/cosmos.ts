@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { request } from '../../../chains/http.ts';
-import type { ChangeEvent, WatchEvent } from '../../../cli/json/watch.ts';
+import type { ChangeEvent, WatchEvent } from '../../../cli/commands/watch/json.ts';
 import type { ConditionType } from '../../../core/config/health.ts';
 import { until } from '../../../local/until.ts';
 import { buildCosmosApp, CosmosNet } from './cosmos-net.ts';

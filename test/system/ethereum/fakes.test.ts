@@ -6,7 +6,11 @@ import keymanagerRecording from '../../../chains/ethereum/fixtures/prysm-keymana
 import beaconRecording from '../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
 import { ethereumClients } from './prysm/install.ts';
 import { findUnexpected } from '../clients/shape.ts';
-import { recordedBeaconVersion, makeBeaconState, serveBeacon } from '../../support/chains/beacon.ts';
+import {
+  recordedBeaconVersion,
+  makeBeaconState,
+  serveBeacon,
+} from '../../support/chains/beacon.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/chains/ethereum.ts';
 import {
   keymanagerExchanges,

@@ -1,5 +1,5 @@
-import { isSignedTwice, toWitness } from '../../../cli/drill/chain.ts';
-import { untilSigned } from '../../../cli/drill/ready.ts';
+import { isSignedTwice, toWitness } from '../../../cli/operations/sandbox/chain.ts';
+import { untilSigned } from '../../../cli/commands/drill/ready.ts';
 import { runFault } from '../../../local/fault-run.ts';
 import { until } from '../../../local/until.ts';
 import { type Edit, applyEdit } from '../../safety/planted/bug.ts';

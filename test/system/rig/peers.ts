@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { ids } from '../../../cli/drill/enrol.ts';
+import { ids } from '../../../cli/operations/sandbox/enrol.ts';
 import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { nodeAddress } from './net.ts';
 import type { RigNode } from './node.ts';

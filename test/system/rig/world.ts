@@ -2,15 +2,18 @@ import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { cloudContext } from '../../../cli/local/context.ts';
-import type { Context } from '../../../cli/shared/context.ts';
+import { cloudContext } from '../../../cli/operations/sandbox/context.ts';
+import type { Context } from '../../../cli/operations/context.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { Artifacts } from '../../../local/deployment.ts';
 import { loadBuiltArtifacts } from '../../../infra/build/artifacts.ts';
 import { nodePrincipal, operatorArns, startCloud, type Cloud } from '../../../local/cloud.ts';
-import type { ChainView } from '../../../cli/drill/chain.ts';
-import { createCometbftView, readLastSignedHeight } from '../../../cli/drill/chain-cometbft.ts';
-import { createTickerView } from '../../../cli/drill/chain-ticker.ts';
+import type { ChainView } from '../../../cli/operations/sandbox/chain.ts';
+import {
+  createCometbftView,
+  readLastSignedHeight,
+} from '../../../cli/operations/sandbox/chain-cometbft.ts';
+import { createTickerView } from '../../../cli/operations/sandbox/chain-ticker.ts';
 import {
   drillTiming,
   enrol,
@@ -18,7 +21,7 @@ import {
   createSilentOutput,
   validator,
   type ScenarioConfig,
-} from '../../../cli/drill/enrol.ts';
+} from '../../../cli/operations/sandbox/enrol.ts';
 import { active, standby, Testnet } from '../../../local/testnet/testnet.ts';
 import {
   chainAddress,

@@ -1,10 +1,10 @@
-import { checkClaims } from '../../../../cli/verify-bundle/claims.ts';
+import { checkClaims } from '../../../../cli/commands/verify-bundle/claims.ts';
 import {
   formatBundle,
   checkBundle,
   withoutSecrets,
   type BundleRecord,
-} from '../../../../cli/bundle/format.ts';
+} from '../../../../cli/operations/bundle/format.ts';
 import { randomLease, randomReport } from '../examples.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
@@ -46,7 +46,7 @@ const brackets = (random: Random): string =>
 
 export const bundle = target<{ text: string }>({
   name: 'bundle',
-  about: 'cli/bundle/format.ts checkBundle, cli/verify-bundle/claims.ts',
+  about: 'cli/operations/bundle/format.ts checkBundle, cli/commands/verify-bundle/claims.ts',
   make: (random, valid) => {
     const records = Array.from({ length: random.between(1, 6) }, () => randomRecord(random));
     const { text } = formatBundle(records);

@@ -2,7 +2,7 @@ import { createCipheriv } from 'node:crypto';
 import { Keys } from '../../../../adapters/aws/kms/keys.ts';
 import { Power } from '../../../../adapters/aws/fencing/power.ts';
 import { Workflow } from '../../../../adapters/aws/workflow/workflow.ts';
-import { buildSteps } from '../../../../cli/explain/explain.ts';
+import { buildSteps } from '../../../../cli/commands/explain/explain.ts';
 import { countDecision } from '../../../../core/approvals/count-decision.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import { executionName, nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
@@ -36,7 +36,8 @@ interface Ec2Instance {
 }
 const power = target<Ec2Responses>({
   name: 'ec2-state',
-  about: 'adapters/aws/fencing/power.ts, adapters/power/ec2.ts, core/safety/power-proof.ts provePoweredOff',
+  about:
+    'adapters/aws/fencing/power.ts, adapters/power/ec2.ts, core/safety/power-proof.ts provePoweredOff',
   make: (random, valid) => {
     const [name, current] = [0, 1].map(() =>
       random.pick(
@@ -119,7 +120,8 @@ const types = [
 ];
 const workflow = target<{ events: Plain[]; output: string }>({
   name: 'workflow-history',
-  about: 'adapters/aws/workflow/workflow.ts describe and history, cli/explain/explain.ts stepsOf',
+  about:
+    'adapters/aws/workflow/workflow.ts describe and history, cli/commands/explain/explain.ts stepsOf',
   make: (random, valid) => ({
     output: valid
       ? '{"sentence":"x"}'

@@ -46,7 +46,8 @@ const isStop = check.isShape({
 
 export const ssm = target<Input>({
   name: 'ssm-output',
-  about: 'adapters/aws/fencing/ssm-command.ts result, core/safety/proofs.ts fenceOutput and proveStopped',
+  about:
+    'adapters/aws/fencing/ssm-command.ts result, core/safety/proofs.ts fenceOutput and proveStopped',
   make: (random, valid) => {
     const line: Plain = {
       baton: 'fence',

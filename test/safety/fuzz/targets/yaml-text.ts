@@ -1,6 +1,6 @@
 import { registry } from '../../../../chains/registry.ts';
 import { stringify } from 'yaml';
-import { parseYaml } from '../../../../cli/shared/yaml.ts';
+import { parseYaml } from '../../../../cli/io/yaml.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import { randomFile } from '../examples.ts';
 import { mutate, mutateText, noise, weirdText } from '../mutate.ts';
@@ -83,7 +83,7 @@ const styles = [
 
 export const yamlText = target<Input>({
   name: 'validators-yaml',
-  about: 'cli/shared/yaml.ts parseYaml (the YAML library and its limits), then parseValidatorsFile',
+  about: 'cli/io/yaml.ts parseYaml (the YAML library and its limits), then parseValidatorsFile',
   // The library reads about a megabyte in a second.
   budgetMs: ({ text }) => Math.max(250, text.length / 200),
   make: (random, valid) => {

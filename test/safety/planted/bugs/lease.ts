@@ -138,7 +138,7 @@ export const leaseBugs: readonly Bug[] = [
       'A key that is silent on the chain counts as free, although its first validator is only down.',
     edits: [
       edit(
-        'cli/shared/admission/owners.ts',
+        'cli/operations/admission/owners.ts',
         'for (const [id, owned] of byOwner) takeovers.push(await requireFenced(context, query, id, owned));',
         '',
       ),
@@ -151,7 +151,7 @@ export const leaseBugs: readonly Bug[] = [
       'export-key accepts silence on the chain as a fence, although the holder can boot with its lease still held.',
     edits: [
       edit(
-        'cli/export-key.ts',
+        'cli/commands/export-key/export-key.ts',
         'await endLease(context, retired);',
         'await context.lease.read(config.id);',
       ),

@@ -12,7 +12,11 @@ export const leavingBugs: readonly Bug[] = [
     name: 'undo-beside-an-own-key',
     story: 'undo trusts a silent chain, although a node reports that it has its own key.',
     edits: [
-      edit('cli/undo.ts', 'if (lease) await requireNoKeyOnNodes(context, config, lease);', ''),
+      edit(
+        'cli/commands/undo/undo.ts',
+        'if (lease) await requireNoKeyOnNodes(context, config, lease);',
+        '',
+      ),
     ],
     catchers,
   },
@@ -34,7 +38,7 @@ export const leavingBugs: readonly Bug[] = [
       "The chain's signatures count as the holder's because its gate is open, although its validator is stopped.",
     edits: [
       edit(
-        'cli/shared/admission/own-signer.ts',
+        'cli/operations/admission/own-signer.ts',
         'if (!report?.signing) return false;',
         'return report?.signing === true;',
       ),
@@ -46,7 +50,7 @@ export const leavingBugs: readonly Bug[] = [
     story: "adopt-table takes the chain's signatures for those of the holder in the backup.",
     edits: [
       edit(
-        'cli/adopt-table/adopt-table.ts',
+        'cli/commands/adopt-table/adopt-table.ts',
         'maySignHere: await explainsSignatures(context, config)',
         'maySignHere: true',
       ),
@@ -58,14 +62,18 @@ export const leavingBugs: readonly Bug[] = [
     story:
       'retire --attest does not read the chain, where a holder that is cut off from AWS still signs.',
     edits: [
-      edit('cli/shared/end-lease.ts', 'await requireSilentHolder(', '((..._: unknown[]) => null)('),
+      edit(
+        'cli/operations/end-lease.ts',
+        'await requireSilentHolder(',
+        '((..._: unknown[]) => null)(',
+      ),
     ],
     catchers,
   },
   {
     name: 'state-exported-while-it-signs',
     story: 'export-state takes a guard that does not report for a holder that does not sign.',
-    edits: [edit('cli/export-state.ts', 'await requireSilence(lease);', '')],
+    edits: [edit('cli/commands/export-state/export-state.ts', 'await requireSilence(lease);', '')],
     catchers,
   },
 ];

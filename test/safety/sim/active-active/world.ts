@@ -7,7 +7,11 @@ import { toWatermark } from '../../../../chains/cometbft/privval/duty.ts';
 import type { Vote } from '../../../../chains/cometbft/privval/read.ts';
 import { signBytes, type Signed } from '../../../../chains/cometbft/privval/write.ts';
 import { attemptId, validatorId } from '../../../../core/safety/ids.ts';
-import { compareWatermarks, formatDuty, type Watermark } from '../../../../core/safety/watermark.ts';
+import {
+  compareWatermarks,
+  formatDuty,
+  type Watermark,
+} from '../../../../core/safety/watermark.ts';
 import { toPrivateKey, toPublicKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
 import { block, vote } from '../../../support/chains/privval.ts';
 import { createClients, type Services } from '../cloud/clients.ts';

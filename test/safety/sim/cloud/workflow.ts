@@ -12,7 +12,7 @@ const functionArn = (name: string): string =>
   `arn:aws:lambda:us-east-1:123456789012:function:${name}`;
 export const definition = loadDefinition(
   readFileSync(
-    join(import.meta.dirname, '..', '..', '..', 'statemachines', 'failover.asl.json'),
+    join(import.meta.dirname, '..', '..', '..', '..', 'statemachines', 'failover.asl.json'),
     'utf8',
   ),
   {

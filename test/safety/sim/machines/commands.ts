@@ -1,7 +1,7 @@
-import { drain, type DrainOptions } from '../../../../cli/drain/drain.ts';
-import { returnToPreferred } from '../../../../cli/drain/preferred.ts';
-import type { Context } from '../../../../cli/shared/context.ts';
-import type { CommandResult } from '../../../../cli/shared/output.ts';
+import { drain, type DrainOptions } from '../../../../cli/commands/drain/drain.ts';
+import { returnToPreferred } from '../../../../cli/commands/switchover/preferred.ts';
+import type { Context } from '../../../../cli/operations/context.ts';
+import type { CommandResult } from '../../../../cli/io/output.ts';
 import { BatonError } from '../../../../core/errors.ts';
 import { robin } from '../operators.ts';
 import type { World } from '../world.ts';

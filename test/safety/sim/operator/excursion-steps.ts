@@ -1,8 +1,8 @@
-import { adoptTable } from '../../../../cli/adopt-table/adopt-table.ts';
-import { exportState } from '../../../../cli/export-state.ts';
-import { failover } from '../../../../cli/failover/failover.ts';
-import { retire } from '../../../../cli/retire.ts';
-import { undo } from '../../../../cli/undo.ts';
+import { adoptTable } from '../../../../cli/commands/adopt-table/adopt-table.ts';
+import { exportState } from '../../../../cli/commands/export-state/export-state.ts';
+import { failover } from '../../../../cli/operations/move/failover.ts';
+import { retire } from '../../../../cli/commands/retire/retire.ts';
+import { undo } from '../../../../cli/commands/undo/undo.ts';
 import { isEnded } from '../../../../core/safety/lease.ts';
 import { secondCustodian, writeNewFile } from './commands.ts';
 import type { Excursion } from './excursion.ts';

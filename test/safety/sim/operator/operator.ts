@@ -1,4 +1,4 @@
-import type { Context } from '../../../../cli/shared/context.ts';
+import type { Context } from '../../../../cli/operations/context.ts';
 import { BatonError } from '../../../../core/errors.ts';
 import { jo } from '../operators.ts';
 import { applyCommand, commands, type Command, type Invocation, type Target } from './commands.ts';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { submitDecision } from '../../../../cli/approve.ts';
+import { submitDecision } from '../../../../cli/operations/move/decision.ts';
 import { isAnnounced } from '../../../../core/approvals/joined.ts';
 import { isPending } from '../../../../core/approvals/decision.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';

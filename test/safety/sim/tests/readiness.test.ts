@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { withDrainFindings } from '../../../../cli/doctor/check-drains.ts';
-import { checkValidators } from '../../../../cli/doctor/check-nodes.ts';
-import { explainPolicy } from '../../../../cli/explain/policy.ts';
+import { withDrainFindings } from '../../../../cli/operations/checks/check-drains.ts';
+import { checkValidators } from '../../../../cli/operations/checks/check-nodes.ts';
+import { explainPolicy } from '../../../../cli/commands/explain/policy.ts';
 import type { Assessment } from '../../../../core/failover/assess/assess.ts';
 import type { ValidatorId } from '../../../../core/safety/ids.ts';
 import { buildValidatorStatus } from '../../../../core/view/status.ts';

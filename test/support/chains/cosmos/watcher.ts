@@ -3,7 +3,11 @@ import { createChains } from '../../../../chains/index.ts';
 import { registry } from '../../../../chains/registry.ts';
 import type { Notice } from '../../../../core/approvals/notice.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
-import { emptyHealthRecord, listFiring, type HealthRecord } from '../../../../core/health/record.ts';
+import {
+  emptyHealthRecord,
+  listFiring,
+  type HealthRecord,
+} from '../../../../core/health/record.ts';
 import { epochMs, monotonicMs } from '../../../../core/safety/time.ts';
 import { HealthMonitor } from '../../../../functions/watch/health-monitor.ts';
 import { createCosmosChain, type CosmosChain, type CosmosChainOptions } from './chain.ts';

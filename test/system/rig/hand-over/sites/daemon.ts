@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { systemClock } from '../../../../../adapters/os/clock.ts';
 import { root } from '../../../../../adapters/os/installation.ts';
-import { createTickerView } from '../../../../../cli/drill/chain-ticker.ts';
+import { createTickerView } from '../../../../../cli/operations/sandbox/chain-ticker.ts';
 import {
   formatUnit,
   paths,

@@ -1,0 +1,73 @@
+import { getDutyNumbering } from '../../../chains/registry.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { planRaise, type Lane } from '../../../core/safety/arbiter.ts';
+import { attemptId } from '../../../core/safety/ids.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { findLastPossibleDuty, type Watermark } from '../../../core/safety/watermark.ts';
+import { forEachLane } from '../../operations/arbiter-lanes.ts';
+import type { Context } from '../../operations/context.ts';
+
+type RaiseContext = Pick<Context, 'arbiter' | 'chains' | 'clock'>;
+
+const headMs = durationMs(10_000);
+const maxTries = 5;
+
+const raiseLane = async (
+  { arbiter }: RaiseContext,
+  { id }: ValidatorConfig,
+  { lane, floor }: { readonly lane: Lane | undefined; readonly floor: Watermark },
+): Promise<void> => {
+  const attempt = attemptId.parse(`adopt/${id}`);
+  let cause: unknown;
+  for (let tries = 0; tries < maxTries; tries += 1) {
+    const raising = planRaise(await arbiter.read(id, undefined, lane), {
+      startingWatermark: floor,
+      attempt,
+    });
+    if (raising === null) return;
+    const result = await arbiter.raise(raising);
+    if (result.outcome === 'done') return;
+    if (result.outcome === 'unknown') cause = result.cause;
+  }
+  throw new BatonError(
+    'LeaseUnreachable',
+    `the watermark of the arbiter of ${id} could not be raised`,
+    {
+      cause,
+      fix: 'Run the same command again.',
+    },
+  );
+};
+
+/**
+ * Raises a restored arbiter above every duty that was signed through the previous table. Call it
+ * only once no member can sign there any more.
+ * @throws BatonError WatermarkUnknown or LeaseUnreachable.
+ */
+export const raiseArbiter = async (
+  context: RaiseContext,
+  config: ValidatorConfig,
+  reports: readonly (NodeReport | undefined)[],
+): Promise<Watermark> => {
+  const { watermarkMargin: margin, maxLag } = config.policy;
+  const floor = findLastPossibleDuty({
+    duty: getDutyNumbering(config),
+    evidence: {},
+    head: await context.chains.getHead(config, context.clock.timeout(headMs)),
+    margin,
+    nodes: { heights: reports.map((report) => report?.height), maxLag },
+  });
+  if (floor === null) {
+    throw new BatonError(
+      'WatermarkUnknown',
+      `${config.id}: too few vantages show the current head, so Baton cannot tell which duties the restored arbiter has missed`,
+      { field: 'vantages', fix: 'Check the vantage URLs, then run it again.' },
+    );
+  }
+  await forEachLane(config, ({ lane, part }) =>
+    raiseLane(context, config, { lane, floor: part(floor) }),
+  );
+  return floor;
+};

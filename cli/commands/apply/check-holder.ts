@@ -1,0 +1,52 @@
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
+import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
+import { fail, ok, type Diagnosis } from '../../operations/checks/finding.ts';
+import { requireSilence } from '../../operations/admission/silence.ts';
+import type { Context } from '../../operations/context.ts';
+
+/**
+ * Checks that the holder explains the chain's signatures. Otherwise the hand-over would leave the
+ * real signer with its key.
+ */
+
+/** False is no proof of silence. The enrolment waits for that. */
+const showsSignatures = async (context: Context, config: ValidatorConfig): Promise<boolean> => {
+  try {
+    await requireSilence(context, [config]);
+    return false;
+  } catch (error) {
+    if (error instanceof BatonError && error.code === 'HolderSigns') return true;
+    throw error;
+  }
+};
+
+export const checkHolder = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<Diagnosis> => {
+  const { id, holder } = config;
+  const node = config.nodes.find(({ name }) => name === holder);
+  const report = node && (await context.records.readReport(id, node.id));
+  const files = node && (await context.records.readKeyFiles(id, node.id));
+  const state = getKeyState(report, files);
+  if (state === 'own' && report?.synced) return ok(`The key is on ${holder}.`);
+  // Its last signatures may still show.
+  if (state !== 'own' && files?.handOver === 'reversible') return ok(`${holder} has handed over.`);
+  if (!(await showsSignatures(context, config))) return ok('No signature was seen on the chain.');
+  if (state === 'own') {
+    return fail(
+      `The chain shows signatures, but the client on ${holder} is down or not synced. Its guard reports: ${report?.distress ?? 'nothing'}`,
+      `If that client works, correct its address in the guard's file. If it has just stopped, run this again later. Otherwise find the machine that signs.`,
+    );
+  }
+  const command = formatInstallerCommand(
+    { validator: id, unit: files?.unit ?? 'NAME.service' },
+    '--key-file PATH',
+  );
+  return fail(
+    `The chain shows signatures, but the key was not found on ${holder}.`,
+    `If another machine signs, make it the holder or stop it for good. Otherwise name the key on ${holder}: ${command}`,
+  );
+};

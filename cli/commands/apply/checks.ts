@@ -1,0 +1,209 @@
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import { parseConfig } from '../../../chains/cometbft/config.ts';
+import { toAddress } from '../../../chains/cometbft/identity.ts';
+import { readPowerShare } from '../../../chains/cometbft/vantage-rpc.ts';
+import { openEndpoint } from '../../../chains/index.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { listDistinct } from '../../../core/config/vantage.ts';
+import { BatonError } from '../../../core/errors.ts';
+import type { Term } from '../../../core/safety/ids.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { checkPrepared } from '../../operations/checks/check-prepared.ts';
+import {
+  diagnose,
+  fail,
+  ok,
+  type Diagnosis,
+  type Finding,
+} from '../../operations/checks/finding.ts';
+import { checkAdmission, type Admission } from '../../operations/admission/admit.ts';
+import { listOwnKeyNodes } from '../../operations/admission/handed-over.ts';
+import type { Context } from '../../operations/context.ts';
+import { checkHolder } from './check-holder.ts';
+import { checkRecoveryCopy } from './check-recovery.ts';
+
+/** Everything that `apply --wait` can check while the validator still signs. It writes nothing. */
+
+const requestMs = durationMs(10_000);
+
+export interface CheckOptions {
+  readonly copy: string | undefined;
+  readonly identity: string | undefined;
+  readonly reclaim: readonly string[] | undefined;
+}
+
+export interface Readiness {
+  readonly findings: readonly Finding[];
+  /** The chain cannot go on without this validator. */
+  readonly wouldHalt: boolean;
+}
+
+/** A refusal becomes a row of the table, so that the operator sees every problem at once. */
+const attempt = async (check: () => Promise<Diagnosis>): Promise<Diagnosis> => {
+  try {
+    return await check();
+  } catch (error) {
+    if (!(error instanceof BatonError)) throw error;
+    return fail(`${error.message}.`, error.fix);
+  }
+};
+
+/** The same re-encryption and grant as the enrolment, as dry runs, for every node. */
+const checkRelease = async (
+  { keys, clock }: Context,
+  { config, vault }: Required<Pick<Admission, 'config' | 'vault'>>,
+): Promise<Diagnosis> => {
+  for (const { id, principal } of config.nodes) {
+    const request = { validator: config.id, node: id, term: 1 as Term, principal };
+    if (vault) {
+      await keys.checkRelease(
+        { ...request, vault, toleratesLoss: false },
+        clock.timeout(requestMs),
+      );
+    }
+  }
+  return ok('You may re-encrypt the key and grant it to each node (KMS dry run).');
+};
+
+const checkVantages = async (
+  { chains, clock }: Context,
+  config: ValidatorConfig,
+): Promise<Diagnosis> => {
+  const vantages = listDistinct(config.vantages);
+  const results = await Promise.all(
+    vantages.map(async ({ name }) => {
+      const { result } = await chains.probe(config, name, null, clock.timeout(requestMs));
+      return result.head === null ? [`${name}: ${result.sentence}`] : [];
+    }),
+  );
+  const blind = results.flat();
+  if (blind.length === 0) return ok('Every vantage is reachable from this machine.');
+  const isMajority = (vantages.length - blind.length) * 2 > vantages.length;
+  return diagnose(
+    isMajority ? 'warn' : 'fail',
+    `${blind.length} of ${vantages.length} vantages cannot be read from this machine. ${blind.join(' ')}`,
+    'This command needs most of them to confirm that the validator has stopped signing. Run it on a machine that reaches them.',
+  );
+};
+
+/** The validator's share of the voting power, by the vantage that shows the largest; or null. */
+const readShare = async (
+  { chains, clock }: Context,
+  config: ValidatorConfig,
+): Promise<number | null> => {
+  const { publicKey, chainId } = parseConfig(config.chain);
+  const shares = await Promise.all(
+    config.vantages.map((vantage) =>
+      readPowerShare(openEndpoint(chains, { config, vantage }, clock.timeout(requestMs)), {
+        chainId,
+        address: toAddress(publicKey),
+      }).catch(logAndReturn('Reading the voting power', null)),
+    ),
+  );
+  const known = shares.filter((share) => share !== null);
+  return known.length === 0 ? null : Math.max(...known);
+};
+
+const haltingShare = 1 / 3;
+
+const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): Diagnosis => {
+  if (share === null) {
+    const message = 'Not checked: whether the chain would halt without this validator.';
+    return diagnose(
+      'unchecked',
+      message,
+      'If it would, read docs/operations/chain-events.md first.',
+    );
+  }
+  const power = `It has ${(share * 100).toFixed(1)} % of the voting power`;
+  if (share < haltingShare)
+    return ok(`${power}, so the chain continues without it if the other validators sign.`);
+  return diagnose(
+    'warn',
+    `${power}, so the chain halts when it stops, and cannot confirm that it has stopped. After ${Math.round(policy.haltAfterMs / 1_000)} s Baton enrols on your statement alone, and the chain stays halted.`,
+    `To resume it, a requester must then run baton lower-floor ${id}, and an approver baton approve ${id}. That needs DryRun=false: arrange all three first.`,
+  );
+};
+
+/** Doctor only warns of these, because it also serves validators that are protected already. */
+const requiredChecks: readonly string[] = ['fences', 'key-copies'];
+
+const checkNodes = async (context: Context, config: ValidatorConfig): Promise<Finding[]> => {
+  const findings = (await checkPrepared(context, [config])).map((finding): Finding =>
+    finding.state === 'warn' && requiredChecks.includes(finding.check)
+      ? { ...finding, state: 'fail' }
+      : finding,
+  );
+  const row = (check: string, node: string, diagnosis: Diagnosis): Finding => ({
+    check,
+    validator: config.id,
+    node,
+    ...diagnosis,
+  });
+  const unsearched = config.nodes
+    .filter(({ name }) => !findings.some(({ check, node }) => node === name && /^key-/.test(check)))
+    .map(({ name }) => {
+      const message = 'Its guard has not reported a search for copies of the key.';
+      return row('key-search', name, diagnose('unchecked', message, `baton upgrade ${config.id}`));
+    });
+  const reversible = (await listOwnKeyNodes(context, config))
+    .filter(({ state }) => state === 'reversible')
+    .map(({ node: { name } }) => {
+      const next = `Make it the holder, or move the kept key off ${name}.`;
+      return row(
+        'hand-over',
+        name,
+        fail(
+          'This node is not the holder, but has kept a copy of the key that it could sign with again.',
+          next,
+        ),
+      );
+    });
+  return [...findings, ...unsearched, ...reversible];
+};
+
+const checkKey = async (
+  context: Context,
+  config: ValidatorConfig,
+  { copy, identity, reclaim }: CheckOptions,
+): Promise<[string, Diagnosis][]> => {
+  const admissions: Admission[] = [];
+  const admission = await attempt(async () => {
+    admissions.push(...(await checkAdmission(context, [{ config, purpose: 'enrol' }], reclaim)));
+    return ok('The key matches the configuration and the network, and no other validator has it.');
+  });
+  const vault = admissions[0]?.vault;
+  if (!vault) return [['admission', admission]];
+  return [
+    ['admission', admission],
+    ['release', await attempt(() => checkRelease(context, { config, vault }))],
+    ['recovery', await attempt(() => checkRecoveryCopy({ config, vault }, copy, identity))],
+  ];
+};
+
+export const checkReadiness = async (
+  context: Context,
+  config: ValidatorConfig,
+  options: CheckOptions,
+): Promise<Readiness> => {
+  const [key, nodes, vantages, share] = await Promise.all([
+    checkKey(context, config, options),
+    checkNodes(context, config),
+    checkVantages(context, config),
+    config.chain.kind === 'cometbft' ? readShare(context, config) : null,
+  ]);
+  const diagnoses: [string, Diagnosis][] = [
+    ...key,
+    ['vantages-here', vantages],
+    ['signer', await attempt(() => checkHolder(context, config))],
+  ];
+  // Ethereum produces blocks however many validators are missing.
+  if (config.chain.kind !== 'ethereum') diagnoses.push(['halt', describeShare(config, share)]);
+  const own = diagnoses.map(([check, diagnosis]): Finding => ({
+    check,
+    validator: config.id,
+    node: null,
+    ...diagnosis,
+  }));
+  return { findings: [...own, ...nodes], wouldHalt: share !== null && share >= haltingShare };
+};

@@ -1,0 +1,248 @@
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { falseAttestationWarning } from '../../../core/watch/still-signing.ts';
+import { formatDowntime } from '../../../core/view/downtime.ts';
+import { checkProfiles } from '../../operations/checks/check-profiles.ts';
+import { findWorstState, type Finding } from '../../operations/checks/finding.ts';
+import { diffFile } from '../../operations/plan/changes.ts';
+import { isPrepared } from '../../operations/plan/monitored-changes.ts';
+import { listOwnKeyNodes } from '../../operations/admission/handed-over.ts';
+import type { Context } from '../../operations/context.ts';
+import { exitCodes } from '../../io/exit-codes.ts';
+import type { CommandResult } from '../../io/output.ts';
+import { apply, type ApplyOptions, type Silence } from '../../operations/apply/apply.ts';
+import { findRecoveryCopy, type RecoveryOptions } from './check-recovery.ts';
+import { checkReadiness } from './checks.ts';
+import { getSignatureMinutes, HandOverWait, maxSilenceMinutes, type Unfinished } from './wait.ts';
+
+/**
+ * `baton apply --wait`: takes one validator from its own key to Baton.
+ *
+ *     check ──▶ statement, confirmations ──▶ the node's command ──▶ silence ──▶ enrol ──▶ signature
+ *
+ * It remembers nothing. A second run reads from the nodes and the lease how far the first one got.
+ */
+
+export interface ProtectOptions extends ApplyOptions, RecoveryOptions {
+  readonly wait?: boolean;
+  readonly withoutRecovery?: boolean;
+}
+
+type Result = CommandResult<'apply'>;
+
+/** @returns the validator to enrol, or else those that an earlier run may have enrolled. */
+const chooseValidators = async (
+  context: Context,
+  file: string,
+): Promise<{ enrolling: ValidatorConfig | undefined; enrolled: ValidatorConfig[] }> => {
+  const { changes, monitored } = await diffFile(context, file, {});
+  const [enrolling, ...others] = changes.filter(({ kind }) => kind === 'enrol');
+  if (enrolling && others.length > 0) {
+    const names = [enrolling, ...others].map(({ config }) => config.id).join(', ');
+    throw new BatonError(
+      'InputInvalid',
+      `--wait hands over one validator, but ${file} enrols ${names}`,
+      {
+        field: '--wait',
+        fix: 'Apply a copy of the file that lists only one of them. The stack keeps the others.',
+      },
+    );
+  }
+  if (enrolling) return { enrolling: enrolling.config, enrolled: [] };
+  const enrolled: ValidatorConfig[] = [];
+  for (const { config } of changes) {
+    const lease = await context.lease.read(config.id);
+    if (lease?.term === 1 && lease.phase === 'HELD') enrolled.push(config);
+  }
+  const unsealed = monitored.find(isPrepared)?.validator;
+  if (enrolled.length === 0 && unsealed !== undefined) {
+    throw new BatonError('KeyMissing', `${unsealed}: no key is sealed`, {
+      fix: `baton seal ${unsealed} --key-file FILE --recovery age1…, then run this again`,
+    });
+  }
+  return { enrolling: undefined, enrolled };
+};
+
+/** What needs attention comes last, next to the prompt. */
+const rowOrder: readonly Finding['state'][] = ['ok', 'unchecked', 'warn', 'unknown', 'fail'];
+
+const formatTable = (findings: readonly Finding[]): string[] => {
+  const getSubject = ({ check, node }: Finding): string => `${check} ${node ?? ''}`;
+  const width = Math.max(...findings.map((finding) => getSubject(finding).length));
+  return rowOrder.flatMap((state) =>
+    findings
+      .filter((finding) => finding.state === state)
+      .flatMap((finding) => [
+        `${state.padEnd(9)}  ${getSubject(finding).padEnd(width)}  ${finding.sentence}`,
+        ...(finding.next === null ? [] : [`           next: ${finding.next}`]),
+      ]),
+  );
+};
+
+/** `--yes` does not cover this, because nothing can undo the loss of a key. */
+const confirmNoRecovery = async (
+  context: Context,
+  { id }: ValidatorConfig,
+  { withoutRecovery }: ProtectOptions,
+): Promise<void> => {
+  const question = `Without a recovery copy, you lose the key if you lose the stack. Type ${id} to continue without one:`;
+  if (withoutRecovery || (await context.confirm(question, id))) return;
+  throw new BatonError('ApprovalInvalid', `${id} has no recovery copy; nothing was changed`, {
+    reason: 'NotConfirmed',
+    fix: 'Name it with --recovery-copy FILE. If you keep the key offline in another way, add --without-recovery.',
+  });
+};
+
+const announce = async (context: Context, config: ValidatorConfig): Promise<void> => {
+  const { output } = context;
+  const pending = await listOwnKeyNodes(context, config);
+  for (const { node, command } of pending) {
+    output.progress(
+      `Everything is ready. Now run this command on ${node.name}. It stops the validator:`,
+    );
+    output.progress(`    ${command}`);
+  }
+  if (pending.length === 0) {
+    output.progress(
+      `No node of ${config.id} has its own key. If it still signs anywhere else, stop it there now, and move its key to offline storage.`,
+    );
+  }
+  output.progress(
+    `Waiting up to ${maxSilenceMinutes} minutes for ${config.id} to stop signing. Ctrl-C is safe.`,
+  );
+};
+
+const describeEnd = (end: Unfinished, minutes: number): string =>
+  end === 'timeout' ? `the wait ended after ${minutes} minutes` : 'the wait was interrupted';
+
+const notEnrolled = async (
+  context: Context,
+  config: ValidatorConfig,
+  end: Unfinished,
+): Promise<BatonError> => {
+  const [pending] = await listOwnKeyNodes(context, config);
+  const state = pending
+    ? `The hand-over is pending: ${pending.message}`
+    : 'If its old signer has stopped, the validator is down';
+  const wayBack = pending
+    ? ''
+    : ` To go back instead, run install.sh --hand-back on ${config.holder}.`;
+  return new BatonError(
+    'SetupFailed',
+    `${config.id} is not enrolled: ${describeEnd(end, maxSilenceMinutes)}. ${state}`,
+    { fix: `Run the same command again to continue.${wayBack}` },
+  );
+};
+
+/** The only place that advises deleting a key, because only this command opens the recovery copy. */
+const adviseOnCopies = ({ json }: Result): string =>
+  json.checks?.some(({ check, state }) => check === 'recovery' && state === 'ok')
+    ? '  The recovery copy is verified. Store it and its identity offline, then delete the plain copies of this key.'
+    : '  This run verified no recovery copy, so keep your copies of the key, in offline storage.';
+
+const waitForSignature = async (
+  { output }: Context,
+  { config, wait }: { readonly config: ValidatorConfig; readonly wait: HandOverWait },
+  result: Result,
+): Promise<Result> => {
+  const { id } = config;
+  output.progress(`Waiting for the first signature of ${id} through Baton.`);
+  const signed = await wait.forSignature();
+  if (typeof signed === 'string') {
+    const lines = [
+      `${id} is enrolled, but the chain shows no signature yet: ${describeEnd(signed, getSignatureMinutes(config))}.`,
+      `  next: baton status ${id}   (or the same command, which waits again)`,
+    ];
+    return { ...result, lines: [...result.lines, ...lines], exitCode: exitCodes.notReached };
+  }
+  const { downMs } = signed;
+  const down = downMs === null ? '' : ` ${formatDowntime(downMs)}`;
+  const lines = [
+    `${id} signs through Baton.${down}`,
+    adviseOnCopies(result),
+    `  next: baton doctor ${id}`,
+  ];
+  return {
+    ...result,
+    lines: [...result.lines, ...lines],
+    json: { ...result.json, ...(downMs !== null && { downMs }) },
+  };
+};
+
+const enrolAndWait = async (
+  context: Context,
+  { file, config }: { readonly file: string; readonly config: ValidatorConfig },
+  options: ProtectOptions,
+): Promise<Result> => {
+  const { output } = context;
+  const { id } = config;
+  output.progress(`Checking ${id}. Nothing stops yet.`);
+  const copy = findRecoveryCopy(file, config, options);
+  const profiles = await checkProfiles(context);
+  const { findings, wouldHalt } = await checkReadiness(context, config, {
+    copy,
+    identity: options.identity,
+    reclaim: options.reclaim?.split(','),
+  });
+  const checks: Finding[] = [...profiles, ...findings];
+  for (const line of formatTable(checks)) output.progress(line);
+  if (findWorstState(checks) !== 'ok') {
+    return {
+      lines: [
+        `${id} is not ready for the hand-over; nothing was changed. Fix each row marked fail or unknown, and run this command again.`,
+      ],
+      json: { changes: [{ validator: id, kind: 'enrol' }], applied: false, checks },
+      exitCode: exitCodes.notFit,
+    };
+  }
+  if (copy === undefined && config.kmsKey === undefined) {
+    await confirmNoRecovery(context, config, options);
+  }
+  if (config.chain.kind === 'ethereum') {
+    output.progress(
+      `! ${id}: its keys must be silent for two epochs, and then pass their starting watermark. Expect about 25 minutes without attestations.`,
+    );
+  }
+  const confirmStatement = async (): Promise<boolean> =>
+    options.yes === true ||
+    context.confirm(`${falseAttestationWarning}\nEnrol on your statement alone?`);
+  const wait = new HandOverWait(context, config);
+  const waitForSilence = async (): Promise<Silence> => {
+    if (wouldHalt && !(await confirmStatement())) return 'declined';
+    await announce(context, config);
+    const silence = await wait.forSilence();
+    if (silence === 'confirmed') return silence;
+    if (silence !== 'unconfirmed') throw await notEnrolled(context, config, silence);
+    return wouldHalt || (await confirmStatement()) ? 'attested' : 'declined';
+  };
+  const applied = await apply(context, file, options, { validator: id, waitForSilence });
+  const result = { ...applied, json: { ...applied.json, checks } };
+  // With custody gate, nothing signs before `baton gate add`.
+  if (!applied.json.applied || config.custody === 'gate') return result;
+  if (!wouldHalt) return waitForSignature(context, { config, wait }, result);
+  const next = `  The chain stays halted until: baton lower-floor ${id} --reason "hand-over", then baton approve ${id}`;
+  return { ...result, lines: [...result.lines, next], exitCode: exitCodes.handedOver };
+};
+
+export const applyAndWait = async (
+  context: Context,
+  file: string,
+  options: ProtectOptions,
+): Promise<Result> => {
+  const invalid = (message: string, fix: string): BatonError =>
+    new BatonError('InputInvalid', message, { field: '--wait', fix });
+  if (!options.wait) {
+    throw invalid('--identity, --recovery-copy and --without-recovery need --wait', 'Add --wait.');
+  }
+  if (options.prepare)
+    throw invalid('--wait enrols, and --prepare does not', 'Use only one of the two options.');
+  const { enrolling, enrolled } = await chooseValidators(context, file);
+  if (enrolling) return enrolAndWait(context, { file, config: enrolling }, options);
+  let result = await apply(context, file, options);
+  for (const config of enrolled) {
+    if (result.exitCode !== undefined) break;
+    const wait = new HandOverWait(context, config);
+    result = await waitForSignature(context, { config, wait }, result);
+  }
+  return result;
+};

@@ -1,0 +1,335 @@
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import { getChain } from '../../../chains/registry.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { assessRequest, type Assessment } from '../../../core/failover/assess/assess.ts';
+import type { AssessInput } from '../../../core/failover/assess/assess-input.ts';
+import { failoverName } from '../../../core/failover/execution-names.ts';
+import { getActivePause, type Pause } from '../../../core/failover/limits/pause.ts';
+import type { Precondition } from '../../../core/failover/assess/check-result.ts';
+import { listCountedFailovers } from '../../../core/failover/assess/preconditions.ts';
+import { estimateHead, getReadiness, moveKinds } from '../../../core/failover/readiness/standby.ts';
+import type { Term } from '../../../core/safety/ids.ts';
+import { acceptsEvidence } from '../../../core/safety/proofs.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { homeVantage } from '../../../core/watch/shard.ts';
+import type { VerdictState } from '../../../core/watch/verdict.ts';
+import { readFreeze } from '../../../functions/queries/breaker.ts';
+import { readPlacement } from '../../../functions/queries/placement.ts';
+import { findQuarantined } from '../../../functions/queries/quarantine.ts';
+import {
+  readReports,
+  idleReportTimeoutMs,
+  waitForNewReports,
+} from '../../../functions/queries/reports.ts';
+import { inspectTableIdentity } from '../../../functions/queries/table-identity.ts';
+import { readVerdict } from '../../../functions/queries/reading.ts';
+import { isClaimActive, requireConfig } from '../../../functions/queries/validator.ts';
+import { nodeLabel, parseValidator, type Context } from '../../operations/context.ts';
+import type { CommandResult } from '../../io/output.ts';
+import { explain } from './explain.ts';
+import { formatPrecondition, verdictLabels } from './preconditions.ts';
+
+const readMs = durationMs(idleReportTimeoutMs + 10_000);
+
+export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
+
+/**
+ * Reads what Assess would read, except the chain: often only the functions can reach the vantages.
+ */
+export const readAssessState = async (
+  context: Context,
+  { config, hash }: { config: ValidatorConfig; hash: string },
+): Promise<{ state: AssessState & { readonly paused: Pause | null }; verdict: VerdictState }> => {
+  const { records, clock } = context;
+  const signal = clock.timeout(readMs);
+  const nodes = config.nodes.map(({ id }) => id);
+  const before = await readReports(context, config.id, nodes, signal);
+  const [frozen, lease, pause, history, attempts, verdict, outage, observed] = await Promise.all([
+    readFreeze(context, signal),
+    context.lease.read(config.id, signal),
+    records.readPause(config.id, signal),
+    records.readHistory(config.id, signal),
+    records.journal.readAttempts(config.id, signal),
+    readVerdict(context, config.id, signal),
+    records.journal
+      .readOutage(config.id, homeVantage, signal)
+      .catch(logAndReturn('Reading the outage', undefined)),
+    waitForNewReports(
+      context,
+      { validator: config.id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
+      signal,
+    ),
+  ]);
+  return {
+    verdict,
+    state: {
+      config,
+      configHash: hash,
+      lease,
+      reports: observed.reports,
+      silent: observed.silent,
+      quarantined: await findQuarantined(context, config.id, nodes, signal),
+      ...(await readPlacement(context, config, lease, signal)),
+      head: estimateHead({ config, lease, reports: before, silent: observed.silent }, outage),
+      obstacle: null,
+      window: null,
+      paused: getActivePause(pause, clock.epochMs()) ?? null,
+      frozen,
+      history,
+      attempts,
+      here:
+        lease && config.custody === 'release'
+          ? await inspectTableIdentity(
+              context,
+              { config, lease, relinquishes: acceptsEvidence(config.policy, 'relinquished') },
+              signal,
+            )
+          : null,
+      nowMs: clock.epochMs(),
+      claimRunning:
+        lease !== undefined &&
+        lease.phase !== 'HELD' &&
+        (await isClaimActive(context, lease, signal)),
+      dryRun: false,
+      approvalAlways: false,
+    },
+  };
+};
+
+export const loadAssessState = async (
+  context: Context,
+  name: string,
+): ReturnType<typeof readAssessState> =>
+  readAssessState(context, await requireConfig(context, parseValidator(name)));
+
+export const scenarios = [
+  {
+    when: 'the watch finds it failing',
+    kind: 'failover',
+    cause: { kind: 'verdict', by: 'watch', reason: '' },
+  },
+  {
+    when: 'a person asks for a failover',
+    kind: 'failover',
+    cause: { kind: 'operator', by: 'you', reason: '' },
+  },
+  {
+    when: 'a person asks for a switchover',
+    kind: 'switchover',
+    cause: { kind: 'operator', by: 'you', reason: '' },
+  },
+] as const;
+
+/** Runs the same decision function as the Assess state. */
+export const assessScenario = (
+  state: AssessState,
+  { kind, cause }: (typeof scenarios)[number],
+): Assessment => {
+  const term = state.lease?.term ?? (1 as Term);
+  const execution = failoverName({ validator: state.config.id, term, episode: 'supposed' });
+  // A switchover is requested while the validator is healthy.
+  const verdict: VerdictState = kind === 'switchover' ? 'healthy' : 'failing';
+  return assessRequest({ ...state, verdict, request: { execution, kind, cause } });
+};
+
+const describeOutcome = (state: AssessState, scenario: (typeof scenarios)[number]) => {
+  const { when } = scenario;
+  const assessment = assessScenario(state, scenario);
+  return assessment.decision === 'proceed'
+    ? {
+        when,
+        decision: assessment.decision,
+        code: null,
+        sentence: assessment.sentence,
+        next: null,
+        asksPeople: assessment.approvalRequired,
+      }
+    : {
+        when,
+        decision: assessment.decision,
+        code: assessment.code,
+        sentence: assessment.sentence,
+        next: assessment.next,
+        asksPeople: false,
+      };
+};
+
+const formatPolicy = ({ policy, timing }: ValidatorConfig): string[] => {
+  const { lapsed, attested, slack } = policy.assumptions;
+  return [
+    `  mode ${policy.mode}; ${policy.quorum} of ${policy.approvers.join(', ') || 'nobody'} must approve within ${policy.approvalMs / 1_000} s`,
+    `  evidence that is accepted: ${policy.evidence.join(', ')}`,
+    ...(lapsed === undefined ? [] : [`    lapsed assumes: ${lapsed}`]),
+    ...(attested === undefined ? [] : [`    attested assumes: ${attested}`]),
+    ...(slack === undefined ? [] : [`    attested in Slack assumes: ${slack}`]),
+    `  at most ${policy.maxPerDay} automatic failovers a day, ${timing.coolDownMs / 1_000} s apart`,
+  ];
+};
+
+const describeRisk = (config: ValidatorConfig) => {
+  const { kind, risk, guardSigns } = getChain(config);
+  const { downtime, equivocation, sources } = risk;
+  return { chain: kind, downtime, equivocation, sources, guardSigns: guardSigns(config.chain) };
+};
+
+const formatRisk = ({
+  chain,
+  downtime,
+  equivocation,
+  sources,
+  guardSigns,
+}: ReturnType<typeof describeRisk>): string[] => [
+  `  at stake on ${chain}, when it does not sign: ${downtime}`,
+  `    when it signs twice: ${equivocation}`,
+  ...(sources.length === 0 ? [] : [`    sources: ${sources.join(' and ')}`]),
+  guardSigns
+    ? '  the guard is the signer: an expired lease (lapsed) can be accepted as proof that it has stopped'
+    : '  the client signs, and the guard stops it: an expired lease (lapsed) never proves that it has stopped',
+];
+
+const describeNodes = (state: AssessState) =>
+  state.config.nodes.map(({ id, name }) => ({
+    name,
+    id,
+    holder: id === state.lease?.holder,
+    notReady: getReadiness(state, id, moveKinds.manual).reason,
+  }));
+
+/**
+ * `baton explain policy`: shows a validator's policy, its current state, and what Assess would
+ * decide now. Changes nothing.
+ */
+export const explainPolicy = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<'explain'>> => {
+  const { state, verdict } = await loadAssessState(context, name);
+  const { config, lease, paused, history, nowMs } = state;
+  const risk = describeRisk(config);
+  const nodes = describeNodes(state);
+  const outcomes = scenarios.map((scenario) => describeOutcome(state, scenario));
+  const recent = listCountedFailovers(history, nowMs).length;
+  return {
+    lines: [
+      `${config.id}`,
+      ...formatRisk(risk),
+      ...formatPolicy(config),
+      `  lease: ${lease ? `term ${lease.term} is ${lease.phase}, ${nodeLabel(config, lease.holder)} is the holder` : 'none'}`,
+      `  pause: ${paused ? `by ${paused.by}: ${paused.reason}` : 'none'}; verdict of the watch: ${verdict}; failovers within a day: ${recent}`,
+      ...nodes.map(({ name: node, notReady, holder }) => {
+        const readiness = notReady === null ? 'ready' : `not ready, ${notReady}`;
+        const role = holder ? ' (the holder)' : '';
+        return `  ${node}: ${readiness}${role}`;
+      }),
+      ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => {
+        const continuation = asksPeople ? 'it needs approval' : 'it proceeds automatically';
+        return [
+          `If ${when}: ${code ?? continuation}. ${sentence}`,
+          ...(next === null ? [] : [`  next: ${next}`]),
+        ];
+      }),
+      'This does not check the chain, or the stack’s DryRun and ApprovalRequired.',
+    ],
+    json: {
+      validator: config.id,
+      risk,
+      policy: config.policy,
+      lease: lease
+        ? { term: lease.term, phase: lease.phase, holder: lease.holder, claim: lease.claim }
+        : null,
+      paused,
+      verdict,
+      failoversWithinADay: recent,
+      nodes,
+      outcomes,
+    },
+  };
+};
+
+/**
+ * `baton explain gates`: shows every precondition of Assess for each kind of request. Changes
+ * nothing.
+ */
+const explainPreconditions = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<'explain'>> => {
+  const { state, verdict } = await loadAssessState(context, name);
+  const assessments = scenarios.map((scenario) => assessScenario(state, scenario));
+  // Only a switchover is refused by a drain in progress, and then skips that node's other checks.
+  // `required` explains why a precondition was waived.
+  const getKey = ({ gate, node }: Precondition): string => `${gate} ${node}`;
+  const byKey = Map.groupBy(
+    assessments.flatMap(({ gates: all }) => all),
+    getKey,
+  );
+  const gates = [...byKey.values()]
+    .flatMap((same) => same.slice(0, 1))
+    .map((precondition) => ({
+      gate: precondition.gate,
+      node: precondition.node,
+      seen: precondition.seen,
+      required: precondition.required,
+      verdicts: assessments.map(
+        ({ gates: all }) =>
+          all.find((other) => getKey(other) === getKey(precondition))?.verdict ?? 'waived',
+      ),
+    }));
+  return {
+    lines: [
+      `${state.config.id}: what Assess would see now, and what each kind of request requires`,
+      `  ${'watch'.padEnd(8)}${'failover'.padEnd(10)}${'switchover'.padEnd(12)}gate`,
+      ...gates.map(({ verdicts, ...precondition }) => {
+        const [watch = 'open', failover = 'open', switchover = 'open'] = verdicts.map(
+          (result) => verdictLabels[result],
+        );
+        return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${formatPrecondition(precondition, state)}`;
+      }),
+      `For a failover, the verdict is assumed to be failing; Watch now reports ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
+    ],
+    json: {
+      validator: state.config.id,
+      verdict,
+      requests: scenarios.map(({ when, kind }, index) => {
+        const assessment = assessments[index];
+        return {
+          when,
+          kind,
+          decision: assessment?.decision ?? 'refused',
+          code: assessment?.decision === 'refused' ? assessment.code : null,
+        };
+      }),
+      gates,
+    },
+  };
+};
+
+const subcommands: Readonly<Record<string, typeof explainPolicy | undefined>> = {
+  policy: explainPolicy,
+  gates: explainPreconditions,
+};
+
+/**
+ * Dispatches `explain EXECUTION`, `explain policy VALIDATOR` and `explain gates VALIDATOR`. No
+ * execution can be named `policy` or `gates`.
+ */
+export const runExplain = (
+  context: Context,
+  name: string,
+  validator: string | undefined,
+): Promise<CommandResult<'explain'>> => {
+  const subcommand = subcommands[name];
+  if (!subcommand && validator === undefined) return explain(context, name);
+  if (subcommand && validator !== undefined) return subcommand(context, validator);
+  throw new BatonError(
+    'InputInvalid',
+    subcommand
+      ? `explain ${name} needs a validator`
+      : `explain takes one execution, not ${validator?.slice(0, 80)} too`,
+    {
+      field: 'VALIDATOR',
+      fix: 'Type `baton explain EXECUTION`, `baton explain policy VALIDATOR` or `baton explain gates VALIDATOR`.',
+    },
+  );
+};

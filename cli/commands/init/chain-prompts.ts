@@ -1,0 +1,69 @@
+import { z } from 'zod';
+import { registry } from '../../../chains/registry.ts';
+import type { ChainConfig } from '../../../core/config/config.ts';
+import { findNetwork, getIdField, listNetworks } from './networks.ts';
+import { prompt, splitList, type Terminal } from '../../io/prompt.ts';
+
+/** Asks for `chain` when no endpoint can be queried. */
+
+const parsers: Readonly<Record<string, (text: string) => unknown>> = {
+  array: splitList,
+  number: Number,
+};
+
+export const promptEthereumMode = (terminal: Terminal, fallback = 'signer'): Promise<string> =>
+  prompt(terminal, {
+    field: 'chain.mode',
+    help: [
+      'signer: your validator client uses Baton as its remote signer (Web3Signer API), and never holds the keys.',
+      'keymanager: Baton imports the keys into the client and deletes them again. A crash then costs two epochs.',
+    ].join('\n'),
+    text: 'Mode, signer or keymanager',
+    schema: z.enum(['signer', 'keymanager']),
+    fallback,
+    read: (line) => line.toLowerCase(),
+  });
+
+/** A kind comes first, because `polkadot` also stands for other chains with BABE. */
+const promptNetwork = async (terminal: Terminal): Promise<ChainConfig> => {
+  const kinds = Object.keys(registry);
+  const find = (text: string): ChainConfig | undefined =>
+    kinds.includes(text) ? { kind: text } : findNetwork(text)?.chain;
+  const expected = `a network, such as mainnet (Ethereum), hoodi, gnosis, cosmoshub, osmosis, mainnet-beta or kusama, or a kind of chain: ${kinds.join(', ')} (any daemon)`;
+  const answer = await prompt(terminal, {
+    field: 'network',
+    help: `Name ${expected}.`,
+    text: 'Network or kind of chain',
+    schema: z.string().refine((text) => find(text) !== undefined, `expected ${expected}`),
+    read: (line) => line.toLowerCase(),
+  });
+  return { kind: answer, ...find(answer) };
+};
+
+/** Prompts for every field that has no default and does not follow from the network. */
+export const promptChain = async (terminal: Terminal): Promise<ChainConfig> => {
+  const given = await promptNetwork(terminal);
+  const { kind } = given;
+  const rules = registry[kind];
+  const named = listNetworks(kind);
+  const idField = named[0] && getIdField(named[0]);
+  for (const [field, schema] of Object.entries<z.ZodType>(rules?.config.shape ?? {})) {
+    if (field in given || schema.safeParse(undefined).success) continue;
+    if (kind === 'ethereum' && field === 'mode') {
+      given[field] = await promptEthereumMode(terminal);
+      continue;
+    }
+    const parse = parsers[schema.type] ?? String;
+    const normalize = rules?.pasted?.[field] ?? ((value: unknown) => value);
+    const isId = field === idField;
+    given[field] = await prompt(terminal, {
+      field: `chain.${field}`,
+      help: isId ? `These names work too: ${named.map(({ name }) => name).join(', ')}.` : undefined,
+      text: schema.description ?? field,
+      schema,
+      read: (line) => (isId && findNetwork(line, kind)?.chain[field]) || normalize(parse(line)),
+    });
+    if (isId) Object.assign(given, named.find(({ chain }) => chain[field] === given[field])?.chain);
+  }
+  return given;
+};

@@ -1,0 +1,343 @@
+import { toRpcUrl } from '../../../chains/cometbft/node-home.ts';
+import { z } from 'zod';
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import { node as ethereum } from '../../../chains/ethereum/config.ts';
+import { node as near } from '../../../chains/near/config.ts';
+import { node as polkadot } from '../../../chains/polkadot/config.ts';
+import { createRpc } from '../../../chains/rpc.ts';
+import { node as solana } from '../../../chains/solana/config.ts';
+import { node as systemd } from '../../../chains/systemd/config.ts';
+import { isRecord } from '../../../core/config/chain-rules.ts';
+import type { ChainConfig, Vantage } from '../../../core/config/config.ts';
+import { listVantageWarnings, toBaseUrl } from '../../../core/config/vantage.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import {
+  companions,
+  feeRecipients,
+  socket,
+  unitAnswer,
+  type InstallAnswers,
+} from '../../operations/draft/answers.ts';
+import {
+  proposeSocket,
+  proposeUnit,
+  type GuardSettings,
+} from '../../operations/draft/guard-settings.ts';
+import type { LookupDeps } from '../../operations/discovery/lookup.ts';
+import { findLocalRpc } from './node-rpc.ts';
+import { prompt, splitList, type Question, type Terminal } from '../../io/prompt.ts';
+
+/** Asks what the guards must know about the software on the nodes. */
+
+export interface GuardSubject {
+  readonly chain: ChainConfig;
+  readonly vantages: readonly Vantage[];
+  readonly names: readonly string[];
+  /** The file of a node that the validator has already. Its values are the defaults. */
+  readonly sibling?:
+    | { readonly unit?: unknown; readonly chain?: unknown; readonly companions?: unknown }
+    | undefined;
+}
+
+interface Session extends GuardSubject {
+  readonly terminal: Terminal;
+  readonly deps: LookupDeps;
+  readonly unit: string;
+  /** Prompts for a field of `chain` in the guard's file. */
+  readonly ask: <S extends z.ZodType>(question: Question<S>) => Promise<z.input<S>>;
+}
+
+type ChainAnswers = Omit<InstallAnswers, 'unit'>;
+
+const splitWords = (line: string): string[] => line.split(/\s+/).filter((word) => word !== '');
+
+/** Ignores a value that still holds a placeholder. */
+const toFallback = (value: unknown): string | undefined => {
+  const text = Array.isArray(value) ? value.join(' ') : value;
+  const isUsable = typeof text === 'string' && !/^$|(?<![^/.:])[A-Z_]{4,}\b/.test(text);
+  return isUsable ? text.replace(/^unix:\/\//, '') : undefined;
+};
+
+const readPath = (value: unknown, path: string): unknown =>
+  path.split('.').reduce((part, key) => (isRecord(part) ? part[key] : undefined), value);
+
+const askEachNode = async (
+  { names }: Session,
+  ask: (name: string) => Promise<GuardSettings>,
+): Promise<Record<string, GuardSettings>> => {
+  const guards: Record<string, GuardSettings> = {};
+  for (const name of names) guards[name] = await ask(name);
+  return guards;
+};
+
+const askCometbftRpc = ({ ask, unit }: Session): Promise<string> => {
+  const local = findLocalRpc(unit);
+  return ask({
+    field: 'rpc',
+    help: local
+      ? `According to ${local.file}, this machine’s node has its RPC at ${local.url}.`
+      : 'The node’s RPC address is laddr under [rpc] in its config.toml.',
+    text: 'Port or URL of each node’s own RPC',
+    schema: z.url({
+      protocol: /^http$/,
+      error: 'expected a port, or a URL that begins with http://',
+    }),
+    fallback: local?.url ?? 'http://127.0.0.1:26657',
+    read: toRpcUrl,
+  });
+};
+
+const askCometbft = async (session: Session): Promise<ChainAnswers> => ({
+  socket: await session.ask({
+    field: 'socket',
+    help: 'After the hand-over, the node requests signatures from Baton’s guard on this socket (priv_validator_laddr). Baton creates the socket’s folder if it is directly under /run.',
+    text: 'Path of the signer socket',
+    schema: socket,
+    fallback: proposeSocket(session.unit),
+    read: (line) => line.replace(/^unix:\/\//, ''),
+  }),
+  guard: { rpc: await askCometbftRpc(session) },
+});
+
+const askKeymanager = async ({ ask }: Session): Promise<GuardSettings> => {
+  const fields = ethereum.shape.keymanager.unwrap().shape;
+  return {
+    url: await ask({
+      field: 'keymanager.url',
+      text: 'Keymanager API of the validator client (Prysm uses port 7500)',
+      schema: fields.url,
+      fallback: 'http://127.0.0.1:5062',
+    }),
+    tokenFile: await ask({
+      field: 'keymanager.tokenFile',
+      text: 'File with that API’s token, or none',
+      schema: fields.tokenFile,
+      read: (line) => (line === 'none' ? null : line),
+    }),
+    keystoreDirs: await ask({
+      field: 'keymanager.keystoreDirs',
+      help: 'Baton wipes these folders if the client does not confirm a deletion, so they must hold nothing else.',
+      text: 'Folders of the client’s imported keystores and passwords',
+      schema: fields.keystoreDirs,
+      read: splitList,
+    }),
+  };
+};
+
+const askEthereum = async (session: Session): Promise<ChainAnswers> => {
+  const { ask, chain } = session;
+  const isSigner = chain['mode'] === 'signer';
+  const beacon = await ask({
+    field: 'beacon',
+    text: 'Beacon API on each node (Prysm uses port 3500)',
+    schema: ethereum.shape.beacon,
+    fallback: 'http://127.0.0.1:5052',
+  });
+  const recipients = await ask({
+    field: isSigner ? 'feeRecipients' : 'keymanager.proposers.default.feeRecipient',
+    help: isSigner
+      ? 'Baton signs MEV-Boost registrations only for these addresses. Type any to allow every address that the client requests.'
+      : 'Baton sets this address after each import. Type any to keep the client’s own default.',
+    text: isSigner ? 'Fee recipients, or any' : 'Fee recipient, or any',
+    schema: (isSigner ? feeRecipients : feeRecipients.max(1, 'expected one address')).optional(),
+    read: (line) => (line.toLowerCase() === 'any' ? undefined : splitList(line)),
+  });
+  return {
+    feeRecipients: recipients,
+    guard: { beacon, ...(!isSigner && { keymanager: await askKeymanager(session) }) },
+  };
+};
+
+const askSolana = async (session: Session): Promise<ChainAnswers> => {
+  const { ask, terminal, chain } = session;
+  const fields = solana.shape;
+  const client = await ask({
+    field: 'client',
+    text: 'Client, agave (also for Jito) or firedancer',
+    schema: fields.client,
+    fallback: 'agave',
+  });
+  const guard = {
+    client,
+    command: await ask({
+      field: 'command',
+      text: 'Path of the client’s binary',
+      schema: fields.command,
+      fallback: `/usr/local/bin/${client === 'agave' ? 'agave-validator' : 'fdctl'}`,
+      read: splitWords,
+    }),
+    ...(client === 'firedancer' && {
+      configFile: await ask({
+        field: 'configFile',
+        text: 'Firedancer’s configuration file',
+        schema: fields.configFile.unwrap(),
+      }),
+    }),
+    ledger: await ask({
+      field: 'ledger',
+      text: 'Ledger folder',
+      schema: fields.ledger,
+      fallback: '/mnt/ledger',
+    }),
+    spareKeypair: await ask({
+      field: 'spareKeypair',
+      help: 'Each node needs an unstaked identity of its own, under which it runs as a standby.',
+      text: 'Keypair file of that identity',
+      schema: fields.spareKeypair,
+      fallback: '/home/sol/spare-identity.json',
+    }),
+  };
+  const guards = await askEachNode(session, async (name) => ({
+    spareIdentity: await prompt(terminal, {
+      field: 'spareIdentity',
+      text: `Public key of that identity on ${name}`,
+      schema: fields.spareIdentity.refine(
+        (key) => key !== chain['identity'],
+        'must not be the staked identity',
+      ),
+    }),
+  }));
+  return { guard, guards };
+};
+
+const nearValidators = z.object({
+  current_validators: z.array(z.object({ account_id: z.string(), public_key: z.string() })),
+});
+const requestMs = durationMs(10_000);
+
+/** @returns undefined if the pool has no seat, or no endpoint responds. */
+const findNearKey = async ({ deps, chain, vantages }: Session): Promise<string | undefined> => {
+  const signal = deps.clock.timeout(requestMs);
+  const query = async (vantage: Vantage): Promise<z.infer<typeof nearValidators>> =>
+    nearValidators.parse(
+      await createRpc(deps.connect(vantage))(
+        toBaseUrl(vantage.url),
+        { method: 'validators', params: [null] },
+        signal,
+      ),
+    );
+  const set = await Promise.any(vantages.map(query)).catch(
+    logAndReturn('Reading the pool’s public key', undefined),
+  );
+  const member = set?.current_validators.find((entry) => entry.account_id === chain['accountId']);
+  return near.shape.publicKey.safeParse(member?.public_key).data;
+};
+
+const askNear = async (session: Session): Promise<ChainAnswers> => ({
+  guard: {
+    publicKey:
+      (await findNearKey(session)) ??
+      (await session.ask({
+        field: 'publicKey',
+        text: 'public_key in validator_key.json',
+        schema: near.shape.publicKey,
+      })),
+    home: await session.ask({
+      field: 'home',
+      text: 'Folder of neard’s config.json',
+      schema: near.shape.home,
+      fallback: '/home/near/.near',
+    }),
+  },
+});
+
+const askSessionKeys = async (terminal: Terminal, owner: string): Promise<GuardSettings> => {
+  const sessionKeys = await prompt(terminal, {
+    field: 'sessionKeys',
+    text: `Public session keys of ${owner} (from author_rotateKeysWithOwner)`,
+    schema: polkadot.shape.sessionKeys,
+  });
+  const babeKey = await prompt(terminal, {
+    field: 'babeKey',
+    text: `BABE key of ${owner} (on a relay chain, the second of them)`,
+    schema: polkadot.shape.babeKey.refine(
+      (key) => sessionKeys.includes(key.slice(2)),
+      'expected one of the session keys',
+    ),
+    fallback: `0x${sessionKeys.slice(2 + 64, 2 + 128)}`,
+  });
+  return { sessionKeys, babeKey };
+};
+
+const needsNoSecret = (vantage: Vantage): boolean =>
+  vantage.auth === undefined && listVantageWarnings({ vantages: [vantage] }).length === 0;
+
+const askPolkadot = async (session: Session): Promise<ChainAnswers> => {
+  const { terminal, chain, vantages, ask } = session;
+  if (chain['mode'] === 'insert-key') {
+    return { guard: await askSessionKeys(terminal, 'the validator') };
+  }
+  const witness = await ask({
+    field: 'witness',
+    help: 'While a node is stopped, its guard reads the chain from another endpoint, to learn when the node may start.',
+    text: 'URL of that endpoint',
+    schema: polkadot.shape.witness.unwrap(),
+    fallback: vantages.find(needsNoSecret)?.url,
+  });
+  const guards = await askEachNode(session, (name) => askSessionKeys(terminal, name));
+  return { guard: { witness }, guards };
+};
+
+const askSystemd = async ({ ask }: Session): Promise<ChainAnswers> => {
+  const command = systemd.shape.healthCommand.refine(
+    ([program]) => program?.startsWith('/'),
+    'expected the full path of a program, and its arguments',
+  );
+  return {
+    guard: {
+      healthCommand: await ask({
+        field: 'healthCommand',
+        text: 'Command that prints {"synced": true, "height": 123} on a node',
+        schema: command,
+        read: splitWords,
+      }),
+      readinessCommand: await ask({
+        field: 'readinessCommand',
+        text: 'Command that exits with 0 once the daemon can sign',
+        schema: command,
+        read: splitWords,
+      }),
+    },
+  };
+};
+
+const chainQuestions: Readonly<Record<string, (session: Session) => Promise<ChainAnswers>>> = {
+  cometbft: askCometbft,
+  ethereum: askEthereum,
+  near: askNear,
+  polkadot: askPolkadot,
+  solana: askSolana,
+  systemd: askSystemd,
+};
+
+export const promptGuards = async (
+  terminal: Terminal,
+  deps: LookupDeps,
+  subject: GuardSubject,
+): Promise<InstallAnswers> => {
+  const { chain, sibling } = subject;
+  const unit = unitAnswer.parse(
+    await prompt(terminal, {
+      field: 'unit',
+      help: `Baton starts and stops the validator through its systemd unit${chain.kind === 'ethereum' ? ': that of the validator client, such as lighthouse-vc' : ''}.`,
+      text: 'Unit on the nodes',
+      schema: unitAnswer,
+      fallback: toFallback(sibling?.unit) ?? proposeUnit(chain),
+    }),
+  );
+  const ask: Session['ask'] = (question) =>
+    prompt(terminal, {
+      ...question,
+      fallback: toFallback(readPath(sibling?.chain, question.field)) ?? question.fallback,
+    });
+  const answers = await chainQuestions[chain.kind]?.({ ...subject, terminal, deps, unit, ask });
+  // Outside Cosmos, few operators change the RPC's port, so no question asks for it.
+  const rpc = toFallback(readPath(sibling?.chain, 'rpc'));
+  const inherited = companions.safeParse(sibling?.companions).data;
+  return {
+    unit,
+    ...(inherited && { companions: inherited }),
+    ...answers,
+    guard: { ...(rpc !== undefined && { rpc }), ...answers?.guard },
+  };
+};

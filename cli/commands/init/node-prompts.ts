@@ -1,0 +1,168 @@
+import { z } from 'zod';
+import { node } from '../../../core/config/config.ts';
+import { findDuplicate } from '../../../core/config/check.ts';
+import { redfishPower, webhookPower } from '../../../core/config/power.ts';
+import { accountId, regionName, type NamedSite } from '../../../core/config/site.ts';
+import { nodeId } from '../../../core/safety/ids.ts';
+import { isPrivateHost } from '../../operations/stack/vantage-reach.ts';
+import type { draftNode } from '../../operations/draft/answers.ts';
+import type { LookupDeps } from '../../operations/discovery/lookup.ts';
+import { prompt, splitList, type Terminal } from '../../io/prompt.ts';
+
+/** Asks where each node is, and what can cut its power. */
+
+export type DraftNode = z.input<typeof draftNode>;
+
+const maxNodes = 20;
+const nodeName = node.shape.name;
+
+const promptSite = async (
+  terminal: Terminal,
+  name: string,
+  { isFirst, previous }: { readonly isFirst: boolean; readonly previous: NamedSite | undefined },
+): Promise<NamedSite> => {
+  const home = 'home';
+  const toSite = (line: string): NamedSite => {
+    const [region = '', account] = line.split('/').reverse();
+    return { ...(account !== undefined && { account }), ...(region !== home && { region }) };
+  };
+  const site = z.object({ account: accountId.optional(), region: regionName.optional() });
+  const { account, region = home } = previous ?? {};
+  return prompt(terminal, {
+    field: 'region',
+    help: isFirst
+      ? `Give the Region in which the machine runs or is registered; ${home} is the stack’s. For another AWS account, write ACCOUNT/REGION.`
+      : undefined,
+    text: `Region of ${name}`,
+    schema: site,
+    fallback: account === undefined ? region : `${account}/${region}`,
+    read: (line) => toSite(line.toLowerCase()),
+  });
+};
+
+const powerHelp = [
+  'If a machine stops responding, only cutting its power proves that it cannot sign.',
+  'ec2: EC2 stops the instance. redfish: its management controller (iDRAC, iLO). webhook: a service of yours.',
+  'none: when this machine is lost while it signs, Baton alerts, but by default moves nothing until it is back.',
+].join('\n');
+
+const promptRedfishSystem = async (
+  terminal: Terminal,
+  name: string,
+): Promise<{ system: string; uuid: string }> => ({
+  system: await prompt(terminal, {
+    field: 'power.system',
+    text: `System id of ${name}, the end of /redfish/v1/Systems/ID`,
+    schema: redfishPower.shape.system,
+  }),
+  uuid: await prompt(terminal, {
+    field: 'power.uuid',
+    text: `UUID of ${name} (dmidecode -s system-uuid)`,
+    schema: redfishPower.shape.uuid,
+    read: (line) => line.toLowerCase(),
+  }),
+});
+
+const promptPower = async (
+  terminal: Terminal,
+  deps: LookupDeps,
+  { name, isEc2, isFirst }: { name: string; isEc2: boolean; isFirst: boolean },
+): Promise<DraftNode['power']> => {
+  const choices = [...(isEc2 ? ['ec2'] : []), 'redfish', 'webhook', 'none'];
+  const kind = await prompt(terminal, {
+    field: 'power',
+    help: isFirst ? powerHelp : undefined,
+    text: `Power switch of ${name} (${choices.join(', ')})`,
+    schema: z.enum(choices),
+    fallback: isEc2 ? 'ec2' : 'none',
+    read: (line) => line.toLowerCase(),
+  });
+  if (kind === 'ec2' || kind === 'none') return kind === 'ec2';
+  const isRedfish = kind === 'redfish';
+  const url = await prompt(terminal, {
+    field: 'power.url',
+    text: isRedfish ? `URL of ${name}’s controller, https://HOST` : `URL of ${name}’s webhook`,
+    schema: (isRedfish ? redfishPower : webhookPower).shape.url,
+  });
+  const allowPrivate = await isPrivateHost(deps, new URL(url).hostname);
+  if (allowPrivate) {
+    terminal.print(
+      '  ! That address is private, so the stack needs PowerSubnetIds and PowerSecurityGroupIds (docs/concepts/fences.md).',
+    );
+  }
+  const target = isRedfish
+    ? ({ kind, url, ...(await promptRedfishSystem(terminal, name)) } as const)
+    : ({ kind: 'webhook', url } as const);
+  const fingerprint = await prompt(terminal, {
+    field: 'power.fingerprint',
+    text: `SHA-256 fingerprint of that URL’s TLS certificate for ${name}, or Enter if a public authority signed it`,
+    schema: redfishPower.shape.fingerprint,
+    read: (line) => line.replaceAll(/^.*=|:/g, '').toLowerCase() || undefined,
+  });
+  return {
+    ...target,
+    parameter: name.replace(/-+$/, ''),
+    ...(fingerprint !== undefined && { fingerprint }),
+    ...(allowPrivate && { allowPrivate }),
+  };
+};
+
+/** @param others the validator's nodes so far. */
+const promptMachine = async (
+  terminal: Terminal,
+  deps: LookupDeps,
+  { name, others, isFirst }: { name: string; others: readonly DraftNode[]; isFirst: boolean },
+): Promise<DraftNode> => {
+  const id = await prompt(terminal, {
+    field: 'id',
+    help: isFirst
+      ? 'Give each machine’s EC2 instance id (i-…) or SSM id (mi-…). For a machine that AWS does not know yet, press Enter.'
+      : undefined,
+    text: `Instance id of ${name}`,
+    schema: nodeId
+      .refine((given) => !others.some((other) => other.id === given), 'another node has this id')
+      .optional(),
+    read: (line) => line || undefined,
+  });
+  const site = await promptSite(terminal, name, { isFirst, previous: others.at(-1) });
+  const isEc2 = id?.startsWith('i-') === true;
+  const power = await promptPower(terminal, deps, { name, isEc2, isFirst });
+  return { name, ...(id !== undefined && { id }), ...site, ...(power !== false && { power }) };
+};
+
+/** @returns the nodes, the holder first. */
+export const promptNodes = async (terminal: Terminal, deps: LookupDeps): Promise<DraftNode[]> => {
+  const names = await prompt(terminal, {
+    field: 'nodes',
+    help: 'Nodes are the machines that could sign. Give each a short name, first the one that signs today, such as: amber birch',
+    text: 'Names of the nodes',
+    schema: z
+      .array(nodeName)
+      .min(1, 'expected at least one name')
+      .max(maxNodes)
+      .refine((given) => findDuplicate(given) === undefined, 'expected each name once'),
+    read: splitList,
+  });
+  const nodes: DraftNode[] = [];
+  for (const name of names) {
+    const isFirst = nodes.length === 0;
+    nodes.push(await promptMachine(terminal, deps, { name, others: nodes, isFirst }));
+  }
+  return nodes;
+};
+
+export const promptAnotherNode = async (
+  terminal: Terminal,
+  deps: LookupDeps,
+  others: readonly DraftNode[],
+): Promise<DraftNode> => {
+  const name = await prompt(terminal, {
+    field: 'name',
+    text: 'Name of the new node',
+    schema: nodeName.refine(
+      (given) => !others.some((other) => other.name === given),
+      'another node has this name',
+    ),
+  });
+  return promptMachine(terminal, deps, { name, others, isFirst: true });
+};

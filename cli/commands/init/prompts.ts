@@ -1,0 +1,246 @@
+import { z } from 'zod';
+import { registry } from '../../../chains/registry.ts';
+import { canonicalJson } from '../../../core/canonical.ts';
+import type {
+  ChainConfig,
+  MonitoredConfig,
+  ValidatorConfig,
+  Vantage,
+} from '../../../core/config/config.ts';
+import { parseDraftFile } from '../../../core/config/validators-file.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { validatorId } from '../../../core/safety/ids.ts';
+import { checkEndpoint } from '../../operations/discovery/discover.ts';
+import { toUniqueName, toVantages } from '../../operations/discovery/endpoint.ts';
+import type { InitAnswers } from '../../operations/draft/answers.ts';
+import { promptChain, promptEthereumMode } from './chain-prompts.ts';
+import { promptGuards, type GuardSubject } from './guard-prompts.ts';
+import {
+  printEndpointWarnings,
+  promptLookup,
+  splitUrls,
+  type LookupDeps,
+} from '../../operations/discovery/lookup.ts';
+import { promptAnotherNode, promptNodes } from './node-prompts.ts';
+import { withOutagePolicy } from '../../operations/draft/outage-policy.ts';
+import { promptChoices, promptSingleOperator, type Choices } from './policy-prompts.ts';
+import { prompt, promptUntilAccepted, promptUntilValid, type Terminal } from '../../io/prompt.ts';
+
+/** The order of the questions of `baton init`. Each answer is validated before the next question. */
+
+/** What the file holds already. */
+export interface Fleet {
+  readonly validators: readonly ValidatorConfig[];
+  readonly monitored: readonly MonitoredConfig[];
+  readonly groups?: unknown;
+  /** A validator's entry as it is written, without defaults. */
+  readonly readEntry: (id: string) => Entry;
+  readonly readSibling: (config: ValidatorConfig) => Promise<GuardSubject['sibling']>;
+}
+
+export interface PromptDeps {
+  readonly lookup: LookupDeps;
+  /** The stack's name, with which the names of its roles begin. */
+  readonly stackName: string;
+  readonly fleet: Fleet;
+}
+
+export interface Entry extends Choices {
+  readonly id: string;
+  readonly chain: ChainConfig;
+  readonly vantages: readonly Vantage[];
+}
+
+const minVantages = 2;
+
+const proposeTiming = (chain: ChainConfig): Choices['timing'] => {
+  // Solana's guard waits for quiet slots before it reports a stop.
+  if (chain.kind === 'solana') return { stopMs: 5_000 };
+  // Prysm encrypts its wallet again before it confirms that a key is deleted.
+  if (chain.kind === 'ethereum' && chain['mode'] === 'keymanager') return { stopMs: 7_000 };
+  return undefined;
+};
+
+/** An endpoint that does not respond may be one that only the stack can reach. */
+const checkVantage = async (
+  terminal: Terminal,
+  deps: LookupDeps,
+  vantage: Vantage,
+): Promise<void> => {
+  try {
+    await checkEndpoint(deps, vantage);
+  } catch (error) {
+    if (!(error instanceof BatonError) || error.code !== 'EndpointUnreachable') throw error;
+    terminal.print(`  ! ${error.message}. Baton keeps this endpoint. Type < to enter another.`);
+  }
+};
+
+const promptVantages = async (
+  terminal: Terminal,
+  deps: LookupDeps,
+  entry: Entry,
+): Promise<Vantage[]> => {
+  const vantages = [...entry.vantages];
+  if (vantages.length >= minVantages) return vantages;
+  terminal.print(
+    '\nA failover needs two endpoints that agree. They must be independent of each other and of the nodes.',
+  );
+  while (vantages.length < minVantages) {
+    const added = await promptUntilAccepted(terminal, async () => {
+      const line = await prompt(terminal, {
+        field: 'vantages',
+        text: vantages.length === 0 ? 'First RPC endpoint' : 'Second RPC endpoint',
+        schema: z.string().min(1, 'expected a URL').max(5_000),
+      });
+      const urls = [...vantages.map(({ url }) => url), ...splitUrls(line)];
+      const given = toVantages(urls).slice(vantages.length);
+      // Without a first endpoint the operator works offline.
+      if (entry.vantages.length > 0 && entry.chain.kind in deps.monitors) {
+        await Promise.all(given.map((vantage) => checkVantage(terminal, deps, vantage)));
+      }
+      return given;
+    });
+    const named = added.map(({ name, url }) => {
+      const taken = vantages.map((vantage) => vantage.name);
+      const vantage = { name: toUniqueName(name, taken, name), url };
+      vantages.push(vantage);
+      return vantage;
+    });
+    await printEndpointWarnings(terminal, deps, named);
+  }
+  return vantages;
+};
+
+const proposeChoices = (entry: Entry, approver: string | undefined): Choices => {
+  const { verdict } = entry.policy ?? {};
+  const timing = { ...proposeTiming(entry.chain), ...entry.timing };
+  return {
+    policy: {
+      mode: 'approve',
+      ...entry.policy,
+      ...(approver !== undefined && { approvers: [approver], quorum: 1 }),
+      ...(verdict?.vantages === 1 && { verdict: { ...verdict, vantages: minVantages } }),
+    },
+    ...(Object.keys(timing).length > 0 && { timing }),
+  };
+};
+
+/** Everything that a validator with a chain still needs for failover. */
+const promptProtection = async (
+  terminal: Terminal,
+  { lookup, stackName, fleet }: PromptDeps,
+  entry: Entry,
+): Promise<InitAnswers> => {
+  const check = (part: object): void => {
+    const validators = [withOutagePolicy({ ...entry, ...part })];
+    parseDraftFile({ version: 1, groups: fleet.groups, validators }, registry);
+  };
+  const vantages = await promptVantages(terminal, lookup, entry);
+  const nodes = await promptUntilValid(
+    terminal,
+    () => promptNodes(terminal, lookup),
+    (given) => check({ vantages, holder: given[0]?.name, nodes: given, policy: { mode: 'watch' } }),
+  );
+  const names = nodes.map(({ name }) => name);
+  const install = await promptGuards(terminal, lookup, { chain: entry.chain, vantages, names });
+  const operator = `role/${stackName}-operator`;
+  const hasApprovers = (entry.policy?.approvers ?? []).length > 0;
+  const singleOperator =
+    !hasApprovers &&
+    (await promptSingleOperator(
+      terminal,
+      fleet.validators.some(({ policy }) => policy.approvers.includes(operator)),
+    ));
+  const approver = singleOperator ? operator : `role/${stackName}-approver`;
+  const machines = { holder: names[0], nodes, vantages };
+  const choices = await promptChoices(
+    terminal,
+    { chain: entry.chain, proposed: proposeChoices(entry, hasApprovers ? undefined : approver) },
+    (given) => check({ ...machines, ...given }),
+  );
+  const { id, chain } = entry;
+  return { validator: { id, chain, ...machines, ...choices }, ...install, singleOperator };
+};
+
+/** An endpoint cannot tell how the keys shall be held. */
+const withMode = async (terminal: Terminal, entry: Entry): Promise<Entry> => {
+  const { chain } = entry;
+  if (chain.kind !== 'ethereum') return entry;
+  const mode = await promptEthereumMode(terminal, String(chain['mode']));
+  return { ...entry, chain: { ...chain, mode } };
+};
+
+const promptNodeFor = async (
+  terminal: Terminal,
+  { lookup, fleet }: PromptDeps,
+  config: ValidatorConfig,
+): Promise<InitAnswers> => {
+  const { id, chain, vantages, nodes } = config;
+  const node = await promptUntilValid(
+    terminal,
+    () => promptAnotherNode(terminal, lookup, nodes),
+    (given) => {
+      const validators = [{ ...config, nodes: [...nodes, given] }];
+      parseDraftFile({ version: 1, validators }, registry);
+    },
+  );
+  const sibling = await fleet.readSibling(config);
+  const subject = { chain, vantages, names: [node.name], sibling };
+  return { node: { ...node, validator: id }, ...(await promptGuards(terminal, lookup, subject)) };
+};
+
+const promptFor = async (
+  terminal: Terminal,
+  deps: PromptDeps,
+  id: string,
+): Promise<InitAnswers> => {
+  const config = deps.fleet.validators.find((known) => known.id === id);
+  if (config) return promptNodeFor(terminal, deps, config);
+  return promptProtection(terminal, deps, await withMode(terminal, deps.fleet.readEntry(id)));
+};
+
+const listKeys = (chain: ChainConfig): readonly string[] =>
+  (registry[chain.kind]?.listKeys(chain) ?? []).map((key) => canonicalJson([chain.kind, key]));
+
+const promptNewValidator = async (terminal: Terminal, deps: PromptDeps): Promise<InitAnswers> => {
+  const known = [...deps.fleet.validators, ...deps.fleet.monitored];
+  const ids = known.map(({ id }) => String(id));
+  const [found] = await promptLookup(terminal, deps.lookup, {
+    ifSkipped: 'Press Enter to work offline, or for any other daemon.',
+  });
+  const chain = found?.chain ?? (await promptChain(terminal));
+  const keys = new Set(listKeys(chain));
+  const same = known.find((config) => listKeys(config.chain).some((key) => keys.has(key)));
+  if (same) {
+    terminal.print(
+      `  This validator is already in the file as ${same.id}, so the nodes are added to that entry.`,
+    );
+    return promptFor(terminal, deps, same.id);
+  }
+  const id = await prompt(terminal, {
+    field: 'id',
+    help: 'Commands and alerts name the validator by this id.',
+    text: 'Id of the validator',
+    schema: validatorId.refine((given) => !ids.includes(given), 'it is already in the file'),
+    fallback: found && toUniqueName(found.id, ids, found.id),
+  });
+  const entry = { id, chain, vantages: found?.vantages ?? [] };
+  return promptProtection(terminal, deps, found ? await withMode(terminal, entry) : entry);
+};
+
+/** @throws BatonError InputInvalid after twenty invalid answers to one prompt. */
+export const promptAnswers = async (terminal: Terminal, deps: PromptDeps): Promise<InitAnswers> => {
+  const { validators, monitored } = deps.fleet;
+  const ids = [...monitored, ...validators].map(({ id }) => String(id));
+  if (ids.length === 0) return promptNewValidator(terminal, deps);
+  const another = ids.includes('new') ? '+' : 'new';
+  const shown = `${ids.slice(0, 20).join(', ')}${ids.length > 20 ? ' and others' : ''}`;
+  const id = await prompt(terminal, {
+    field: 'validator',
+    help: `The file lists ${shown}. To add another validator instead, type ${another}.`,
+    text: 'Add nodes to',
+    schema: z.enum([...ids, another], `expected ${another}, or one of ${shown}`),
+    fallback: monitored[0]?.id ?? (ids.length === 1 ? ids[0] : undefined),
+  });
+  return id === another ? promptNewValidator(terminal, deps) : promptFor(terminal, deps, id);
+};

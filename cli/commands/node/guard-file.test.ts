@@ -1,0 +1,50 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parseGuardConfig } from '../../../guard/config.ts';
+import { makeConfig } from '../../../test/support/core.ts';
+import { tempDirForTest } from '../../../test/support/temp-dir.ts';
+import { buildNodeSteps, guardFilePath } from '../../operations/draft/next-steps.ts';
+import { readGuardFile } from './guard-file.ts';
+
+const config = makeConfig();
+const [node] = config.nodes;
+if (!node) throw new Error('the sample has no node');
+const install = { unit: 'gaiad.service', socket: '/run/gaiad/privval.sock' };
+const written = JSON.stringify(buildNodeSteps(config, node, install).guard, null, 2);
+
+const read = (text: string) => {
+  const validatorsFile = join(tempDirForTest('guard-file-'), 'validators.yaml');
+  const file = guardFilePath(validatorsFile, config.id, node.name);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+  return readGuardFile(validatorsFile, { config, node });
+};
+const lineOf = (part: string): number => written.slice(0, written.indexOf(part)).split('\n').length;
+
+test('node add takes the file as init wrote it, but a guard refuses its placeholder table', () => {
+  expect(read(written).unit).toBe('gaiad.service');
+  expect(() => parseGuardConfig(written, 'hub-1.json')).toThrow(
+    `hub-1.json:${lineOf('"table"')}:3: table is "LeaseTableArn, its last part", which is a placeholder`,
+  );
+});
+
+test("companions pass from init's answers to node add, which checks them", () => {
+  const write = (companions: string[]): string =>
+    JSON.stringify(buildNodeSteps(config, node, { ...install, companions }).guard);
+  expect(read(write(['feeder.service']))['companions']).toEqual(['feeder.service']);
+  expect(() => read(write(['gaiad.service']))).toThrow("the validator's own unit");
+  expect(read(written)).not.toHaveProperty('companions');
+});
+
+test.each([
+  ['"leaseMs"', '"leasMs"', 'timing has no field "leasMs"'],
+  ['"leaseMs": 15000', '"leaseMs": 5000', 'unsafe timing'],
+  ['"onControlPlaneLoss"', '"onControlplaneLoss"', 'the file has no field "onControlplaneLoss"'],
+  ['gaiad.service', 'NAME.service', 'it still contains the placeholder NAME.service'],
+  ['gaiad.service', 'gaiad', 'unit is "gaiad"'],
+])('%s written as %s is refused before any machine is touched', (from, to, expected) => {
+  expect(() => read(written.replace(from, to))).toThrow(
+    new RegExp(`hub-1\\.json:${lineOf(from)}:\\d+: ${expected}`),
+  );
+});

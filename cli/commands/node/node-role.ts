@@ -1,0 +1,113 @@
+import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { hasId, hasPrincipal } from '../../../core/config/draft.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { maxValidatorsPerMachine } from '../../../core/guard/machine-limit.ts';
+import { listPolicyOutputs } from '../../operations/draft/next-steps.ts';
+import { type Admin, splitCommas } from '../../operations/nodes/admin.ts';
+import { loadTemplate } from '../../operations/nodes/ejected.ts';
+import type { NodeEntry } from '../../operations/nodes/entries.ts';
+import { setupFailed } from '../../operations/nodes/step.ts';
+
+/**
+ * Manages a node's role in the home account. Each machine has its own stack of the `node` template.
+ */
+
+/** The policies of a stack without the output ValidatorsPerMachine read this many tags. */
+const maxValidatorsOfOlderStack = 4;
+
+const stackName = ({ home }: Admin, { id }: NodeConfig): string => `${home.stack}-node-${id}`;
+
+export const getNodeRole = (
+  { home, stack }: Admin,
+  { id }: NodeConfig,
+): { role: string; principal: string } => {
+  const name = `${stack.parameters['NodeRolePrefix']}${id}`;
+  return {
+    role: `arn:${home.partition}:iam::${home.account}:role/${name}`,
+    principal: `arn:${home.partition}:sts::${home.account}:assumed-role/${name}/${id}`,
+  };
+};
+
+/**
+ * Whether the file names a role that an operator created by hand. Baton leaves such a role alone.
+ */
+export const hasOwnRole = (admin: Admin, node: NodeConfig): boolean =>
+  hasPrincipal(node) && node.principal !== getNodeRole(admin, node).principal;
+
+/** @throws BatonError ConfigInvalid. */
+export const getPolicyArns = ({ stack }: Admin, config: ValidatorConfig): string[] =>
+  listPolicyOutputs(config).map((output) => {
+    const arn = stack.outputs[output];
+    if (arn !== undefined) return arn;
+    throw new BatonError(
+      'ConfigInvalid',
+      `the stack has no output ${output}, which ${config.id} needs`,
+      { field: 'kmsKey', fix: 'Deploy the stack with that key in SigningKeyArns.' },
+    );
+  });
+
+const requireWithinLimit = (
+  { stack, home }: Admin,
+  node: NodeConfig,
+  validators: ReadonlySet<string>,
+): void => {
+  const max = Number(stack.outputs['ValidatorsPerMachine'] ?? maxValidatorsOfOlderStack);
+  if (validators.size <= max) return;
+  throw setupFailed(
+    `${node.name} would serve ${validators.size} validators (${[...validators].join(', ')}), but stack ${home.stack} allows at most ${max} on one machine`,
+    validators.size <= maxValidatorsPerMachine
+      ? `Raise the limit to ${maxValidatorsPerMachine} with: baton upgrade.`
+      : 'Use another machine, or take a validator off this one with baton node remove.',
+  );
+};
+
+/**
+ * Checks every machine before the first one is changed.
+ * @throws BatonError SetupFailed if a role cannot name all of its machine's validators.
+ */
+export const requireRoomInRoles = async (
+  admin: Admin,
+  entries: readonly NodeEntry[],
+): Promise<void> => {
+  const managed = entries.filter(({ node }) => hasId(node) && !hasOwnRole(admin, node));
+  for (const [id, { node }] of new Map(managed.map((entry) => [entry.node.id, entry]))) {
+    const deployed = await admin.at().stacks.read(stackName(admin, node));
+    const added = managed.filter((entry) => entry.node.id === id).map(({ config }) => config.id);
+    const present = splitCommas(deployed?.parameters['Validators']);
+    requireWithinLimit(admin, node, new Set([...present, ...added]));
+  }
+};
+
+export const addToRole = async (admin: Admin, { config, node }: NodeEntry): Promise<void> => {
+  const { stacks } = admin.at();
+  const { account, region } = admin.at(node);
+  const { NodeRolePrefix, PermissionsBoundaryArn } = admin.stack.parameters;
+  const before = (await stacks.read(stackName(admin, node)))?.parameters ?? {};
+  const validators = new Set([...splitCommas(before['Validators']), config.id]);
+  requireWithinLimit(admin, node, validators);
+  const policies = new Set([...splitCommas(before['PolicyArns']), ...getPolicyArns(admin, config)]);
+  await stacks.deploy(stackName(admin, node), loadTemplate(admin.ejected.folder, 'node'), {
+    NodeId: node.id,
+    NodeAccount: account,
+    NodeRegion: region,
+    Validators: [...validators].join(),
+    PolicyArns: [...policies].join(),
+    NodeRolePrefix,
+    PermissionsBoundaryArn,
+  });
+};
+
+/** The role is deleted with its last validator. @returns the validators that it still serves. */
+export const removeFromRole = async (
+  admin: Admin,
+  { config, node }: NodeEntry,
+): Promise<string[]> => {
+  const { stacks } = admin.at();
+  const name = stackName(admin, node);
+  const remaining = splitCommas((await stacks.read(name))?.parameters['Validators']).filter(
+    (id) => id !== config.id,
+  );
+  if (remaining.length === 0) await stacks.delete(name);
+  else await stacks.setParameter(name, 'Validators', remaining.join());
+  return remaining;
+};

@@ -1,0 +1,296 @@
+import { registry } from '../../../chains/registry.ts';
+import { hashJson } from '../../../core/canonical.ts';
+import { checkValidator } from '../../../core/config/check.ts';
+import { hasId } from '../../../core/config/draft.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { hasSigningKey } from '../../../core/guard/member.ts';
+import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
+import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
+import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
+import { listPrepared } from '../../../functions/queries/monitored.ts';
+import { readNodesConfig } from '../../../functions/queries/validator.ts';
+import { requireRemovable } from '../../operations/admission/handed-over.ts';
+import { type Context, requireYes } from '../../operations/context.ts';
+import { endLease } from '../../operations/end-lease.ts';
+import {
+  type Admin,
+  type AdminOptions,
+  connectAdmin,
+  requireInstalls,
+} from '../../operations/nodes/admin.ts';
+import {
+  chooseNodes,
+  dropEntry,
+  entryLabel,
+  type NodeChoice,
+  type NodeEntry,
+} from '../../operations/nodes/entries.ts';
+import { fenceByCommand } from './fence.ts';
+import { requireAgent } from '../../operations/nodes/agents.ts';
+import { runJob } from '../../operations/nodes/installer.ts';
+import { hasOwnRole, removeFromRole } from './node-role.ts';
+import {
+  dropAllNodes,
+  hasNeverHadKey,
+  planPreparedRemoval,
+  writePreparedRemoval,
+  type PreparedRemoval,
+} from './remove-prepared.ts';
+import { deploySite, machineRole, listSites } from '../../operations/nodes/sites.ts';
+import { runStep } from '../../operations/nodes/step.ts';
+import type { CommandResult } from '../../io/output.ts';
+import { diffValidator } from '../../operations/plan/changes.ts';
+import { replaceConfig } from '../../operations/apply/write.ts';
+
+export interface RemoveOptions extends AdminOptions, NodeChoice {
+  /** The machine is lost, so nothing is run on it. */
+  readonly gone?: boolean;
+}
+
+const maxConcurrency = 20;
+
+/** A node that may sign must stay within reach of a fence. @throws BatonError StillInUse. */
+const requireStandby = async (context: Context, entry: NodeEntry): Promise<void> => {
+  const {
+    config: { id },
+    node,
+  } = entry;
+  if (await context.records.past.retirement(id)) return;
+  const inUse = (reason: string, fix: string): BatonError =>
+    new BatonError('StillInUse', `${entryLabel(entry)} ${reason}`, { fix });
+  const lease = await context.lease.read(id);
+  if (lease?.holder === node.id) {
+    throw inUse(
+      'is the holder',
+      `baton switchover ${id}, or to end its protection: baton retire ${id}`,
+    );
+  }
+  if (lease?.candidate === node.id && lease.phase !== 'HELD') {
+    throw inUse('is about to take over', `baton status ${id}`);
+  }
+  if (hasSigningKey(await context.members.read(id, node.id))) {
+    throw inUse('is a member', `baton gate remove ${id} ${node.name}`);
+  }
+};
+
+/** Changes only the stored configuration, so other edits of the file wait for their own apply. */
+export const removeFromConfig = async (context: Context, entry: NodeEntry): Promise<void> => {
+  const stored = await context.records.readConfig(entry.config.id);
+  const nodes = stored?.config.nodes.filter(({ id }) => id !== entry.node.id) ?? [];
+  if (!stored || nodes.length === stored.config.nodes.length) return;
+  const holder = (nodes.find(({ name }) => name === stored.config.holder) ?? nodes[0])?.name ?? '';
+  const config = checkValidator({ ...stored.config, nodes, holder }, registry);
+  await replaceConfig(context, {
+    ...(await diffValidator(context, config)).change,
+    storedHash: stored.hash,
+  });
+  try {
+    await requireStandby(context, entry);
+  } catch (error) {
+    // A failover chose this node just before the write.
+    await context.records.writeConfig(stored.config, { over: hashJson(config) });
+    throw error;
+  }
+};
+
+const isListed = async ({ records }: Context, node: NodeId): Promise<boolean> => {
+  const fleet = await records.readFleet();
+  const enrolled = await mapConcurrently(fleet, maxConcurrency, (validator) =>
+    records.readConfig(validator),
+  );
+  const prepared = await listPrepared({ records }, fleet);
+  return [...enrolled.flatMap((stored) => stored?.config ?? []), ...prepared].some(({ nodes }) =>
+    nodes.some(({ id }) => id === node),
+  );
+};
+
+const untouched = 'Nothing was run on the machine.';
+
+/**
+ * The installer leaves a validator alone that still has its own key, restores a standby that never
+ * had the key, and masks any other.
+ * @returns what became of the validator's unit.
+ */
+const uninstall = async (admin: Admin, entry: NodeEntry): Promise<string> => {
+  const machine = await admin.at(entry.node).machines.find(entry.node.id);
+  // If the role and the tag are gone, an earlier run has completed this step.
+  if ((machine?.role ?? machine?.stack) === undefined) return untouched;
+  await requireAgent(admin, entry);
+  const { unit, warning } = await runJob(admin, entry, {
+    act: 'uninstall',
+    stop: (await admin.records.past.retirement(entry.config.id)) ? 'yes' : 'no',
+  });
+  if (unit === 'active') {
+    const { config, node } = entry;
+    const report = await admin.records.readReport(config.id, node.id);
+    const state = getKeyState(report);
+    if (state === 'unknown') return 'Its validator keeps running, and may have its own key.';
+    return node.name === config.holder || state === 'own'
+      ? 'Its validator keeps running with its own key.'
+      : 'Its node runs as it did before, without the key.';
+  }
+  return warning
+    ? 'Its validator unit is not running.'
+    : 'Its validator unit stays stopped and masked.';
+};
+
+/**
+ * Ends the lease of a retired holder while its guard and its role can still give a proof. The node is
+ * removed without one too, but then the key stays bound to this validator.
+ * @returns a warning if there is no proof.
+ */
+const fenceRetiredHolder = async (
+  admin: Admin,
+  { config, node }: NodeEntry,
+  gone: boolean,
+): Promise<string[]> => {
+  const retired = await admin.records.past.retirement(config.id);
+  if (!retired || (await admin.lease.read(config.id))?.holder !== node.id) return [];
+  try {
+    await endLease(admin, retired, gone ? {} : { stop: fenceByCommand(admin, node) });
+    return [];
+  } catch (error) {
+    const codes = ['HolderNotFenced', 'HolderSigns', 'TableReplaced'];
+    if (!(error instanceof BatonError) || !codes.includes(error.code)) throw error;
+    return [
+      `  Its key cannot be exported or enrolled again yet: ${error.message}`,
+      `  ${error.fix}`,
+    ];
+  }
+};
+
+const revokeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => {
+  const { node } = entry;
+  const site = admin.at(node);
+  if ((await removeFromRole(admin, entry)).length > 0 || (await isListed(admin, node.id))) return;
+  const machine = await site.machines.find(node.id);
+  if (machine?.stack === admin.home.stack) await site.machines.untag(node.id);
+  if (machine?.role === machineRole(admin, site)) await site.machines.removeRole(node.id);
+};
+
+const removeNode = async (
+  admin: Admin,
+  entry: NodeEntry,
+  { file, gone, isLeavingFile }: RemoveOptions & { readonly isLeavingFile: boolean },
+): Promise<string[]> => {
+  const { config, node } = entry;
+  const label = entryLabel(entry);
+  await runStep(admin, `${label}: 1/3 removing it from the stored configuration`, () =>
+    removeFromConfig(admin, entry),
+  );
+  const warnings = await fenceRetiredHolder(admin, entry, gone === true);
+  const result =
+    !gone && hasId(node)
+      ? await runStep(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry))
+      : untouched;
+  if (hasId(node)) {
+    await runStep(admin, `${label}: 3/3 removing its role and tag`, () =>
+      revokeIdentity(admin, entry),
+    );
+  }
+  const stored = await readNodesConfig(admin, config.id);
+  const dropped =
+    isLeavingFile || (stored !== undefined && (await dropEntry(file, entry, stored.config.holder)));
+  return [
+    `${label} is removed. ${result}`,
+    ...warnings,
+    ...(dropped ? [] : [`  Remove it from ${file}.`]),
+    ...(hasOwnRole(admin, node) ? [`  Your own IAM role was not deleted: ${node.principal}`] : []),
+  ];
+};
+
+interface Unenrolled {
+  /** The nodes that never had a key from Baton. */
+  readonly keyless: readonly NodeEntry[];
+  readonly removals: readonly PreparedRemoval[];
+  /** The validators that lose all their nodes, and go back to being monitored. */
+  readonly emptied: readonly ValidatorId[];
+}
+
+const planUnenrolled = async (
+  context: Context,
+  entries: readonly NodeEntry[],
+): Promise<Unenrolled> => {
+  const keyless: NodeEntry[] = [];
+  for (const entry of entries) if (await hasNeverHadKey(context, entry)) keyless.push(entry);
+  const removals: PreparedRemoval[] = [];
+  const emptied: ValidatorId[] = [];
+  for (const [config, chosen] of Map.groupBy(entries, (entry) => entry.config)) {
+    const removal = await planPreparedRemoval(context, config.id, chosen);
+    if (removal) removals.push(removal);
+    const losesAll =
+      config.nodes.length === chosen.filter((entry) => keyless.includes(entry)).length;
+    const remaining = removal
+      ? removal.after
+      : await context.records.monitored.readPrepared(config.id);
+    if (losesAll && !remaining) emptied.push(config.id);
+  }
+  return { keyless, removals, emptied };
+};
+
+const formatQuestion = (entries: readonly NodeEntry[], keyless: readonly NodeEntry[]): string => {
+  const list = (chosen: readonly NodeEntry[]): string => chosen.map(entryLabel).join(', ');
+  const others = entries.filter((entry) => !keyless.includes(entry));
+  if (keyless.length === 0) {
+    return `The validator on ${list(others)} will be stopped and masked, unless --hand-back has given it its own key. Remove the guard, role and tag?`;
+  }
+  const masked =
+    others.length === 0 ? '' : ` The validator on ${list(others)} will be stopped and masked.`;
+  return `A validator that signs with its own key keeps running; a standby gets its own settings back, or is stopped and masked if it may have the key.${masked} Remove the guard, role and tag from ${list(entries)}?`;
+};
+
+/** `baton node remove`: reverses `node add`. A site's stacks stay, because other nodes use them. */
+export const removeNodes = async (
+  context: Context,
+  names: readonly string[],
+  options: RemoveOptions,
+  connect: typeof connectAdmin = connectAdmin,
+): Promise<CommandResult<'node'>> => {
+  const entries = await chooseNodes(names, options);
+  for (const entry of entries) {
+    await requireStandby(context, entry);
+    const stored = await context.records.readConfig(entry.config.id);
+    const nodes = stored?.config.nodes.filter(({ id }) => id === entry.node.id) ?? [];
+    await requireRemovable(
+      context,
+      { id: entry.config.id, nodes },
+      { isGone: options.gone === true },
+    );
+  }
+  const { keyless, removals, emptied } = await planUnenrolled(context, entries);
+  const admin = await connect(context, options);
+  requireInstalls(admin);
+  const sites = listSites(
+    admin,
+    entries.map(({ node }) => node),
+  );
+  await requireYes(context, options.yes, formatQuestion(entries, keyless));
+  // A site that was set up by hand does not have the install document yet.
+  for (const site of options.gone ? [] : sites) await deploySite(admin, site);
+  const lines: string[] = [];
+  for (const removal of removals) await writePreparedRemoval(admin, removal);
+  for (const entry of entries) {
+    // The prompt and the deployments take time, during which a custodian may enrol it.
+    await requireStandby(admin, entry);
+    const isLeavingFile = emptied.includes(entry.config.id);
+    lines.push(...(await removeNode(admin, entry, { ...options, isLeavingFile })));
+  }
+  for (const id of emptied) {
+    lines.push(
+      (await dropAllNodes(options.file, id))
+        ? `${id} has no nodes now. Baton removed them from ${options.file} too.`
+        : `${id} has no nodes now. Remove its holder, nodes, custody and kmsKey from ${options.file}.`,
+    );
+  }
+  return {
+    lines,
+    json: {
+      nodes: entries.map(({ config, node }) => ({
+        validator: config.id,
+        name: node.name,
+        id: hasId(node) ? node.id : null,
+        register: null,
+      })),
+    },
+  };
+};

@@ -1,0 +1,126 @@
+import { pluralize } from '../../../core/format.ts';
+import type { Context } from '../../operations/context.ts';
+import { exitCodes } from '../../io/exit-codes.ts';
+import type { CommandResult } from '../../io/output.ts';
+import { reviewVantages } from '../../operations/stack/vantage-reach.ts';
+import {
+  formatChange,
+  diffFile,
+  formatKept,
+  shortId,
+  type Change,
+  type ChangeKind,
+  type DiffOptions,
+} from '../../operations/plan/changes.ts';
+import { formatPlacementWarning, reviewPlacement } from '../../operations/plan/fleet-after.ts';
+import {
+  findStackWarning,
+  formatLeftPrepared,
+  formatMonitoredChange,
+  isPending,
+  isPrepared,
+  toMonitoredJson,
+  type MonitoredChange,
+} from '../../operations/plan/monitored-changes.ts';
+import { findFarWatermark, withWatermarkWarning } from '../../operations/plan/watermarks.ts';
+
+export interface PlanOptions extends DiffOptions {
+  /** Exit with a distinct code if anything would change. */
+  readonly detailedExitcode?: boolean;
+}
+
+const toJson = ({ config, kind, fields, timing }: Change) => ({
+  validator: config.id,
+  kind,
+  timing,
+  fields: fields.map(({ op, path, before, after, consequence }) => ({
+    op,
+    path,
+    before,
+    after,
+    consequence: consequence?.message ?? null,
+    risky: consequence?.risky ?? false,
+  })),
+});
+
+const formatCount = (label: string, changes: readonly MonitoredChange[]): string[] => {
+  const pending = changes.filter(isPending).length;
+  return changes.length === 0
+    ? []
+    : [`${label}: ${pending} to write, ${changes.length - pending} unchanged.`];
+};
+
+/** `baton plan`: shows what `apply` would write, and the consequences. Changes nothing. */
+export const plan = async (
+  context: Context,
+  file: string,
+  options: PlanOptions,
+): Promise<CommandResult<'plan'>> => {
+  const diff = await diffFile(context, file, { ...options, usesSealNote: true });
+  const { changes: stored, monitored, kept, id } = diff;
+  await reviewVantages(context, [...stored, ...monitored]);
+  const changes: Change[] = [];
+  for (const change of stored)
+    changes.push(withWatermarkWarning(change, await findFarWatermark(context, change)));
+  const count = (kind: ChangeKind): number =>
+    changes.filter((change) => change.kind === kind).length;
+  const counts = {
+    enrol: count('enrol'),
+    change: count('change'),
+    unchanged: count('unchanged'),
+    kept: kept.length,
+  };
+  const risky = changes
+    .flatMap(({ fields }) => fields)
+    .filter(({ consequence }) => consequence?.risky).length;
+  const monitoredCount = monitored.filter(isPending).length;
+  const pending = counts.enrol + counts.change + monitoredCount > 0;
+  const warning = await findStackWarning(context, monitored);
+  const placement = await reviewPlacement(context, diff);
+  return {
+    lines: [
+      ...changes.flatMap(formatChange),
+      ...monitored.flatMap(formatMonitoredChange),
+      ...formatKept(kept),
+      `${counts.enrol} to enrol, ${counts.change} to change, ${counts.unchanged} unchanged, ${counts.kept} not in the file.`,
+      ...formatCount('Prepared', monitored.filter(isPrepared)),
+      ...formatCount(
+        'Without nodes',
+        monitored.filter((change) => !isPrepared(change)),
+      ),
+      ...(options.prepare ? [] : formatLeftPrepared(monitored)),
+      ...(warning === null ? [] : [`! ${warning}`]),
+      ...placement.flatMap(formatPlacementWarning),
+      ...(risky === 0
+        ? []
+        : [`Review the ${pluralize(risky, 'change')} marked with "!" carefully.`]),
+      ...(counts.change > 0
+        ? [
+            'If a changed validator has a failover waiting for approval, that failover ends with PlanChanged.',
+          ]
+        : []),
+      ...(pending
+        ? [
+            `Plan ${shortId(id)}. Nothing was written.`,
+            `  next: baton apply ${file}${options.prepare ? ' --prepare' : ''} --plan ${shortId(id)}`,
+          ]
+        : ['Nothing to do.']),
+    ],
+    json: {
+      plan: id,
+      counts,
+      risky,
+      changes: changes.map(toJson),
+      kept,
+      ...(monitored.length > 0 && {
+        monitored: monitored.map((change) => ({
+          ...toMonitoredJson(change),
+          fields: [...change.fields],
+        })),
+      }),
+      ...(warning !== null && { warning }),
+      ...(placement.length > 0 && { placement }),
+    },
+    exitCode: pending && options.detailedExitcode ? exitCodes.wouldChange : exitCodes.done,
+  };
+};

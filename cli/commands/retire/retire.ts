@@ -1,0 +1,143 @@
+import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { isPlaceholder, minStatementLength } from '../../../core/approvals/statement.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { requireConfig } from '../../../functions/queries/validator.ts';
+import { readLastLane } from '../../operations/arbiter-lanes.ts';
+import {
+  type Context,
+  parseValidator,
+  parseFreeText,
+  requireYes,
+} from '../../operations/context.ts';
+import { endLease } from '../../operations/end-lease.ts';
+import type { CommandResult } from '../../io/output.ts';
+
+const requireAtRest = async (context: Context, config: ValidatorConfig): Promise<void> => {
+  const { id } = config;
+  if (config.custody === 'gate' && (await readLastLane(context, config))?.phase === 'open') {
+    throw new BatonError('StillInUse', `the arbiter of ${id} is open`, {
+      fix: `baton gate close ${id}`,
+    });
+  }
+  const lease = await context.lease.read(id);
+  if (lease && lease.phase !== 'HELD' && (await context.workflow.isRunning(lease.claim))) {
+    throw new BatonError('StillInUse', `${lease.claim} is moving ${id}`, {
+      fix: `Wait for it to end: baton status ${id}`,
+    });
+  }
+};
+
+export interface RetireOptions {
+  readonly yes?: boolean;
+  /** Also fence the holder and end the lease. */
+  readonly stop?: boolean;
+  /** With `stop`: what an operator did to a machine that gives no proof. */
+  readonly attest?: string;
+}
+
+const parseStatement = ({ stop, attest }: RetireOptions): string | undefined => {
+  if (attest === undefined) return undefined;
+  const field = '--attest';
+  if (stop !== true) {
+    throw new BatonError('InputInvalid', '--attest needs --stop', { field, fix: 'Add --stop.' });
+  }
+  const statement = parseFreeText(attest, field);
+  if (statement.length >= minStatementLength && !isPlaceholder(statement, [])) return statement;
+  throw new BatonError('InputInvalid', `"${statement}" does not state what became of the machine`, {
+    field,
+    fix: 'State in your own words why the machine can never sign again.',
+  });
+};
+
+const writeRetirement = async (
+  context: Context,
+  { config, hash }: { readonly config: ValidatorConfig; readonly hash: string },
+): Promise<Retirement> => {
+  await requireAtRest(context, config);
+  const retired = { config, by: await context.whoAmI(), atMs: context.clock.epochMs() };
+  if (await context.records.past.retire(retired, hash)) return retired;
+  throw new BatonError(
+    'PlanChanged',
+    `somebody changed ${config.id} in the meantime; nothing was written`,
+    { fix: `baton retire ${config.id}` },
+  );
+};
+
+const retireMonitored = async (
+  context: Context,
+  validator: ValidatorId,
+  yes: boolean | undefined,
+): Promise<CommandResult<'retire'>> => {
+  const question = `Baton will no longer monitor ${validator}. Type ${validator} to retire it:`;
+  await requireYes(context, yes, question, validator);
+  const prepared = await context.records.monitored.readPrepared(validator);
+  await context.records.monitored.remove(validator);
+  return {
+    lines: [
+      `${validator} is no longer monitored. Its open alerts resolve within two minutes.`,
+      ...(prepared
+        ? [
+            `  It keeps signing with its own key. To remove its guards: baton node remove --all --validator ${validator}`,
+          ]
+        : []),
+      '  Take it out of validators.yaml, or the next apply adds it again.',
+    ],
+    json: { validator, retired: true },
+  };
+};
+
+/**
+ * `baton retire`: takes a validator out of the fleet. Its lease and sealed key stay, so that no
+ * term is reused and no key is lost.
+ */
+export const retire = async (
+  context: Context,
+  name: string,
+  options: RetireOptions,
+): Promise<CommandResult<'retire'>> => {
+  const validator = parseValidator(name);
+  const statement = parseStatement(options);
+  const isMonitored = (await context.records.monitored.read(validator)) !== undefined;
+  if (isMonitored && !options.stop && !(await context.records.readConfig(validator))) {
+    return retireMonitored(context, validator, options.yes);
+  }
+  const confirm = (): Promise<void> =>
+    requireYes(
+      context,
+      options.yes,
+      options.stop
+        ? `${validator} will stop signing. Type ${validator} to retire it:`
+        : `Baton will neither watch nor move ${validator}. Type ${validator} to retire it:`,
+      validator,
+    );
+  let retired = await context.records.past.retirement(validator);
+  if (!retired) {
+    const stored = await requireConfig(context, validator);
+    await confirm();
+    retired = await writeRetirement(context, stored);
+  } else if (options.stop) {
+    await confirm();
+  }
+  await context.records.dropFromFleet(validator);
+  const ended =
+    options.stop && retired.config.custody === 'release'
+      ? await endLease(context, retired, { statement })
+      : undefined;
+  return {
+    lines: [
+      ended
+        ? `${validator} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`
+        : `${validator} is retired. A node that signs for it keeps signing until you remove that node.`,
+      ...(ended
+        ? [
+            '  To sign with a plain key file again, first run the hand-back (docs/operations/retire.md).',
+          ]
+        : []),
+      `  next: baton node remove --all --validator ${validator}`,
+      '  Then take it out of validators.yaml, and close any page about it that is still open.',
+    ],
+    json: { validator, retired: true },
+  };
+};

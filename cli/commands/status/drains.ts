@@ -1,0 +1,42 @@
+import { describeOrigin, splitObstacles, type DrainView } from '../../../core/view/drains.ts';
+import type { JsonOutput } from '../../program/json.ts';
+import { pluralize } from '../../../core/format.ts';
+
+type DrainJson = NonNullable<
+  Extract<JsonOutput<'status'>, { validators: unknown }>['drains']
+>[number];
+
+const maxObstacles = 5;
+
+const formatDrain = (drain: DrainView): string[] => {
+  const obstacles = splitObstacles(drain.obstacles).others;
+  return [
+    drain.headline,
+    ...drain.notes.map((note) => `  ${note}`),
+    `  ${describeOrigin(drain)}`,
+    ...obstacles
+      .slice(0, maxObstacles)
+      .flatMap(({ message, next }) => [`  ${message}`, `    next: ${next}`]),
+    ...(obstacles.length > maxObstacles
+      ? [`  and ${pluralize(obstacles.length - maxObstacles, 'more obstacle')}`]
+      : []),
+    ...drain.commands.map(({ what, command }) => `  to ${what}: ${command}`),
+  ];
+};
+
+export const formatDrains = (drains: readonly DrainView[] | null): string[] =>
+  drains === null
+    ? ['', 'The drained machines cannot be read.', '  next: baton status --verbose']
+    : drains.flatMap((drain) => ['', ...formatDrain(drain)]);
+
+export const toDrainJson = (drain: DrainView): DrainJson => {
+  const { id, kind, machines, state, by, reason, atMs, progress } = drain;
+  const obstacles = drain.obstacles.map(({ code, validator = null, message, next }) => ({
+    code,
+    validator,
+    message,
+    next,
+  }));
+  const safeToReboot = state === 'safe';
+  return { id, kind, machines, state, safeToReboot, by, reason, atMs, progress, obstacles };
+};

@@ -1,0 +1,187 @@
+import { join } from 'node:path';
+import type { PlannedMove } from '../../../core/failover/requests/planned-move.ts';
+import { maxHealthAgeMs } from '../../../core/health/stored.ts';
+import { formatUtc } from '../../../core/safety/time.ts';
+import { formatDowntime } from '../../../core/view/downtime.ts';
+import { describeShadowFailover } from '../../../core/view/duty-health.ts';
+import {
+  type Card,
+  buildCards,
+  fleetHeadline,
+  needsAttention,
+  worstFirst,
+} from '../../../core/view/fleet.ts';
+import { runbookByConcern } from '../../../core/view/findings.ts';
+import type { MonitoredSnapshot } from '../../../core/view/monitored-status.ts';
+import type { NodeView } from '../../../core/view/nodes.ts';
+import { formatPendingRequest } from '../../../core/view/pending-request.ts';
+import { describeAway, returnCommand, summarizeAway } from '../../../core/view/preferred.ts';
+import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
+import type { ValidatorStatus } from '../../../core/view/status.ts';
+import { formatDuration, formatList } from '../../../core/format.ts';
+import { toOneLine } from '../../../core/safety/text.ts';
+import { root } from '../../../adapters/os/installation.ts';
+import { formatPlannedMove } from '../../operations/move/planned-move.ts';
+
+/** Formats the status of validators for a terminal. */
+
+export interface StatusEntry {
+  readonly snapshot: ValidatorSnapshot;
+  readonly view: ValidatorStatus;
+  readonly planned: PlannedMove | undefined;
+  /** The result of the last fence test, or null if it cannot be read. */
+  readonly fences: { readonly ok: boolean; readonly sentence: string } | null;
+}
+
+export interface MonitoredEntry {
+  readonly snapshot: MonitoredSnapshot;
+  readonly view: ValidatorStatus;
+  /** Only a prepared validator has fences. */
+  readonly fences: StatusEntry['fences'];
+}
+
+type AnyEntry = StatusEntry | MonitoredEntry;
+
+const checkSymbols = { signing: '+', failing: 'x', halted: '=', unobservable: '?' } as const;
+/** Up to this fleet size, every validator is shown in full. */
+const maxDetailed = 5;
+const maxCards = 20;
+const maxShadowFailovers = 3;
+
+const formatSummary = ({
+  headline,
+  outage,
+  checks,
+  remarks,
+  waits,
+  level,
+}: ValidatorStatus): string[] => [
+  headline,
+  ...(outage === null ? [] : [`  ${outage}`]),
+  ...(checks.length === 0
+    ? []
+    : [
+        `  last checks: ${checks.map((check) => checkSymbols[check]).join('')}   (+ signed, x missed)`,
+      ]),
+  ...remarks.flatMap(({ text, command, concern }, index) => [
+    ...(waits && concern === 'waiting for an answer' ? formatPendingRequest(waits) : [text]).map(
+      (line) => `  ${line}`,
+    ),
+    ...(command === null
+      ? []
+      : [`    next: ${command}${command === waits?.command ? `   (or: ${waits.deny})` : ''}`]),
+    ...(index === 0 && level !== 'note'
+      ? [`    runbook: ${join(root, 'docs', 'runbooks', `${runbookByConcern[concern]}.md`)}`]
+      : []),
+  ]),
+];
+
+const formatDuties = ({ duty }: ValidatorStatus, nowMs: number): string[] => {
+  if (!duty) return [];
+  const { status, summary, readAtMs, recent, wouldHaveFailedOver } = duty;
+  const ageMs = nowMs - (readAtMs ?? nowMs);
+  const age = ageMs < maxHealthAgeMs ? '' : ` (outdated: read ${formatDuration(ageMs)} ago)`;
+  return [
+    ...(summary === null ? [] : [`  duty health: ${status}; ${toOneLine(summary)}${age}`]),
+    ...(recent === ''
+      ? []
+      : [`  recent duties: ${recent}   (+ done, ~ partly, x missed, o missed by many)`]),
+    ...wouldHaveFailedOver
+      .slice(-maxShadowFailovers)
+      .map((failover) => `  ${describeShadowFailover(failover, nowMs)}`),
+  ];
+};
+
+const formatFences = ({ view, fences }: AnyEntry): string =>
+  `  ${fences?.sentence ?? 'The result of its last fence test cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`;
+
+const formatPreparedNodes = ({ snapshot: { prepared } }: MonitoredEntry): string[] =>
+  (prepared?.nodes ?? []).map(
+    ({ name, id }) =>
+      `  ${name} (${id}): ${name === prepared?.holder ? 'to be the first holder' : 'to be a standby'}`,
+  );
+
+const formatAway = ({ away, validator }: ValidatorStatus): string[] => {
+  if (away === null) return [];
+  const next = away.notReady === null ? [`    next: ${returnCommand} ${validator}`] : [];
+  return [`  ${describeAway(away)}`, ...next];
+};
+
+const formatNode = ({ name, id, drain, text }: NodeView): string =>
+  `  ${name} (${id}): ${drain === null ? '' : `${drain}; `}${text}`;
+
+const formatLastMove = ({ last, lastDownMs }: ValidatorStatus): string[] =>
+  last === null || lastDownMs === null
+    ? []
+    : [`  last move: ${formatUtc(last.atMs)}. ${formatDowntime(lastDownMs)}`];
+
+const formatCustody = ({ snapshot, view, planned }: StatusEntry): string[] => [
+  ...(snapshot.config ? formatPlannedMove(snapshot.config, planned) : []),
+  ...formatAway(view),
+  ...view.nodes.map(formatNode),
+  ...formatLastMove(view),
+  ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
+];
+
+const formatDetails = (entry: AnyEntry): string[] => [
+  ...formatSummary(entry.view),
+  ...formatDuties(entry.view, entry.snapshot.atMs),
+  ...('planned' in entry ? formatCustody(entry) : formatPreparedNodes(entry)),
+  ...(entry.view.stage === 'watch' ? [] : [formatFences(entry)]),
+];
+
+const formatCard = ({ title, members }: Card): string[] => {
+  const first = formatSummary(members[0]);
+  if (title === null) return ['', ...first];
+  return [
+    '',
+    `${title}: ${formatList(members.map(({ validator }) => validator))}. The first:`,
+    ...first,
+  ];
+};
+
+/** Empty for a single validator, whose details say the same. */
+export const formatFleetAway = (entries: readonly StatusEntry[]): string[] => {
+  const away = entries.length > 1 ? summarizeAway(entries.map(({ view }) => view)) : null;
+  if (away === null) return [];
+  return ['', away.text, ...(away.command === null ? [] : [`  next: ${away.command}`])];
+};
+
+/**
+ * Worst first. A large fleet shows only the validators that need attention, unless `all` is set.
+ */
+export const formatStatus = (entries: readonly AnyEntry[], all: boolean): string[] => {
+  if (entries.length === 1) return entries.flatMap(formatDetails);
+  const views = entries.map(({ view }) => view);
+  const headline = fleetHeadline(views);
+  if (entries.length === 0) return [headline, '  next: baton apply validators.yaml'];
+  if (all || entries.length <= maxDetailed) {
+    const sorted = entries.toSorted((a, b) => worstFirst(a.view, b.view));
+    return [headline, ...sorted.flatMap((entry) => ['', ...formatDetails(entry)])];
+  }
+
+  const cards = buildCards(views);
+  const selectViews = (predicate: (entry: AnyEntry) => unknown): ValidatorStatus[] =>
+    entries.filter(predicate).map(({ view }) => view);
+  const groups = {
+    'Also in need of attention': cards.slice(maxCards).flatMap(({ members }) => members),
+    Paused: selectViews(({ view }) => view.paused && !needsAttention(view)),
+    'With a planned move': selectViews((entry) => 'planned' in entry && entry.planned),
+    'Without a passed fence test': selectViews(
+      ({ view, fences }) => view.stage !== 'watch' && !fences?.ok,
+    ),
+    'Prepared, but not enrolled': selectViews(({ view }) => view.stage === 'prepare'),
+    'Without nodes': selectViews(({ view }) => view.stage === 'watch'),
+  };
+  return [
+    headline,
+    ...cards.slice(0, maxCards).flatMap(formatCard),
+    '',
+    ...Object.entries(groups).flatMap(([title, group]) =>
+      group.length === 0
+        ? []
+        : [`${title}: ${formatList(group.map(({ validator }) => validator))}.`],
+    ),
+    'For one validator: baton status VALIDATOR. For all: baton status --all',
+  ];
+};

@@ -1,0 +1,175 @@
+import { isExported, type Retirement } from '../../../adapters/aws/stores/past-configs.ts';
+import { getDutyNumbering, registry } from '../../../chains/registry.ts';
+import { checkValidator } from '../../../core/config/check.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { endClaim, isEnded } from '../../../core/safety/lease.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { formatDuty, getLastCoveredHeight } from '../../../core/safety/watermark.ts';
+import { requireConfig } from '../../../functions/queries/validator.ts';
+import {
+  checkAdmission,
+  checkExistingKeys,
+  requireSilentKeys,
+  withClaims,
+  type Admission,
+} from '../../operations/admission/admit.ts';
+import { requireNoKeyOnNodes } from '../../operations/admission/handed-over.ts';
+import { highestWatermark, raiseStartingWatermark } from '../../operations/admission/watermark.ts';
+import { explainsSignatures } from '../../operations/admission/own-signer.ts';
+import { adviseUnconfirmed, type ChainNotSeenOption } from '../../operations/admission/silence.ts';
+import { type Context, parseValidator, requireYes } from '../../operations/context.ts';
+import type { CommandResult } from '../../io/output.ts';
+import { formatChange, diffValidator } from '../../operations/plan/changes.ts';
+import { checkImportedState } from '../../operations/plan/watermarks.ts';
+import { readStartingWatermark, writeChange } from '../../operations/apply/write.ts';
+
+const headMs = durationMs(10_000);
+
+export interface UndoOptions extends ChainNotSeenOption {
+  readonly yes?: boolean;
+}
+
+/** A watermark never falls, and `undo` has no option to accept one that is far ahead. */
+const requireNearState = async (
+  context: Context,
+  admission: Admission | undefined,
+): Promise<void> => {
+  const far = admission && (await checkImportedState(context, admission.config, admission.staged));
+  if (far) throw new BatonError('InputInvalid', far.sentence, { fix: far.fix });
+};
+
+/** An ended lease's watermark cannot be raised, so the chain must pass what was signed without it. */
+const requireNoFutureDuty = async (
+  { records, chains, clock }: Context,
+  config: ValidatorConfig,
+): Promise<void> => {
+  for (const node of config.nodes) {
+    const duty = highestWatermark(config, [
+      (await records.readKeyFiles(config.id, node.id))?.lastDuty,
+    ]);
+    if (duty === null) continue;
+    const head = await chains.getHead(config, clock.timeout(headMs));
+    if (head !== null && head >= getLastCoveredHeight(duty, getDutyNumbering(config))) continue;
+    throw new BatonError(
+      'WatermarkUnknown',
+      `the client on ${node.name} has signed ${formatDuty(duty)}, which the chain is not seen to have passed`,
+      { fix: 'Wait for that, or enrol the key under another id: docs/operations/retire.md.' },
+    );
+  }
+};
+
+const restoreRetired = async (
+  context: Context,
+  retired: Retirement,
+  options: UndoOptions,
+): Promise<CommandResult<'undo'>> => {
+  const { config, carriedTo } = retired;
+  const { id } = config;
+  if (carriedTo !== undefined) {
+    const owner = isExported(retired) ? 'another stack' : carriedTo;
+    throw new BatonError('ValidatorRetired', `the key of ${id} went to ${owner}`, {
+      fix: 'Run it there. To come back, see docs/operations/retire.md.',
+    });
+  }
+  const lease = await context.lease.read(id);
+  const commit = async (): Promise<void> => {
+    // Write the fleet list first, so that running the command again completes a failed second
+    // write.
+    await context.records.writeFleet([id]);
+    if (await context.records.past.restore(retired)) return;
+    if (await context.records.past.retirement(id)) await context.records.dropFromFleet(id);
+    throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
+      fix: `baton status ${id}`,
+    });
+  };
+  if (lease) await requireNoKeyOnNodes(context, config, lease);
+  // Without a lease nothing is revived: a retired arbiter is closed permanently.
+  const admission =
+    lease &&
+    (await checkExistingKeys(context, {
+      config,
+      purpose: 'restore',
+      maySignHere: await explainsSignatures(context, config),
+    }));
+  await requireNearState(context, admission);
+  await requireYes(
+    context,
+    options.yes,
+    `Baton may release the key of ${id} again. Is it true that no signer outside this stack has used it since?`,
+  );
+  if (admission) {
+    const isSilent = await requireSilentKeys(context, [admission], adviseUnconfirmed(options));
+    if (isEnded(lease)) await requireNoFutureDuty(context, config);
+    await withClaims(context, admission, {
+      prepare: (signedBefore) =>
+        raiseStartingWatermark(context, admission, { signedBefore, isSilent }),
+      commit,
+    });
+  } else {
+    await commit();
+  }
+  const next =
+    lease?.claim === endClaim
+      ? `  Its lease was ended, so nobody signs until a new term begins: baton failover ${id}`
+      : `  next: baton doctor ${id}`;
+  return { lines: [`${id} is watched again.`, next], json: { validator: id, undone: 'retire' } };
+};
+
+/**
+ * `baton undo`: restores the previous configuration, with the checks of `apply`. A second undo
+ * restores the change.
+ */
+export const undo = async (
+  context: Context,
+  name: string,
+  options: UndoOptions,
+): Promise<CommandResult<'undo'>> => {
+  const validator = parseValidator(name);
+  const { past, monitored } = context.records;
+  const retired = await past.retirement(validator);
+  if (retired) return restoreRetired(context, retired, options);
+  if (!(await context.records.readConfig(validator)) && (await monitored.readLast(validator))) {
+    throw new BatonError(
+      'NothingToUndo',
+      `${validator} is not enrolled, so Baton keeps no history of it`,
+      {
+        fix: 'Edit the file, then: baton apply validators.yaml',
+      },
+    );
+  }
+  const { hash } = await requireConfig(context, validator);
+  const before = await past.readPrevious(validator, hash);
+  if (!before) {
+    throw new BatonError('NothingToUndo', `no earlier configuration of ${validator} is kept`, {
+      fix: 'Edit the file, then: baton apply validators.yaml',
+    });
+  }
+  const { change } = await diffValidator(context, checkValidator(before, registry));
+  const admissions = await checkAdmission(context, [
+    { config: change.config, purpose: 'change', stored: change.before },
+  ]);
+  const [admission] = admissions;
+  await requireNearState(context, admission);
+  for (const line of formatChange({ ...change, staged: admission?.staged }))
+    context.output.progress(line);
+  await requireYes(context, options.yes, 'Write this?');
+  if (!(await requireSilentKeys(context, admissions))) {
+    throw new BatonError(
+      'InputInvalid',
+      `giving ${validator} its earlier key needs your statement that no other copy of it can sign`,
+      { fix: 'Change the file back, then: baton apply validators.yaml --attest STATEMENT' },
+    );
+  }
+  const floor = admission?.mustBeSilent
+    ? (await readStartingWatermark(context, admission)).floor
+    : undefined;
+  await writeChange(context, { ...change, storedHash: hash }, admission, { floor, isSilent: true });
+  return {
+    lines: [
+      `${validator} has its earlier configuration again.`,
+      '  Change validators.yaml back too, or the next apply repeats the change.',
+    ],
+    json: { validator, undone: 'apply' },
+  };
+};

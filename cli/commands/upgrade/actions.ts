@@ -1,0 +1,207 @@
+import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { compareNodes, findUnavailability } from '../../../core/failover/placement/placement.ts';
+import { explainNotReady, moveKinds } from '../../../core/failover/readiness/standby.ts';
+import { hasSigningKey } from '../../../core/guard/member.ts';
+import type { NodeId } from '../../../core/safety/ids.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { readPlacement } from '../../../functions/queries/placement.ts';
+import { checkPrepared } from '../../operations/checks/check-prepared.ts';
+import { loadAssessState } from '../explain/policy.ts';
+import { failover, followExecution } from '../../operations/move/failover.ts';
+import type { Context } from '../../operations/context.ts';
+import { exitCodes } from '../../io/exit-codes.ts';
+import type { Admin } from '../../operations/nodes/admin.ts';
+import { entryLabel } from '../../operations/nodes/entries.ts';
+import {
+  buildGuardJob,
+  type Installed,
+  uploadFile,
+  runJob,
+} from '../../operations/nodes/installer.ts';
+import { requireAgent } from '../../operations/nodes/agents.ts';
+import { pollUntil, runStep } from '../../operations/nodes/step.ts';
+import type { ClientTarget } from './client.ts';
+import { type RollActions, upgradeStopped } from './roll.ts';
+
+/** Implements the steps of roll.ts in AWS. */
+
+/** Time for a guard that an interrupted run has just restarted. */
+const firstWaitMs = 20_000;
+const readMs = durationMs(10_000);
+
+/** @returns null if the validator is healthy enough to take one node out of service. */
+export const findHealthProblem = async (
+  context: Context,
+  validator: string,
+): Promise<string | null> => {
+  const { state, verdict } = await loadAssessState(context, validator);
+  const { config, lease, reports, paused, frozen } = state;
+  if (paused) return 'it is paused';
+  if (frozen) return 'all failovers are stopped';
+  if (config.custody === 'release' && lease?.phase !== 'HELD') {
+    return `its lease is ${lease?.phase ?? 'missing'}`;
+  }
+  let signers = 0;
+  for (const { id, name } of config.nodes) {
+    const report = reports[id];
+    const reason = explainNotReady(state, id, moveKinds.none);
+    if (reason !== null) return `${name} is not ready: ${reason}`;
+    const mustSign = lease
+      ? lease.holder === id
+      : hasSigningKey(await context.members.read(config.id, id));
+    if (mustSign && !report?.signing) return `${name} does not sign`;
+    if (mustSign) signers += 1;
+  }
+  if (config.custody === 'gate' && signers < 2) return 'fewer than two members sign';
+  return verdict === 'healthy' ? null : `the vantages show it as ${verdict}`;
+};
+
+/** A prepared validator signs without its guards, so they only have to be alive. */
+const findSilentGuard = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<string | null> => {
+  const silent = (await checkPrepared(context, [config])).find(
+    ({ check, state }) => ['guard', 'guards'].includes(check) && state !== 'ok',
+  );
+  return silent ? `the guard of ${silent.node ?? 'a node'} does not report` : null;
+};
+
+/**
+ * The best standby by priority and site. All are ready, so heights do not count.
+ * @throws BatonError UpgradeStopped if each one's machine is drained or full.
+ */
+const chooseStandby = async (
+  context: Context,
+  config: ValidatorConfig,
+  holder: NodeId,
+): Promise<NodeConfig | undefined> => {
+  const lease = await context.lease.read(config.id);
+  const facts = await readPlacement(context, config, lease, context.clock.timeout(readMs));
+  const compare = compareNodes(config, { leaving: [holder], reports: {} });
+  const standbys = config.nodes
+    .filter(({ id }) => id !== holder)
+    .sort((a, b) => compare(a.id, b.id))
+    .map((node) => ({
+      node,
+      unavailable: findUnavailability({ ...facts, config }, lease, node.id, { isDown: false }),
+    }));
+  const best = standbys.find(({ unavailable }) => !unavailable) ?? standbys[0];
+  if (!best?.unavailable) return best?.node;
+  const { reason, next } = best.unavailable;
+  throw upgradeStopped(config, `${best.node.name} cannot take over: ${reason}`, `${next}.`);
+};
+
+export const createRollActions = (
+  admin: Admin,
+  config: ValidatorConfig,
+  {
+    client,
+    waitMs,
+    isPrepared = false,
+  }: { client: ClientTarget | undefined; waitMs: number; isPrepared?: boolean },
+): RollActions => {
+  const { id } = config;
+  const inspect = async (node: NodeConfig): Promise<Installed> => {
+    await requireAgent(admin, { config, node });
+    const installed = await runJob(
+      admin,
+      { config, node },
+      { act: 'look', clientPath: client?.path },
+    );
+    if (installed.release === '') {
+      throw upgradeStopped(
+        config,
+        `${node.name} has no installed guard`,
+        `Install one: baton node add ${node.name} --validator ${id}.`,
+      );
+    }
+    return installed;
+  };
+  const isGuardDue = ({ release }: Installed): boolean => release !== admin.ejected.release;
+  const isClientDue = ({ clientMark }: Installed): boolean =>
+    client?.checksum !== undefined && clientMark !== client.checksum;
+  let limitMs = Math.min(firstWaitMs, waitMs);
+  return {
+    requireHealthy: async () => {
+      const lease = await admin.lease.read(id);
+      if (lease && lease.term > 1 && (await admin.workflow.isRunning(lease.claim))) {
+        await followExecution(admin, lease.claim);
+      }
+      const reason = await runStep(
+        admin,
+        `${id}: waiting until ${isPrepared ? 'every guard reports' : 'it signs and every node is ready'}`,
+        () =>
+          pollUntil(
+            admin,
+            limitMs,
+            () => (isPrepared ? findSilentGuard(admin, config) : findHealthProblem(admin, id)),
+            (problem) => problem === null,
+          ),
+      );
+      if (reason !== null) throw upgradeStopped(config, reason, `See baton doctor ${id}.`);
+      limitMs = waitMs;
+      return (await admin.lease.read(id))?.holder;
+    },
+    chooseStandby: (holder) => chooseStandby(admin, config, holder),
+    inspect: async (node) => {
+      const installed = await runStep(
+        admin,
+        `${entryLabel({ config, node })}: checking what is installed`,
+        () => inspect(node),
+      );
+      if (client) {
+        admin.output.progress(
+          `${entryLabel({ config, node })}: client ${installed.clientVersion || 'reports no version'}`,
+        );
+      }
+      return {
+        isDue: isGuardDue(installed) || isClientDue(installed),
+        client: client && installed.clientVersion,
+      };
+    },
+    upgrade: (node, role) =>
+      runStep(admin, `${entryLabel({ config, node })}: upgrading`, async () => {
+        const stop = role === 'holder' ? 'yes' : 'no';
+        const installed = await inspect(node);
+        if (isGuardDue(installed)) {
+          await runJob(
+            admin,
+            { config, node },
+            { ...(await buildGuardJob(admin, installed)), stop },
+          );
+        }
+        if (!client || !isClientDue(installed)) return;
+        const file = client.binary && (await uploadFile(admin, 'client', client.binary));
+        await runJob(
+          admin,
+          { config, node },
+          {
+            act: 'client',
+            stop,
+            clientPath: client.path,
+            clientPackage: client.package,
+            clientMark: client.checksum,
+            ...file,
+          },
+        );
+      }),
+    moveTo: async ({ name }) => {
+      const { exitCode, json } = await runStep(admin, `${id}: planned move to ${name}`, () =>
+        failover(admin, id, {
+          kind: 'switchover',
+          to: name,
+          reason: `Upgrade with Baton ${admin.ejected.build}`,
+          wait: true,
+        }),
+      );
+      if (exitCode !== exitCodes.done) {
+        throw upgradeStopped(
+          config,
+          `the planned move ended as ${String(json['error'])}`,
+          `See why: baton explain ${String(json['execution'])}.`,
+        );
+      }
+    },
+  };
+};

@@ -1,0 +1,171 @@
+import { chainLabel } from '../../../core/config/config.ts';
+import { notEnrolledError } from '../../../core/config/monitored.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { parseDuration } from '../../../core/failover/limits/pause.ts';
+import { canaryWatcher, homeVantage } from '../../../core/watch/shard.ts';
+import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
+import { listWithNodes } from '../../../functions/queries/monitored.ts';
+import { requireNodesConfig, type NodesConfig } from '../../../functions/queries/validator.ts';
+import { type Context, parseValidator, requireYes } from '../../operations/context.ts';
+import {
+  type Admin,
+  type AdminOptions,
+  connectAdmin,
+  requireInstalls,
+  withStack,
+} from '../../operations/nodes/admin.ts';
+import { deploySite, describeSite, listSites } from '../../operations/nodes/sites.ts';
+import { setupFailed, pollUntil, runStep } from '../../operations/nodes/step.ts';
+import type { CommandResult } from '../../io/output.ts';
+import { createRollActions } from './actions.ts';
+import { type ClientOptions, parseClientTarget } from './client.ts';
+import { roll, type RollResult, type RollOptions } from './roll.ts';
+import { canaryParameter, upgradeStack } from './stack.ts';
+
+export interface UpgradeOptions extends AdminOptions, ClientOptions, RollOptions {
+  /** Only the named validators get the new functions. */
+  readonly canary?: boolean;
+  readonly skipStack?: boolean;
+  readonly wait: string;
+}
+
+const maxConcurrency = 20;
+const maxCanaries = 20;
+/** A watcher starts each minute. */
+const watcherMs = 180_000;
+
+const loadConfigs = async (context: Context, names: readonly string[]): Promise<NodesConfig[]> => {
+  const ids =
+    names.length === 0 ? await listWithNodes(context) : [...new Set(names)].map(parseValidator);
+  return mapConcurrently(ids, maxConcurrency, (id) => requireNodesConfig(context, id));
+};
+
+const describeRoll = ({ config: { id, custody }, isPrepared }: NodesConfig): string => {
+  if (isPrepared) return `${id}: its guards only; it keeps signing with its own key`;
+  return `${id}: ${custody === 'gate' ? 'one member after another' : 'standbys, a planned move, the last node'}`;
+};
+
+/** A new client needs a restart, and a prepared validator has no standby to sign meanwhile. */
+const requireEnrolled = (configs: readonly NodesConfig[]): void => {
+  const prepared = configs.find(({ isPrepared }) => isPrepared);
+  if (prepared) throw notEnrolledError(prepared.config);
+};
+
+const requireCanaries = ({ stack }: Admin, names: readonly string[]): void => {
+  const invalid = (message: string, fix: string): BatonError =>
+    new BatonError('InputInvalid', message, { field: '--canary', fix });
+  if (names.length === 0 || names.length > maxCanaries) {
+    throw invalid(
+      `--canary needs 1 to ${maxCanaries} validators`,
+      'baton upgrade VALIDATOR --canary',
+    );
+  }
+  if (names.join() === 'none') {
+    throw invalid('the stack reads "none" as no canary', 'Name another validator, or one more.');
+  }
+  if (!(canaryParameter in stack.parameters)) {
+    throw invalid(
+      'the deployed stack is too old for canaries',
+      'Run this upgrade without --canary.',
+    );
+  }
+};
+
+/**
+ * The current watcher may have started before the deployment, so wait until the next one completes
+ * rounds.
+ */
+const requireNewWatch = async (admin: Admin): Promise<void> => {
+  const read = () => admin.records.readWatcher(canaryWatcher(homeVantage));
+  const before = await read();
+  const isNew = (watcher: typeof before): boolean =>
+    watcher !== undefined && watcher.owner !== before?.owner && watcher.round > 1;
+  if (
+    isNew(
+      await runStep(admin, 'Waiting for the new Watch', () =>
+        pollUntil(admin, watcherMs, read, isNew),
+      ),
+    )
+  ) {
+    return;
+  }
+  throw setupFailed(
+    'the new Watch is not probing; the stable one still watches every validator',
+    `Read the log of ${admin.home.stack}-watch.`,
+  );
+};
+
+const formatResult = ({ validator, upgraded, movedTo }: RollResult): string =>
+  `${validator}: ${upgraded.length === 0 ? 'up to date' : `upgraded ${upgraded.join(', ')}`}${movedTo === null ? '' : `; ${movedTo} signs now`}.`;
+
+/**
+ * `baton upgrade`: upgrades the stack, the sites, and then one validator at a time. It stops at the
+ * first unhealthy validator.
+ */
+export const upgrade = async (
+  context: Context,
+  names: readonly string[],
+  options: UpgradeOptions,
+): Promise<CommandResult<'upgrade'>> => {
+  const { canary = false, skipStack = false, yes = false } = options;
+  const client = parseClientTarget(options);
+  const waitMs = parseDuration(options.wait, '--wait');
+  const configs = await loadConfigs(context, names);
+  if (
+    client &&
+    (names.length === 0 || new Set(configs.map(({ config }) => chainLabel(config.chain))).size > 1)
+  ) {
+    throw new BatonError('InputInvalid', 'a client belongs to one chain', {
+      field: '--client-path',
+      fix: 'Name the validators of that chain after baton upgrade.',
+    });
+  }
+  if (client) requireEnrolled(configs);
+  let admin = await connectAdmin(context, options);
+  if (canary) requireCanaries(admin, names);
+  // New functions may need new documents at every site.
+  const sites = listSites(
+    admin,
+    (skipStack || canary ? configs : await loadConfigs(context, [])).flatMap(
+      ({ config }) => config.nodes,
+    ),
+  );
+  const plan = [
+    ...(skipStack
+      ? []
+      : [
+          `${admin.home.stack}: deploy Baton ${admin.ejected.build}, with new functions for ${canary ? names.join(', ') : 'every validator'}`,
+        ]),
+    ...sites.map((site) => describeSite(admin, site)),
+    ...configs.map(describeRoll),
+  ];
+  for (const line of plan) context.output.progress(`~ ${line}`);
+  await requireYes(context, yes, 'Continue?');
+
+  if (!skipStack) {
+    await upgradeStack(admin, canary ? names : []);
+    admin = await withStack(admin);
+  }
+  requireInstalls(admin);
+  for (const site of sites) await deploySite(admin, site);
+  if (canary) await requireNewWatch(admin);
+  const validators: RollResult[] = [];
+  for (const {
+    config: { id },
+  } of configs) {
+    // A large fleet takes hours, during which operators may change it.
+    const { config, isPrepared } = await requireNodesConfig(context, id);
+    validators.push(
+      await roll(config, createRollActions(admin, config, { client, waitMs, isPrepared }), options),
+    );
+  }
+  return {
+    lines: [
+      ...validators.map(formatResult),
+      canary
+        ? 'All other validators keep the stable functions.\n  next, when you trust the canaries: baton upgrade'
+        : 'The upgrade is done.',
+    ],
+    json: { build: admin.ejected.build, canary, validators },
+  };
+};

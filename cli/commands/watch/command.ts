@@ -1,0 +1,64 @@
+import { setFlagsFromString } from 'node:v8';
+import { Option } from 'commander';
+import { lacksProxySupport, proxyUnsupported } from '../../../adapters/os/proxy.ts';
+import { collect, type Program, type RunOffline } from '../../operations/action.ts';
+
+const anyRemoteUrl = new URL('https://alerts.invalid');
+
+const onceHelp = `
+Exit codes of --once:
+  0  every validator is healthy
+  7  a validator has a problem
+  5  Baton cannot tell`;
+
+/**
+ * V8 sizes its heap by the machine's memory. With 1,000 validators, which need 30 MB of it, the
+ * process would grow to 380 MB.
+ */
+const limitHeapGrowth = (): void => {
+  setFlagsFromString('--semi-space-growth-factor=1');
+  setFlagsFromString('--heap-growing-percent=60');
+};
+
+export const registerWatch = (program: Program, runOffline: RunOffline): void => {
+  program
+    .command('watch [file]')
+    .description(
+      'monitor validators and send alerts, without a key or AWS (default: validators.yaml)',
+    )
+    .option('--rpc <url>', 'an endpoint of the chain, instead of a file; repeatable', collect)
+    .option('--validator <address>', 'with --rpc: an address, key or name; repeatable', collect)
+    .option('--save [file]', 'with --rpc: add the validators to a file (default: validators.yaml)')
+    .addOption(
+      new Option('--once', 'report as soon as each validator has a verdict, and exit').conflicts([
+        'alerts',
+        'listen',
+      ]),
+    )
+    .option('--timeout <duration>', 'with --once: how long to wait at most (default: about 2m)')
+    .option('--alerts <file>', 'send alerts to the destinations in this file')
+    .addOption(
+      new Option('--test-alert', 'with --alerts: send a test to each destination').conflicts([
+        'once',
+        'rpc',
+        'validator',
+        'save',
+        'listen',
+      ]),
+    )
+    .option('--listen <[host:]port>', 'serve live pages, /metrics and /healthz (host: 127.0.0.1)')
+    .option('--state <file>', 'where to keep open alerts and history between runs')
+    .option('--no-state', 'keep nothing between runs')
+    .addHelpText('after', onceHelp)
+    .action(
+      runOffline(async (output, file, options) => {
+        limitHeapGrowth();
+        // Otherwise the first real alert would be the first request to fail.
+        if (options.alerts !== undefined && lacksProxySupport(anyRemoteUrl)) {
+          output.progress(`! Alerts may not be delivered: ${proxyUnsupported.reason}.`);
+        }
+        const { watch } = await import('./watch.ts');
+        return watch(output, file, { ...options, ...program.opts() });
+      }),
+    );
+};

@@ -1,0 +1,176 @@
+import type { Notifier } from '../../../adapters/alerts/notifier.ts';
+import {
+  formatFailure,
+  setFailureLog,
+  throttleFailures,
+} from '../../../adapters/os/failure-log.ts';
+import type { Chains } from '../../../chains/index.ts';
+import { chainLabel, type MonitoredConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import type { ListenAddress } from '../../../core/listen-address.ts';
+import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import type { WatchEvent } from './json.ts';
+import type { CommandResult } from '../../io/output.ts';
+import { describeAlerts } from './alerts.ts';
+import { formatEvent } from './changes.ts';
+import { formatTable, isTerminal, openReporter, type Reporter } from './reporter.ts';
+import type { WatchServer } from './server.ts';
+import { WatchSession } from './session.ts';
+import { getDefaultStatePath, StateFile } from './state-file.ts';
+import { describeFleet } from './table.ts';
+
+/** Connects a watch to its process: the state file, the listener, the terminal and the signals. */
+
+export interface Target {
+  readonly fleet: readonly MonitoredConfig[];
+  /** Selects the default state file. */
+  readonly source: unknown;
+  readonly notes: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+interface RunDeps {
+  readonly clock: Clock;
+  readonly chains: Chains;
+}
+
+interface RunOptions {
+  readonly alerts: Notifier | undefined;
+  readonly listen: ListenAddress | undefined;
+  readonly state?: string | false;
+  readonly json: boolean;
+  readonly verbose: boolean;
+}
+
+const firstDrawMs = durationMs(200);
+
+/** Without alerts little is lost, so a read-only home folder does not stop a first try. */
+const openState = async (
+  { source }: Target,
+  { state: file, alerts }: RunOptions,
+): Promise<{ state?: StateFile; warning?: string }> => {
+  if (file === false) return {};
+  try {
+    return { state: await StateFile.open(file ?? getDefaultStatePath(source, process.env)) };
+  } catch (error) {
+    const isOptional = file === undefined && alerts === undefined;
+    if (!isOptional || !(error instanceof BatonError) || error.code !== 'InputInvalid') throw error;
+    return { warning: `Baton ${error.message}. This run keeps no history.` };
+  }
+};
+
+/** Further signals change nothing: npx passes on a Ctrl-C that this process has received too. */
+const listenForStop = ({ alerts, listen }: RunOptions): { signal: AbortSignal; end(): void } => {
+  const controller = new AbortController();
+  const signals = ['SIGINT', 'SIGTERM', ...(isTerminal() ? ['SIGHUP'] : [])];
+  const end = (): void => {
+    for (const name of signals) process.off(name, stop);
+    process.stdout.off('error', stop);
+  };
+  const stop = (): void => controller.abort();
+  for (const name of signals) process.on(name, stop);
+  // `baton watch | head` ends with its reader. Alerts and metrics do not depend on one.
+  if (!alerts && !listen) process.stdout.on('error', stop);
+  return { signal: controller.signal, end };
+};
+
+/** A probe only says that such a vantage cannot be used. */
+const warnOfOtherNetworks = async (
+  { chains }: RunDeps,
+  fleet: readonly MonitoredConfig[],
+  warn: (message: string) => void,
+  signal: AbortSignal,
+): Promise<void> => {
+  const distinct = new Map(
+    fleet.map((config) => [JSON.stringify([chainLabel(config.chain), config.vantages]), config]),
+  );
+  for (const config of distinct.values()) {
+    const mismatch = await chains.findNetworkMismatch?.(config, signal);
+    if (signal.aborted) return;
+    if (!mismatch) continue;
+    const { vantage, field, found } = mismatch;
+    warn(
+      `Vantage ${vantage} of ${config.id} is on another network: it reports ${found.slice(0, 80)}, and chain.${field} is ${String(config.chain[field])}. Correct one of them.`,
+    );
+  }
+};
+
+/** The first round may wait for a dead vantage. The table meanwhile shows what has arrived. */
+const drawFirstRound = async (
+  clock: Clock,
+  session: WatchSession,
+  reporter: Reporter,
+  signal: AbortSignal,
+): Promise<void> => {
+  while (!signal.aborted && session.getView().lastRoundMs === null) {
+    reporter.report([], { summaries: session.summarize() });
+    // It rejects only when the signal aborts.
+    await clock.sleep(firstDrawMs, signal).catch(() => undefined);
+  }
+};
+
+const describeSetup = ({ alerts }: RunOptions, server: WatchServer | undefined): string =>
+  `${describeAlerts(alerts)}${server ? ` Serving ${server.url}` : ''}`;
+
+export const runUntilStopped = async (
+  deps: RunDeps,
+  target: Target,
+  options: RunOptions,
+): Promise<CommandResult<'watch'>> => {
+  const { clock, chains } = deps;
+  const { fleet } = target;
+  const { alerts, listen, json } = options;
+  const { state, warning } = await openState(target, options);
+  const stop = listenForStop(options);
+  let server: WatchServer | undefined;
+  let reporter: Reporter | undefined;
+  const emit = (event: 'note' | 'warning', message: string): void =>
+    reporter?.report([{ event, atMs: clock.epochMs(), message }]);
+  const warn = (message: string): void => emit('warning', message);
+  try {
+    const session = new WatchSession({
+      clock,
+      chains,
+      fleet,
+      state,
+      notifier: alerts,
+      report: (...args) => reporter?.report(...args),
+    });
+    if (listen) {
+      const { startServer } = await import('./server.ts');
+      server = await startServer({ listen, clock, getView: () => session.getView() });
+    }
+    const summaries = session.summarize();
+    const setup = describeSetup(options, server);
+    const footer = `Ctrl-C stops. ${setup}`;
+    reporter = openReporter({ clock, json }, { summaries, footer, lastRoundMs: null });
+    if (options.verbose) {
+      setFailureLog(throttleFailures(clock, (failure) => emit('note', formatFailure(failure))));
+    }
+    const started: WatchEvent = {
+      event: 'started',
+      atMs: clock.epochMs(),
+      message: `Watching ${describeFleet(summaries)}. ${state ? `The state is in ${state.path}. ` : ''}${setup}`,
+      validators: fleet.length,
+      url: server?.url ?? null,
+      stateFile: state?.path ?? null,
+    };
+    if (reporter.isLive) void drawFirstRound(clock, session, reporter, stop.signal);
+    else reporter.report([started]);
+    for (const message of target.notes) emit('note', message);
+    for (const message of [...target.warnings, ...(warning ? [warning] : [])]) warn(message);
+    void warnOfOtherNetworks(deps, fleet, warn, stop.signal);
+
+    await session.run(stop.signal);
+    const stopped = { event: 'stopped', atMs: clock.epochMs(), message: 'Stopped.' } as const;
+    // The alternate screen disappears, so the last table is printed again.
+    return reporter.isLive
+      ? { lines: formatTable(session.summarize(), stopped.atMs), styled: true, json: stopped }
+      : { lines: [formatEvent(stopped)], json: stopped };
+  } finally {
+    reporter?.close();
+    await server?.close();
+    state?.close();
+    stop.end();
+  }
+};

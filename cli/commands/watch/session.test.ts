@@ -1,0 +1,350 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import type { Recipient } from '../../../adapters/alerts/notifier.ts';
+import { createChains, type Chains } from '../../../chains/index.ts';
+import type { Notice } from '../../../core/approvals/notice.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
+import { tempDirForTest } from '../../../test/support/temp-dir.ts';
+import { VirtualClock } from '../../../test/support/virtual-clock.ts';
+import { watchJson, type WatchEvent } from './json.ts';
+import { parseFleet } from '../../operations/discovery/fleet.ts';
+import { WatchSession } from './session.ts';
+import { StateFile } from './state-file.ts';
+
+type Message = Notice & { readonly id: string };
+
+class Inbox implements Recipient {
+  readonly name: string;
+  readonly received: Message[] = [];
+  readonly attempts: Message[] = [];
+  refuses: (alert: Message) => boolean = () => false;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  /** Only the verdict's alerts, because a stopped validator also has conditions of duty health. */
+  get subjects(): string[] {
+    return this.received.map(({ subject }) => subject).filter((text) => /not signing/.test(text));
+  }
+
+  readonly deliver: Recipient['deliver'] = async ({ notice, id }) => {
+    const alert = { ...notice, id };
+    const taken = !this.refuses(alert);
+    this.attempts.push(alert);
+    if (taken) this.received.push(alert);
+    return { name: this.name, kind: 'webhook', taken, how: taken ? 'taken' : 'status 503' };
+  };
+}
+
+interface RunOptions {
+  readonly entries?: readonly unknown[];
+  readonly recipients?: readonly Recipient[];
+  /** Ends without a final save. */
+  readonly crash?: boolean;
+  readonly isDiskFull?: boolean;
+  readonly chains?: Chains;
+  /** Runs instead of a plain wait. */
+  readonly script?: () => Promise<void>;
+}
+
+const setUp = async () => {
+  const clock = new VirtualClock();
+  const chain = new PlainCometbft(clock);
+  const folder = tempDirForTest('watch-');
+  const state = await StateFile.open(join(folder, 'state.json'));
+  onTestFinished(state.close);
+  const pager = new Inbox('pager');
+  const events: WatchEvent[] = [];
+  const counts = { saves: 0, pings: 0 };
+  const wait = (seconds: number): Promise<void> => clock.sleep(durationMs(seconds * 1_000));
+  const ping = async (): Promise<null> => {
+    counts.pings += 1;
+    return null;
+  };
+  const run = async (seconds: number, options: RunOptions = {}): Promise<WatchSession> => {
+    const { entries = [chain.getEntry(0), chain.getEntry(1)], recipients = [pager] } = options;
+    let hasCrashed = false;
+    const session = new WatchSession({
+      clock,
+      chains: options.chains ?? createChains(() => chain.request),
+      fleet: parseFleet({ version: 1, validators: entries }),
+      state: {
+        load: (...args) => state.load(...args),
+        save: (...args) => {
+          if (options.isDiskFull) throw new Error('ENOSPC');
+          counts.saves += 1;
+          if (!hasCrashed) state.save(...args);
+        },
+      },
+      notifier: { recipients, ping },
+      report: (added) => events.push(...added),
+    });
+    const stop = new AbortController();
+    const script = async (): Promise<void> => {
+      await options.script?.();
+      await wait(seconds);
+      hasCrashed = options.crash ?? false;
+      stop.abort();
+    };
+    await clock.run(Promise.all([session.run(stop.signal), script()]), Infinity);
+    return session;
+  };
+  const getMessages = (kind: WatchEvent['event']): string[] =>
+    events.filter(({ event }) => event === kind).map(({ message }) => message);
+  return { clock, chain, folder, state, pager, events, counts, wait, run, getMessages };
+};
+
+const firing = 'Baton: hub-0: not signing';
+const resolved = 'Baton: resolved, hub-0: not signing';
+
+describe('a running watch', () => {
+  test('is quiet about healthy validators, and saves once a minute', async () => {
+    const { run, pager, events, counts } = await setUp();
+    await run(600);
+    expect(pager.received).toEqual([]);
+    expect(events.map(({ event }) => event)).toEqual(['verdict', 'status', 'verdict', 'status']);
+    expect(counts.saves).toBeLessThanOrEqual(12);
+    expect(counts.pings).toBe(11);
+  });
+
+  test('reports an outage, when Baton would have failed over, and how long it lasted', async () => {
+    const { run, chain, pager, events, wait, getMessages } = await setUp();
+    const script = async (): Promise<void> => {
+      await wait(21);
+      chain.stop(0);
+      await wait(120);
+      chain.start(0);
+    };
+    await run(120, { script });
+    expect(pager.subjects).toEqual([firing, resolved]);
+    expect(getMessages('would-fail-over')).toEqual([expect.stringContaining('at height 5040')]);
+    expect(getMessages('outage-ended')).toEqual([expect.stringContaining('another 1 min 55 s')]);
+    expect(getMessages('cleared')).toContain('cleared after 1 min 55 s: not signing.');
+    for (const event of events) watchJson.parse(event);
+  });
+
+  test('reads duty health again when an outage begins', async () => {
+    const { run, chain } = await setUp();
+    chain.stop(0);
+    const [down, up] = (await run(26)).summarize();
+    expect(down?.readAtMs).toBe((down?.wouldHaveFailedOver[0]?.atMs ?? 0) + 5_000);
+    expect(up?.readAtMs).toBeLessThan(down?.readAtMs ?? 0);
+  });
+
+  test('probes each validator at its own timing.probeMs', async () => {
+    const { run, chain } = await setUp();
+    const real = createChains(() => chain.request);
+    const probes: string[] = [];
+    const probe: Chains['probe'] = (config, ...rest) => {
+      probes.push(config.id);
+      return real.probe(config, ...rest);
+    };
+    const entries = [2_000, 30_000].map((probeMs, member) => ({
+      ...chain.getEntry(member),
+      timing: { probeMs },
+    }));
+    await run(59, { entries, chains: { ...real, probe } });
+    expect(['hub-0', 'hub-1'].map((id) => probes.filter((p) => p === id).length)).toEqual([30, 2]);
+  });
+
+  test('reports a vantage once it has failed for 30 s, for all its validators', async () => {
+    const { run, chain, wait, getMessages } = await setUp();
+    let isDown = true;
+    const chains = createChains(
+      ({ name }) =>
+        (...args) =>
+          name === 'other' && isDown ? Promise.reject(new Error('down')) : chain.request(...args),
+    );
+    const vantages = ['own', 'other'].map((name) => ({ name, url: `http://${name}` }));
+    const entries = [0, 1].map((member) => ({ ...chain.getEntry(member), vantages }));
+    const script = async (): Promise<void> => {
+      await wait(61);
+      isDown = false;
+    };
+    await run(10, { entries, chains, script });
+    expect(getMessages('vantage')).toEqual([
+      'Vantage other of cometbft hub has not followed the chain for 30 s.',
+      'Vantage other of cometbft hub follows the chain again, after 1 min 5 s.',
+    ]);
+  });
+});
+
+describe('a restart', () => {
+  test.each([
+    ['a stop', false, 1],
+    ['a crash', true, 1],
+    ['a crash and a day', true, 86_400],
+  ])('after %s neither repeats nor forgets an alert', async (_, crash, pauseSeconds) => {
+    const { run, clock, chain, pager, wait } = await setUp();
+    chain.stop(0);
+    await run(31, { crash });
+    expect(pager.subjects).toEqual([firing]);
+    await clock.run(wait(pauseSeconds), Infinity);
+    await run(120, { crash });
+    expect(pager.subjects).toEqual([firing]);
+    chain.start(0);
+    await run(120, { crash });
+    await run(120, { crash });
+    expect(pager.subjects).toEqual([firing, resolved]);
+    const pages = pager.received.filter(({ subject }) => /not signing/.test(subject));
+    expect(new Set(pages.map(({ page }) => page)).size).toBe(1);
+  });
+
+  test('resolves the alert of a validator that was removed', async () => {
+    const { run, chain, pager } = await setUp();
+    chain.stop(0);
+    await run(31);
+    await run(10, { entries: [chain.getEntry(1)] });
+    await run(10, { entries: [chain.getEntry(1)] });
+    expect(pager.subjects).toEqual([firing, 'Baton: no longer watched, hub-0: not signing']);
+    const { page } = pager.received.find(({ subject }) => subject === firing) ?? {};
+    expect(pager.received.findLast((alert) => alert.page === page)?.over).toBe(true);
+  });
+
+  test('gives no history to an id that names another key', async () => {
+    const { run, chain, pager } = await setUp();
+    chain.stop(0);
+    await run(31);
+    const session = await run(10, { entries: [{ ...chain.getEntry(2), id: 'hub-0' }] });
+    expect(session.summarize()).toMatchObject([{ level: 'ok', wouldHaveFailedOver: [] }]);
+    expect(session.summarize()[0]?.recent).toMatch(/^\++$/);
+    expect(pager.subjects).toEqual([firing, 'Baton: no longer watched, hub-0: not signing']);
+  });
+
+  test('sends an open alert to a new destination only', async () => {
+    const { run, chain, pager } = await setUp();
+    const chat = new Inbox('chat');
+    chain.stop(0);
+    await run(31, { recipients: [] });
+    await run(10);
+    await run(10, { recipients: [pager, chat] });
+    expect([pager.subjects, chat.subjects]).toEqual([[firing], [firing]]);
+  });
+
+  test('still resolves an alert that ended during a run without alerts', async () => {
+    const { run, chain, pager } = await setUp();
+    chain.stop(0);
+    await run(31);
+    chain.start(0);
+    await run(120, { recipients: [] });
+    await run(10);
+    expect(pager.subjects).toEqual([firing, resolved]);
+  });
+
+  test.each([
+    ['is damaged', (text: string) => text.slice(0, 200)],
+    ['is damaged', () => ''],
+    ['was written by a newer Baton', (text: string) => text.replace('"version":1', '"version":2')],
+  ])('sets a state file aside that %s', async (cause, change) => {
+    const { run, state, folder, getMessages } = await setUp();
+    await run(10);
+    const text = change(readFileSync(state.path, 'utf8'));
+    writeFileSync(state.path, text);
+    await run(10);
+    expect(getMessages('warning')).toEqual([expect.stringContaining(cause)]);
+    const aside = readdirSync(folder).find((name) => name.includes('unreadable')) ?? '';
+    expect(readFileSync(join(folder, aside), 'utf8')).toBe(text);
+  });
+});
+
+describe('a destination that fails', () => {
+  test('is retried with the same id, also after a crash, and the others get no copy', async () => {
+    const { run, chain, pager } = await setUp();
+    const chat = new Inbox('chat');
+    const recipients = [pager, chat];
+    pager.refuses = () => true;
+    chain.stop(0);
+    await run(600, { recipients, crash: true });
+    expect(pager.attempts.filter(({ subject }) => subject === firing).length).toBeLessThan(15);
+    pager.refuses = () => false;
+    await run(10, { recipients });
+    expect([pager.subjects, chat.subjects]).toEqual([[firing], [firing]]);
+    const ids = pager.attempts.filter(({ subject }) => subject === firing).map(({ id }) => id);
+    expect(new Set(ids).size).toBe(1);
+  });
+
+  test('receives only the resolution of a problem that has ended meanwhile', async () => {
+    const { run, chain, pager, wait } = await setUp();
+    pager.refuses = () => true;
+    chain.stop(0);
+    const script = async (): Promise<void> => {
+      await wait(31);
+      chain.start(0);
+      await wait(120);
+      pager.refuses = () => false;
+    };
+    await run(70, { script });
+    expect(pager.subjects).toEqual([resolved]);
+  });
+
+  test('on one message still receives the others', async () => {
+    const { run, chain, pager, wait } = await setUp();
+    pager.refuses = ({ validator }) => validator === 'hub-0';
+    chain.stop(0);
+    const script = async (): Promise<void> => {
+      await wait(600);
+      chain.stop(1);
+    };
+    await run(90, { script });
+    expect(pager.subjects).toEqual(['Baton: hub-1: not signing']);
+  });
+});
+
+test('a full disk is reported once, and alerts are still sent', async () => {
+  const { run, chain, pager, getMessages } = await setUp();
+  chain.stop(0);
+  await run(200, { isDiskFull: true });
+  expect(pager.subjects).toEqual([firing]);
+  expect(getMessages('warning')).toEqual([expect.stringContaining('ENOSPC')]);
+});
+
+describe('the heartbeat', () => {
+  test('stops while a probe is stuck', async () => {
+    const { run, chain, counts, wait } = await setUp();
+    const real = createChains(() => chain.request);
+    let isStuck = false;
+    const probe: Chains['probe'] = (config, vantage, previous, signal, round) =>
+      isStuck && config.id === 'hub-1'
+        ? new Promise((_, reject) => signal.addEventListener('abort', reject))
+        : real.probe(config, vantage, previous, signal, round);
+    const script = async (): Promise<void> => {
+      await wait(20);
+      isStuck = true;
+      await wait(70);
+      expect(counts.pings).toBeGreaterThan(0);
+      counts.pings = 0;
+    };
+    await run(300, { chains: { ...real, probe }, script });
+    expect(counts.pings).toBe(0);
+  });
+
+  test('stops while no destination can be reached', async () => {
+    const { run, chain, pager, counts, wait } = await setUp();
+    pager.refuses = () => true;
+    chain.stop(0);
+    const script = async (): Promise<void> => {
+      await wait(31);
+      counts.pings = 0;
+      await wait(300);
+      expect(counts.pings).toBe(0);
+      pager.refuses = () => false;
+    };
+    await run(70, { script });
+    expect(counts.pings).toBeGreaterThan(0);
+  });
+});
+
+test('the view counts an alert as pending until it is delivered', async () => {
+  const { run, chain, pager } = await setUp();
+  pager.refuses = () => true;
+  chain.stop(0);
+  const entries = [{ ...chain.getEntry(0), health: { mute: ['MissingDuties'] } }];
+  const { alerts } = (await run(60, { entries })).getView();
+  expect(alerts).toMatchObject({ sent: 0, pending: 1 });
+  expect(alerts.failed).toBeGreaterThan(0);
+  pager.refuses = () => false;
+  expect((await run(60, { entries })).getView().alerts).toEqual({ sent: 1, failed: 0, pending: 0 });
+});

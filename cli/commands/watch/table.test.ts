@@ -1,0 +1,140 @@
+import { stripVTControlCharacters } from 'node:util';
+import { describe, expect, test } from 'vitest';
+import { validatorId } from '../../../core/safety/ids.ts';
+import type { HealthSummary } from '../../../core/view/duty-health.ts';
+import { formatTable } from './reporter.ts';
+import { renderFrame } from './screen.ts';
+import { detectStyle, measure, plainStyle } from '../../io/style.ts';
+import { renderTable } from './table.ts';
+
+const nowMs = Date.UTC(2026, 0, 1, 12);
+
+const makeSummary = (id: string, change: Partial<HealthSummary> = {}): HealthSummary => ({
+  validator: validatorId.parse(id),
+  chain: 'cometbft cosmoshub-4',
+  level: 'ok',
+  verdict: 'healthy',
+  details: 'Its signatures land on the chain.',
+  probedAtMs: nowMs,
+  head: 24_000_000,
+  vantages: { public: true },
+  status: 'active',
+  summary: 'missed 12 of 10,000; rank 31 of 180',
+  readAtMs: nowMs,
+  conditions: [],
+  recent: '+'.repeat(60),
+  duties: {},
+  gauges: {},
+  wouldHaveFailedOver: [],
+  ...change,
+});
+
+const makeFailing = (id: string, message = 'It has stopped signing.'): HealthSummary =>
+  makeSummary(id, {
+    level: 'critical',
+    verdict: 'failing',
+    recent: `${'+'.repeat(56)}xxxx`,
+    conditions: [
+      {
+        type: 'NotSigning',
+        title: 'not signing',
+        severity: 'critical',
+        message,
+        action: 'Check the node.',
+        sinceMs: nowMs - 90_000,
+        muted: false,
+      },
+    ],
+    wouldHaveFailedOver: [{ atMs: nowMs - 90_000, head: 23_999_985, endedMs: null }],
+  });
+
+const render = (summaries: HealthSummary[], columns: number, rows: number): string[] =>
+  renderTable(summaries, { columns, rows, style: plainStyle, nowMs });
+
+test('shows the worst validator first, and what to do about it', () => {
+  expect(`\n${render([makeSummary('hub-1'), makeFailing('hub-2')], 80, 24).join('\n')}`)
+    .toMatchInlineSnapshot(`
+    "
+    2 validators on cometbft cosmoshub-4: 1 critical, 1 ok
+
+    VALIDATOR  HEALTH    VERDICT  STATUS  HEAD      RECENT DUTIES
+    hub-2      critical  failing  active  24000000  ++++++++++++++++++++++++++++xxxx
+      missed 12 of 10,000; rank 31 of 180
+    hub-1      ok        healthy  active  24000000  ++++++++++++++++++++++++++++++++
+      missed 12 of 10,000; rank 31 of 180
+
+    hub-2: not signing (critical, for 1 min 30 s)
+      It has stopped signing.
+      Next: Check the node.
+    hub-2: would have failed over
+      Baton would have started a failover at 2026-01-01 11:58:30 UTC, at height
+      23999985. It is still down, 1 min 30 s later."
+  `);
+});
+
+test('counts the validators that do not fit, and never hides the worst', () => {
+  const fleet = Array.from({ length: 999 }, (_, index) => makeSummary(`hub-${index}`));
+  const lines = render([...fleet, makeFailing('last')], 100, 24);
+  expect(lines[0]).toBe('1000 validators on cometbft cosmoshub-4: 1 critical, 999 ok');
+  expect(lines[3]).toMatch(/^last +critical +failing .*xxxx +missed 12/);
+  expect(lines).toContainEqual(expect.stringMatching(/^and (\d+) more: \1 ok$/));
+  expect(lines).toContain('last: not signing (critical, for 1 min 30 s)');
+});
+
+test('validators with the same finding share it', () => {
+  const blind = { level: 'unknown', verdict: 'unobservable', details: 'public: HTTP 429' } as const;
+  const fleet = ['a', 'b', 'c', 'd', 'e'].map((id) => makeSummary(id, blind));
+  expect(render(fleet, 80, Infinity).slice(-2)).toEqual([
+    'a, b, c and 2 more: cannot tell',
+    '  public: HTTP 429',
+  ]);
+});
+
+test('validators that failed together share the failover that Baton would have started', () => {
+  expect(render([makeFailing('a'), makeFailing('b')], 80, Infinity)).toContain(
+    'a, b: would have failed over',
+  );
+});
+
+test('a printed table explains its symbols once a duty has been missed', () => {
+  expect(formatTable([makeFailing('a')], nowMs).at(-1)).toMatch(/ done .* missed chain-wide$/);
+  expect(formatTable([makeSummary('a')], nowMs).join()).not.toContain('chain-wide');
+});
+
+describe('a frame', () => {
+  const forged = '\u001B[2J\u001B]0;title\u0007\r\nok \u202E検証者🚀 ';
+  const fleet = [
+    makeFailing('a-validator-with-a-name-of-forty-letters', forged.repeat(20)),
+    ...Array.from({ length: 30 }, (_, index) => makeFailing(`down-${index}`, `Cause ${index}.`)),
+    makeSummary('other', { chain: `near ${forged}`, summary: forged.repeat(9) }),
+  ];
+  const events = [{ event: 'warning', atMs: nowMs, message: forged.repeat(9) }] as const;
+
+  test.each([1, 2, 32])('of %i validators fits every terminal, and text stays text', (count) => {
+    const summaries = [...fleet.slice(0, count - 1), ...fleet.slice(-1)];
+    for (const columns of [1, 10, 20, 40, 60, 80, 120, 250]) {
+      for (const rows of [1, 3, 8, 24, 100]) {
+        const style = { color: true, unicode: columns !== 60 };
+        const frame = { summaries, events, footer: 'Ctrl-C stops.', lastRoundMs: nowMs };
+        const lines = renderFrame(frame, { columns, rows, style, nowMs });
+        const widest = Math.max(...lines.map((line) => measure(stripVTControlCharacters(line))));
+        expect(lines.length).toBeLessThanOrEqual(rows);
+        expect(widest).toBeLessThanOrEqual(Math.max(columns, 21));
+        const rest = lines
+          .join('')
+          .split('\u001B')
+          .join('ESC')
+          .replaceAll(/ESC\[\d+m/g, '');
+        expect(rest).not.toMatch(/ESC|[\p{Cc}\p{Cf}]/u);
+      }
+    }
+  });
+});
+
+test.each([
+  [{ LANG: 'en_US.UTF-8' }, { color: true, unicode: true }],
+  [{ LANG: 'en_US.UTF-8', LC_ALL: 'C', NO_COLOR: '1' }, plainStyle],
+  [{ NO_COLOR: '' }, { color: true, unicode: false }],
+])('the style for %j', (env, style) => {
+  expect(detectStyle(env)).toEqual(style);
+});

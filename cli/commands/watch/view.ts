@@ -1,0 +1,30 @@
+import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
+import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
+
+/** What the watcher's HTTP server shows, and when that is too old to be trusted. */
+
+export interface WatchView {
+  readonly validators: readonly ValidatorHealth[];
+  readonly startedMs: number;
+  /** When a round last finished, or null before the first has. */
+  readonly lastRoundMs: number | null;
+  /** Deliveries to alert destinations since the start, and the alerts that one of them still lacks. */
+  readonly alerts: { readonly sent: number; readonly failed: number; readonly pending: number };
+}
+
+/** Twice the longest `timing.probeMs`. */
+const staleAfterMs = 120_000;
+
+export const isStalled = ({ lastRoundMs, startedMs }: WatchView, nowMs: number): boolean =>
+  nowMs - (lastRoundMs ?? startedMs) > staleAfterMs;
+
+export const isProbeOutdated = ({ probedAtMs }: HealthSummary, nowMs: number): boolean =>
+  probedAtMs !== null && nowMs - probedAtMs > staleAfterMs;
+
+/** An old probe, such as one that was saved before a restart, does not show that all is well. */
+export const summarizeCurrent = (health: ValidatorHealth, nowMs: number): HealthSummary => {
+  const summary = summarizeHealth(health, nowMs);
+  return summary.level === 'ok' && isProbeOutdated(summary, nowMs)
+    ? { ...summary, level: 'unknown' }
+    : summary;
+};

@@ -1,0 +1,110 @@
+import { resolve } from 'node:path';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { createConnect, createWatchChains, type Chains } from '../../../chains/index.ts';
+import { monitors } from '../../../chains/monitors.ts';
+import type { MonitoredConfig } from '../../../core/config/config.ts';
+import { resolveFromEnv } from '../../../core/config/secret-reference.ts';
+import { listReferences, listVantageWarnings } from '../../../core/config/vantage.ts';
+import { BatonError } from '../../../core/errors.ts';
+import type { DurationMs } from '../../../core/safety/time.ts';
+import { exitCodes } from '../../io/exit-codes.ts';
+import type { CommandResult, Output } from '../../io/output.ts';
+import { loadAlerts, testAlerts } from './alerts.ts';
+import { discover, graceMs } from '../../operations/discovery/discover.ts';
+import { defaultFile, parseFleet, readFleet } from '../../operations/discovery/fleet.ts';
+import { watchOnce } from './once.ts';
+import { parseOptions, type WatchOptions } from './options.ts';
+import { formatTable, isTerminal } from './reporter.ts';
+import { runUntilStopped, type Target } from './run.ts';
+import { saveEntries } from '../../operations/discovery/save.ts';
+
+/** `baton watch`: finds out what to watch, and watches it once or until it is stopped. */
+
+const resolveSecret = resolveFromEnv(process.env);
+
+/** A missing secret would otherwise show up as a vantage that does not respond. */
+const checkSecrets = async (fleet: readonly MonitoredConfig[]): Promise<void> => {
+  for (const { id, vantages } of fleet) {
+    for (const { name, auth } of vantages) {
+      await Promise.all(listReferences(auth).map(resolveSecret)).catch((cause: Error) => {
+        throw new BatonError('ConfigInvalid', `${id}: vantage ${name}: ${cause.message}`, {
+          cause,
+          field: `${id}.vantages`,
+          fix: 'Give the secret in an environment variable, and name that with env.',
+        });
+      });
+    }
+  }
+};
+
+const listFileWarnings = (fleet: readonly MonitoredConfig[]): string[] => [
+  ...new Set(fleet.flatMap(listVantageWarnings)),
+];
+
+const findTarget = async (
+  output: Output,
+  file: string | undefined,
+  { rpc: urls = [], validator: queries = [], save, json }: WatchOptions,
+): Promise<Target> => {
+  if (urls.length === 0) {
+    const fleet = await readFleet(file);
+    const source = resolve(file ?? defaultFile);
+    return { fleet, source, notes: [], warnings: listFileWarnings(fleet) };
+  }
+  const isLive = isTerminal() && !json;
+  if (isLive) output.progress('Looking for the validator on the chain...');
+  const warnings: string[] = [];
+  const connect = createConnect({ clock, resolveSecret, urgent: true });
+  const entries = await discover(
+    { clock, connect, monitors, warn: (message) => warnings.push(message) },
+    { urls, queries, waitMs: save ? graceMs.saving : graceMs.watching },
+  );
+  if (save === undefined) {
+    const fleet = parseFleet({ version: 1, validators: entries });
+    const notes = isLive ? [`Add --save to keep this in ${defaultFile}.`] : [];
+    return { fleet, source: entries.map(({ chain }) => chain), notes, warnings };
+  }
+  const savedFile = save === true ? defaultFile : save;
+  const { fleet, notes } = await saveEntries(entries, savedFile);
+  // Printed at once, because the file stays even if the watch cannot start.
+  for (const note of notes) output.progress(note);
+  warnings.push(...listFileWarnings(fleet));
+  return { fleet, source: resolve(savedFile), notes: isLive ? notes : [], warnings };
+};
+
+const reportOnce = async (
+  chains: Chains,
+  fleet: readonly MonitoredConfig[],
+  timeoutMs: DurationMs | undefined,
+): Promise<CommandResult<'watch'>> => {
+  const validators = await watchOnce({ clock, chains }, fleet, timeoutMs);
+  const levels = new Set(validators.map(({ level }) => level));
+  const uncertain = levels.has('unknown') ? 'unknown' : 'healthy';
+  const result = levels.has('critical') || levels.has('warning') ? 'problem' : uncertain;
+  const codes = {
+    healthy: exitCodes.done,
+    problem: exitCodes.notFit,
+    unknown: exitCodes.unreachable,
+  };
+  const lines = formatTable(validators, clock.epochMs());
+  return { lines, styled: true, json: { result, validators }, exitCode: codes[result] };
+};
+
+/** @throws BatonError if the input is invalid. Once the watch runs, only a signal ends it. */
+export const watch = async (
+  output: Output,
+  file: string | undefined,
+  options: WatchOptions,
+): Promise<CommandResult<'watch'>> => {
+  const { listen, timeoutMs } = parseOptions(file, options);
+  const alerts = options.alerts === undefined ? undefined : await loadAlerts(options.alerts, clock);
+  if (alerts && options.testAlert) return testAlerts(alerts, clock);
+  const target = await findTarget(output, file, options);
+  await checkSecrets(target.fleet);
+  const chains = createWatchChains({ clock, resolveSecret });
+  if (!options.once)
+    return runUntilStopped({ clock, chains }, target, { ...options, alerts, listen });
+  for (const warning of target.warnings) output.progress(warning);
+  if (isTerminal() && !options.json) output.progress('Waiting for new blocks...');
+  return reportOnce(chains, target.fleet, timeoutMs);
+};

@@ -1,0 +1,277 @@
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { isPlaceholder } from '../../../core/approvals/statement.ts';
+import { falseAttestationWarning } from '../../../core/watch/still-signing.ts';
+import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
+import { type Context, parseFreeText } from '../context.ts';
+import type { CommandResult } from '../../io/output.ts';
+import { reviewVantages } from '../stack/vantage-reach.ts';
+import {
+  formatChange,
+  diffFile,
+  formatKept,
+  requirePlan,
+  type Change,
+  type Changes,
+  type DiffOptions,
+} from '../plan/changes.ts';
+import { formatPlacementWarning, readFleetAfter, reviewPlacement } from '../plan/fleet-after.ts';
+import {
+  findStackWarning,
+  formatLeftPrepared,
+  formatMonitoredChange,
+  isPending,
+  toMonitoredJson,
+} from '../plan/monitored-changes.ts';
+import {
+  findFarWatermark,
+  requireAccepted,
+  withWatermarkWarning,
+  type FarWatermark,
+} from '../plan/watermarks.ts';
+import {
+  readStartingWatermark,
+  writeChange,
+  writeEnrolment,
+  type StartingWatermark,
+} from './write.ts';
+import { writeMonitored } from './write-monitored.ts';
+
+const minStatementLength = 20;
+
+export interface ApplyOptions extends DiffOptions {
+  readonly yes?: boolean;
+  /** The operator's statement that no other copy of the key can sign. Required to enrol. */
+  readonly attest?: string;
+  /**
+   * The first digits of the id that `baton plan` printed. Nothing is written if the file or the
+   * table has changed since.
+   */
+  readonly plan?: string;
+  /** Accepts a starting watermark far above the chain head, by the height that `apply` reported. */
+  readonly acceptFloor?: string;
+  /** Exported validators, comma-separated, whose key has been fenced in the other stack. */
+  readonly reclaim?: string;
+}
+
+/**
+ * The statement that enrolment requires, from `--attest` or a prompt. Empty if no validator is
+ * being enrolled, or there is no terminal.
+ */
+const readStatement = async (
+  context: Context,
+  enrolling: readonly ValidatorConfig[],
+  { attest }: ApplyOptions,
+): Promise<string> => {
+  if (attest !== undefined) return parseFreeText(attest, '--attest');
+  if (enrolling.length === 0) return '';
+  const typed = await context.ask(
+    `${falseAttestationWarning}\nWhere was the key until now, and what did you do so that no other copy of it can sign?`,
+  );
+  return typed === null || typed === '' ? '' : parseFreeText(typed, '--attest');
+};
+
+/**
+ * A node may sign on the strength of this statement, so it must say something.
+ * @throws BatonError InputInvalid.
+ */
+const requireStatement = (
+  action: string,
+  configs: readonly ValidatorConfig[],
+  statement: string,
+): void => {
+  if (configs.length === 0) return;
+  const names = configs.map(({ id }) => id).join(', ');
+  const field = '--attest';
+  const fix = `Use ${field} to state where the key was, and what you did so that no copy of it can sign (at least ${minStatementLength} characters).${action === 'enrolling' ? ' To store only the nodes and test their fences first, add --prepare instead.' : ''}`;
+  if (statement.length < minStatementLength) {
+    throw new BatonError(
+      'InputInvalid',
+      `${action} ${names} needs your statement that no other copy of the key can sign`,
+      { field, fix },
+    );
+  }
+  if (isPlaceholder(statement, names.split(', '))) {
+    throw new BatonError(
+      'InputInvalid',
+      'the statement is only the example that Baton shows, and does not describe this key',
+      { field, fix },
+    );
+  }
+};
+
+const confirmChanges = async (
+  context: Context,
+  changes: Changes,
+  options: ApplyOptions,
+): Promise<boolean> => {
+  for (const line of [
+    ...changes.changes.flatMap(formatChange),
+    ...changes.monitored.flatMap(formatMonitoredChange),
+    ...formatKept(changes.kept),
+  ]) {
+    context.output.progress(line);
+  }
+  return options.yes || (await context.confirm('Write this?'));
+};
+
+const findFarWatermarks = async (
+  context: Context,
+  changes: readonly Change[],
+): Promise<Map<string, FarWatermark>> => {
+  const watermarks = new Map<string, FarWatermark>();
+  for (const change of changes) {
+    const far = await findFarWatermark(context, change);
+    if (far) watermarks.set(change.config.id, far);
+  }
+  return watermarks;
+};
+
+const readStartingWatermarks = async (
+  context: Context,
+  admissions: readonly Admission[],
+): Promise<Map<string, StartingWatermark>> => {
+  const watermarks = new Map<string, StartingWatermark>();
+  for (const admission of admissions)
+    watermarks.set(admission.config.id, await readStartingWatermark(context, admission));
+  return watermarks;
+};
+
+/** A staged key counts as a change, even if the configuration is the same. */
+const withStagedKey = (change: Change, admission: Admission | undefined): Change => {
+  if (!admission?.staged) return change;
+  return {
+    ...change,
+    kind: change.kind === 'enrol' ? 'enrol' : 'change',
+    staged: admission.staged,
+  };
+};
+
+/** `attested`: the chain cannot confirm the silence, and the operator accepts that. */
+export type Silence = 'confirmed' | 'attested' | 'declined';
+
+/** If the chain cannot confirm that the new keys are silent, the operator's statement must do. */
+const confirmSilence = async (
+  context: Context,
+  admissions: readonly Admission[],
+  options: ApplyOptions & { readonly attest: string },
+): Promise<Silence> => {
+  if (await requireSilentKeys(context, admissions)) return 'confirmed';
+  const configs = admissions.flatMap(({ mustBeSilent }) => mustBeSilent ?? []);
+  const statement =
+    options.attest || (await readStatement(context, configs, { yes: options.yes === true }));
+  requireStatement('giving a new key to', configs, statement);
+  const isAccepted = options.yes || (await context.confirm('Enrol on your statement alone?'));
+  return isAccepted ? 'attested' : 'declined';
+};
+
+/**
+ * `baton apply`: validates the whole file, shows what would change, asks for confirmation, and only
+ * then writes.
+ * @param handOver waits for one validator's silence, instead of requiring it now.
+ */
+export const apply = async (
+  context: Context,
+  file: string,
+  options: ApplyOptions,
+  handOver?: { readonly validator: string; readonly waitForSilence: () => Promise<Silence> },
+): Promise<CommandResult<'apply'>> => {
+  const stored = await diffFile(context, file, options);
+  const { id, monitored } = stored;
+  if (options.plan !== undefined) requirePlan(id, options.plan, file);
+  await reviewVantages(context, [...stored.changes, ...monitored]);
+  const enrolling = stored.changes
+    .filter(({ kind }) => kind === 'enrol')
+    .map(({ config }) => config);
+  const attest = await readStatement(context, enrolling, options);
+  requireStatement('enrolling', enrolling, attest);
+  const admissions = await checkAdmission(
+    context,
+    stored.changes.map(({ config, kind, before }) => ({
+      config,
+      purpose: kind === 'enrol' ? 'enrol' : 'change',
+      stored: before,
+    })),
+    options.reclaim?.split(','),
+  );
+  const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
+  const newKeys = admissions.filter(({ mustBeSilent }) => mustBeSilent);
+  for (const { warning } of (await readStartingWatermarks(context, newKeys)).values()) {
+    if (warning !== null) context.output.progress(`! ${warning}`);
+  }
+  const planned = stored.changes.map((change) =>
+    withStagedKey(change, admitted.get(change.config.id)),
+  );
+  const far = await findFarWatermarks(context, planned);
+  const changes = planned.map((change) =>
+    withWatermarkWarning(change, far.get(change.config.id) ?? null),
+  );
+  const pending = changes.filter(({ kind }) => kind !== 'unchanged');
+  const warning = await findStackWarning(context, monitored);
+  const warnings = [
+    ...(options.prepare ? [] : formatLeftPrepared(monitored)),
+    ...(warning === null ? [] : [`! ${warning}`]),
+    ...(await reviewPlacement(context, stored)).flatMap(formatPlacementWarning),
+  ];
+  const json = {
+    changes: changes.map(({ config, kind }) => ({ validator: config.id, kind })),
+    ...(monitored.length > 0 && {
+      monitored: monitored.map(toMonitoredJson),
+    }),
+    ...(warning !== null && { warning }),
+  };
+  if (pending.length === 0 && !monitored.some(isPending)) {
+    return {
+      lines: [
+        ...changes.flatMap(formatChange),
+        ...monitored.flatMap(formatMonitoredChange),
+        'Nothing to do.',
+        ...warnings,
+      ],
+      json: { ...json, applied: false },
+    };
+  }
+  const refused: CommandResult<'apply'> = {
+    lines: ['Nothing was written. Add --yes to skip the confirmation.'],
+    json: { ...json, applied: false },
+    exitCode: 4,
+  };
+  if (!(await confirmChanges(context, { ...stored, changes }, options))) return refused;
+  for (const watermark of far.values()) {
+    await requireAccepted(context, watermark, {
+      accepted: options.acceptFloor,
+      mayPrompt: !options.yes,
+    });
+  }
+  if (handOver && newKeys.some(({ config }) => config.id !== handOver.validator)) {
+    throw new BatonError('InputInvalid', `${file} gives a new key to another validator too`, {
+      field: '--wait',
+      fix: 'Apply that change first, without --wait.',
+    });
+  }
+  const silence = await (handOver?.waitForSilence() ??
+    confirmSilence(context, admissions, { ...options, attest }));
+  if (silence === 'declined') return refused;
+  // The operator may have taken an hour, and the old signer may have signed until a moment ago.
+  const watermarks = await readStartingWatermarks(context, newKeys);
+  requirePlan((await diffFile(context, file, options)).id, id, file);
+  // Before the configurations, so that Fence never meets a neighbour that it does not know.
+  await context.records.machines.addNeighbours(await readFleetAfter(context, stored));
+  const written: string[] = [];
+  for (const change of pending) {
+    const admission = admitted.get(change.config.id);
+    const floor = watermarks.get(change.config.id)?.floor;
+    written.push(
+      change.kind === 'enrol' && admission && floor
+        ? await writeEnrolment(context, change, admission, { floor, statement: attest, written })
+        : await writeChange(context, change, admission, {
+            floor,
+            isSilent: silence === 'confirmed',
+            written,
+          }),
+    );
+  }
+  await context.records.writeFleet(changes.map(({ config }) => config.id));
+  written.push(...(await writeMonitored(context, monitored)), ...warnings);
+  return { lines: written, json: { ...json, applied: true } };
+};

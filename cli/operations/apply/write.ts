@@ -1,0 +1,264 @@
+import { getDutyNumbering } from '../../../chains/registry.ts';
+import { hashJson } from '../../../core/canonical.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { attemptId, type Term } from '../../../core/safety/ids.ts';
+import { enrol } from '../../../core/safety/lease.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import {
+  covers,
+  formatDuty,
+  computeStartingWatermark,
+  type Watermark,
+} from '../../../core/safety/watermark.ts';
+import { formatWhoMaySign } from '../../../core/view/signing-status.ts';
+import { withClaims, type Admission } from '../admission/admit.ts';
+import { requireHandedOver } from '../admission/handed-over.ts';
+import { highestWatermark, raiseStartingWatermark } from '../admission/watermark.ts';
+import { forEachLane } from '../arbiter-lanes.ts';
+import type { Context } from '../context.ts';
+import type { Change } from '../plan/changes.ts';
+import { checkFarWatermark, checkLowWatermark } from '../plan/watermarks.ts';
+
+/** The writes of `apply` and `undo`. A key reaches a lease or an arbiter only with an admission. */
+
+const headMs = durationMs(10_000);
+const firstTerm = 1 as Term;
+
+/**
+ * Replaces only the configuration that the plan showed. One that was written in the meantime stays.
+ */
+export const replaceConfig = async (
+  context: Context,
+  { config, storedHash, before: replaced }: Change,
+  written: readonly string[] = [],
+): Promise<void> => {
+  if (replaced && storedHash !== hashJson(config))
+    await context.records.past.savePrevious(replaced, config);
+  if (await context.records.writeConfig(config, { over: storedHash })) return;
+  const done =
+    written.length === 0 ? 'nothing was written' : `already written: ${written.join('; ')}`;
+  throw new BatonError(
+    'PlanChanged',
+    `${config.id}: someone else changed the stored configuration in the meantime; ${done}`,
+    {
+      fix: 'Review the current plan: baton plan validators.yaml',
+    },
+  );
+};
+
+export interface StartingWatermark {
+  readonly floor: Watermark;
+  /** Set if the sealed sign state adds nothing to the watermark. */
+  readonly warning: string | null;
+}
+
+/**
+ * Adds what a client signed between its sealed export and its hand-over, which may be a vote for a
+ * future epoch. A node's report alone must not silence the key for long.
+ */
+const raiseToHandOver = async (
+  { records }: Context,
+  config: ValidatorConfig,
+  { imported, head }: { readonly imported: Watermark | undefined; readonly head: number | null },
+): Promise<Watermark | null> => {
+  let highest = highestWatermark(config, [imported]);
+  for (const node of config.nodes) {
+    const found = await records.readKeyFiles(config.id, node.id);
+    const carried = highestWatermark(config, [found?.lastDuty]);
+    if (carried === null || (highest && covers(highest, carried))) continue;
+    const far = head === null ? null : checkFarWatermark({ config }, carried, head);
+    if (far) {
+      throw new BatonError(
+        'WatermarkUnknown',
+        `the client on ${node.name} has signed far above the head. ${far.sentence}`,
+        {
+          fix: `Read docs/operations/chain-events.md. To go on, copy carried-state.json from that guard's state folder, then: baton seal ${config.id} --key-file FILE --state carried-state.json --replace`,
+        },
+      );
+    }
+    highest = highestWatermark(config, [highest, carried]);
+  }
+  return highest;
+};
+
+/**
+ * A new key must not sign at or below this: the head plus a margin, or the previous signer's state,
+ * whichever is higher.
+ */
+export const readStartingWatermark = async (
+  context: Context,
+  { config, vault }: Admission,
+): Promise<StartingWatermark> => {
+  const duty = getDutyNumbering(config);
+  const imported = vault?.watermark;
+  const head = await context.chains.getHead(config, context.clock.timeout(headMs));
+  const before = await raiseToHandOver(context, config, { imported, head });
+  const floor = computeStartingWatermark({
+    before,
+    duty,
+    evidence: {},
+    head,
+    margin: config.policy.watermarkMargin,
+  });
+  if (floor)
+    return {
+      floor,
+      warning: imported === undefined ? null : checkLowWatermark(config, imported, head),
+    };
+  const reason =
+    'too few vantages show the head of the chain, so Baton cannot tell which duties may already be signed';
+  throw new BatonError('WatermarkUnknown', `${config.id}: ${reason}`, {
+    field: 'vantages',
+    fix: 'Check the vantage URLs, then run it again.',
+  });
+};
+
+const noResponse = ({ id }: ValidatorConfig, cause: unknown): BatonError =>
+  new BatonError(
+    'LeaseUnreachable',
+    `DynamoDB did not confirm the enrolment of ${id}, so it may or may not have been written`,
+    { cause, fix: 'Run the same command again to find out.' },
+  );
+
+/** Writes the lease or the arbiter. @returns the line for the operator. */
+type Enrolment = (floor: Watermark) => Promise<string>;
+
+/** Calls KMS before anything is written, so that a refusal there leaves nothing behind. */
+const prepareLease = async (
+  context: Context,
+  { config, vault }: Admission,
+  statement: string,
+): Promise<Enrolment> => {
+  const holder = config.nodes.find((node) => node.name === config.holder);
+  if (!holder || !vault) {
+    throw new BatonError('KeyMissing', `${config.id}: no key is sealed`, {
+      fix: `baton seal ${config.id} --key-file FILE`,
+    });
+  }
+  const by = await context.whoAmI();
+  const sealed = await context.keys.releaseTo({
+    vault,
+    validator: config.id,
+    node: holder.id,
+    term: firstTerm,
+    principal: holder.principal,
+  });
+  return async (watermark) => {
+    const outcome = await context.lease.write(
+      enrol({
+        validator: config.id,
+        holder: holder.id,
+        attempt: attemptId.parse(`enrol/${config.id}/${hashJson(config)}`),
+        sealed,
+        watermark,
+        evidence: {
+          kind: 'attested',
+          node: holder.id,
+          term: firstTerm,
+          by,
+          atMs: context.clock.epochMs(),
+          how: statement,
+        },
+      }),
+    );
+    if (outcome.outcome === 'refused') {
+      throw new BatonError('AlreadyEnrolled', `${config.id} is already enrolled`, {
+        fix: `baton status ${config.id}`,
+      });
+    }
+    if (outcome.outcome === 'unknown') throw noResponse(config, outcome.cause);
+    return `${config.id}: enrolled in term 1. ${formatWhoMaySign({ config, lease: outcome.lease })}`;
+  };
+};
+
+/** Active-active: no node signs until one is added as a member. */
+const openArbiter = async (
+  context: Context,
+  config: ValidatorConfig,
+  floor: Watermark,
+): Promise<string> => {
+  const attempt = attemptId.parse(`enrol/${config.id}/${hashJson(config)}`);
+  await forEachLane(config, async ({ lane, part }) => {
+    const outcome = await context.arbiter.open({
+      validator: config.id,
+      lane,
+      startingWatermark: part(floor),
+      attempt,
+    });
+    if (outcome.outcome === 'refused') {
+      throw new BatonError('AlreadyEnrolled', `${config.id} already has an arbiter`, {
+        fix: `baton gate show ${config.id}`,
+      });
+    }
+    if (outcome.outcome === 'unknown') throw noResponse(config, outcome.cause);
+  });
+  return `${config.id}: its arbiter is open above ${formatDuty(floor)}; next: baton gate add ${config.id} NODE, for each node that should sign`;
+};
+
+export interface WriteOptions {
+  /** From `readStartingWatermark`, after the chain was checked for silence. */
+  readonly floor: Watermark | undefined;
+  /** What this command has written before, for error messages. */
+  readonly written?: readonly string[];
+}
+
+export const writeEnrolment = async (
+  context: Context,
+  change: Change,
+  admission: Admission,
+  options: WriteOptions & { readonly floor: Watermark; readonly statement: string },
+): Promise<string> => {
+  const { config, vault } = admission;
+  await requireHandedOver(context, config);
+  const enrolment: Enrolment =
+    config.custody === 'gate'
+      ? (floor) => openArbiter(context, config, floor)
+      : await prepareLease(context, admission, options.statement);
+  let { floor } = options;
+  await withClaims(context, admission, {
+    prepare: async (signedBefore) => {
+      floor = highestWatermark(config, [floor, ...signedBefore]) ?? floor;
+    },
+    commit: () => replaceConfig(context, change, options.written),
+  });
+  // Until the configuration was stored, `seal --replace` could overwrite the key unchecked.
+  if ((await context.records.readVault(config.id))?.dataKey !== vault?.dataKey) {
+    throw new BatonError(
+      'PlanChanged',
+      `someone else sealed another key for ${config.id} in the meantime`,
+      {
+        fix: 'Run the same command again.',
+      },
+    );
+  }
+  // Watch reads this list, and a lease may be written even if this command fails.
+  await context.records.writeFleet([config.id]);
+  return enrolment(floor);
+};
+
+/** @param admission undefined for a change that concerns no key. */
+export const writeChange = async (
+  context: Context,
+  change: Change,
+  admission: Admission | undefined,
+  { floor, isSilent, written }: WriteOptions & { readonly isSilent: boolean },
+): Promise<string> => {
+  const { id, custody } = change.config;
+  const commit = (): Promise<void> => replaceConfig(context, change, written);
+  if (!admission) {
+    await commit();
+    return `${id}: configuration changed`;
+  }
+  await withClaims(context, admission, {
+    prepare: (signedBefore) =>
+      raiseStartingWatermark(context, admission, { signedBefore, floor, isSilent }),
+    commit,
+  });
+  if (!admission.staged) return `${id}: configuration changed`;
+  const next =
+    custody === 'gate'
+      ? `Members keep the old key until you remove and add them: baton gate remove ${id} NODE`
+      : `The holder keeps the old key until the next term: baton switchover ${id}`;
+  return `${id}: the sealed key is replaced. ${next}`;
+};

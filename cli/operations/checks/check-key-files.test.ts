@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import type { KeyFiles } from '../../../core/guard/key-files.ts';
+import { makeConfig } from '../../../test/support/core.ts';
+import { diagnoseKeyFiles } from './check-key-files.ts';
+
+const config = makeConfig();
+const nothing: KeyFiles = {
+  handOver: 'none',
+  unit: 'gaiad.service',
+  files: [],
+  searched: ['/home'],
+  isComplete: true,
+};
+const diagnose = (name: string, isPrepared: boolean, found: Partial<KeyFiles>) =>
+  diagnoseKeyFiles({ config, isPrepared }, name, { ...nothing, ...found });
+const unknown = { state: 'unknown', cause: 'a script hides it', fix: 'pass --home DIR' } as const;
+
+test.each<[KeyFiles['inventory'], string, boolean, object]>([
+  [{ state: 'none' }, 'birch', false, { state: 'ok' }],
+  [{ state: 'own' }, 'amber', true, { state: 'ok' }],
+  [{ state: 'own' }, 'birch', true, { state: 'fail' }],
+  [{ state: 'own' }, 'amber', false, { state: 'fail' }],
+  [unknown, 'amber', true, { state: 'unknown', next: `On amber: ${unknown.fix}` }],
+  [unknown, 'birch', false, { state: 'warn' }],
+  [undefined, 'amber', false, { state: 'unchecked' }],
+])('the inventory %j on %s, prepared: %s', (inventory, name, isPrepared, expected) => {
+  const found = new Map(diagnose(name, isPrepared, { inventory }));
+  expect(found.get('key-inventory')).toMatchObject(expected);
+});
+
+test.each(['copy', 'possible', 'kept'] as const)('never advises deleting a %s file', (role) => {
+  for (const isPrepared of [true, false]) {
+    const text = JSON.stringify(
+      diagnose('amber', isPrepared, { files: [{ path: '/k.json', role }] }),
+    );
+    expect(text).toContain('/k.json');
+    expect(text).not.toMatch(/remove|shred|delete|erase/i);
+  }
+});

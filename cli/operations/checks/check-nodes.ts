@@ -1,0 +1,61 @@
+import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
+import { registry } from '../../../chains/registry.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { readCompanions } from '../../../functions/queries/companions.ts';
+import { createLoadReader } from '../../../functions/queries/placement.ts';
+import type { Context } from '../context.ts';
+import { readSingleOperator } from '../single-operator.ts';
+import { checkClients } from './check-client.ts';
+import { checkCompanions } from './check-companions.ts';
+import { checkKeyFiles } from './check-key-files.ts';
+import { checkOutage } from './check-outage.ts';
+import { checkMachines } from './check-stack.ts';
+import { checkValidatorReading, type ValidatorReading } from './check-validator.ts';
+import { observedValue, type Finding, type Observed } from './finding.ts';
+import { readValidator, watchReports, type Subject } from './read-validator.ts';
+import { observe, readClients } from './read.ts';
+
+/** Validators read concurrently. */
+const maxConcurrency = 20;
+const readMs = durationMs(10_000);
+/** Validators on one machine share the reads of its load. */
+const fleetReadMs = durationMs(600_000);
+
+/** Reads and checks validators that have nodes. It waits for a fresh report from each guard. */
+export const checkValidators = async (
+  context: Context,
+  subjects: readonly Subject[],
+  options: { readonly caller: Observed<string>; readonly vault?: boolean },
+): Promise<{ findings: Finding[]; readings: ValidatorReading[] }> => {
+  const readLoads = createLoadReader(context, context.clock.timeout(fleetReadMs));
+  const firstReadings = await mapConcurrently(subjects, maxConcurrency, (subject) =>
+    readValidator(context, subject, options.caller, { ...options, readLoads }),
+  );
+  const readings = await Promise.all(firstReadings.map((first) => watchReports(context, first)));
+  const isHomeRegion = (region: string): boolean =>
+    context.stackReader.at({ region }) === undefined;
+  const machines = await mapConcurrently(readings, maxConcurrency, async (reading) => {
+    const { config, reports, machines: facts, isPrepared = false } = reading;
+    const loaded = observedValue(config);
+    if (!loaded || !facts) return [];
+    const [clients, companions] = await Promise.all([
+      readClients(context, loaded),
+      readCompanions(context, observedValue(reports)?.after ?? {}, context.clock.timeout(readMs)),
+    ]);
+    return [
+      ...checkOutage(loaded, isHomeRegion),
+      ...checkMachines(facts, loaded),
+      ...checkClients(loaded, clients),
+      ...checkCompanions(loaded, companions),
+      ...(await checkKeyFiles(context, { config: loaded, isPrepared })),
+    ];
+  });
+  const singleOperator =
+    subjects.length > 0 && observedValue(await observe(readSingleOperator(context))) === true;
+  const nowMs = context.clock.epochMs();
+  const findings = readings.flatMap((reading, index) => [
+    ...checkValidatorReading({ ...reading, singleOperator }, { nowMs, chains: registry }),
+    ...(machines[index] ?? []),
+  ]);
+  return { findings, readings };
+};

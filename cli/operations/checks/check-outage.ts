@@ -1,0 +1,49 @@
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { acceptsEvidence } from '../../../core/safety/proofs.ts';
+import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
+
+/** What an outage of AWS in the stack's Region would do to a validator. */
+
+const guide = 'docs/concepts/ways-to-run.md';
+
+const checkPolicy = ({ id, custody, policy, timing }: ValidatorConfig): Diagnosis => {
+  if (custody === 'gate') return ok('Active-active signing stops while DynamoDB is unreachable.');
+  if (policy.onControlPlaneLoss === 'hold')
+    return ok('The holder keeps signing while AWS is down.');
+  if (policy.onControlPlaneLoss === 'ask') {
+    return ok('The holder keeps signing for up to four hours without AWS, if every guard agrees.');
+  }
+  const seconds = (timing.leaseMs - timing.stopMs) / 1_000;
+  const cost = `With onControlPlaneLoss stop, an outage of DynamoDB stops the validator within ${seconds} s, for as long as it lasts.`;
+  if (acceptsEvidence(policy, 'lapsed'))
+    return ok(`${cost} The evidence lapsed requires that stop.`);
+  return diagnose(
+    'warn',
+    `${cost} None of the accepted kinds of evidence requires that stop.`,
+    `Set onControlPlaneLoss to hold in validators.yaml and in the standbys' guard files, restart those guards, run baton switchover ${id}, then change the former holder's file (${guide}).`,
+  );
+};
+
+const checkRegion = (
+  { nodes }: ValidatorConfig,
+  isHomeRegion: (region: string) => boolean,
+): Diagnosis => {
+  // A hybrid node's Region is only that of its SSM registration.
+  const exposed = nodes.filter(
+    ({ id, region }) => id.startsWith('i-') && (region === undefined || isHomeRegion(region)),
+  );
+  if (exposed.length === 0) return ok("No node runs in the stack's Region.");
+  return diagnose(
+    'warn',
+    `Nodes in the stack's own Region: ${exposed.map(({ name }) => name).join(', ')}. If that Region fails while one of them holds the key, Baton cannot fail over.`,
+    'Run the nodes outside the stack’s Region (docs/advanced/accounts.md).',
+  );
+};
+
+export const checkOutage = (
+  config: ValidatorConfig,
+  isHomeRegion: (region: string) => boolean,
+): Finding[] => [
+  { check: 'outage', validator: config.id, node: null, ...checkPolicy(config) },
+  { check: 'region', validator: config.id, node: null, ...checkRegion(config, isHomeRegion) },
+];

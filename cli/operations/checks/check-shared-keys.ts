@@ -1,0 +1,32 @@
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { describeKeys, listKeys } from '../admission/keys.ts';
+import { fail, ok, type Diagnosis, type Finding } from './finding.ts';
+
+const findSharedKey = (configs: readonly ValidatorConfig[]): Diagnosis => {
+  const owners = new Map<string, ValidatorId>();
+  for (const config of configs) {
+    for (const key of listKeys(config)) {
+      const other = owners.get(key.name);
+      if (other !== undefined) {
+        return fail(
+          `${other} and ${config.id} share ${describeKeys([key])}, so both can sign with it.`,
+          `baton retire ${other} --stop   (or the other one)`,
+        );
+      }
+      owners.set(key.name, config.id);
+    }
+  }
+  return ok('No two validators share a key.');
+};
+
+/**
+ * Earlier releases enrolled one key under two ids.
+ * @param configs the whole fleet. An active-active validator counts until it is retired.
+ */
+export const checkSharedKeys = (configs: readonly ValidatorConfig[]): Finding => ({
+  check: 'shared-keys',
+  validator: null,
+  node: null,
+  ...findSharedKey(configs),
+});

@@ -1,0 +1,494 @@
+import type { ChainTable } from '../../../core/config/chain-rules.ts';
+import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import {
+  unknownPlacement,
+  type PlacementFacts,
+} from '../../../core/failover/placement/placement.ts';
+import {
+  estimateHead,
+  explainNotReady,
+  getReadiness,
+  moveKinds,
+  type ValidatorState,
+} from '../../../core/failover/readiness/standby.ts';
+import {
+  listFailedFences,
+  describeFences,
+  listRequiredFences,
+  type FenceTestRecord,
+} from '../../../core/fleet/fence-test.ts';
+import { daysSince, findSilentNodes, type ReportSnapshot } from '../../../core/fleet/survey.ts';
+import { pluralize } from '../../../core/format.ts';
+import { areBuildsCompatible, formatBuild } from '../../../core/guard/builds.ts';
+import { awaitsHandOver } from '../../../core/failover/readiness/own-key.ts';
+import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
+import { endClaim, type Lease } from '../../../core/safety/lease.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import type { EpochMs } from '../../../core/safety/time.ts';
+import { formatWhoMaySign } from '../../../core/view/signing-status.ts';
+import type { Outage } from '../../../core/watch/outage.ts';
+import {
+  fail,
+  diagnose,
+  ok,
+  checkObserved,
+  diagnoseUnobserved,
+  observedValue,
+  type Finding,
+  type Observed,
+  type Diagnosis,
+} from './finding.ts';
+import {
+  checkApprovers,
+  checkConfig,
+  checkPrincipals,
+  checkTiming,
+  checkVantages,
+} from './check-config.ts';
+
+/** Checks whether a failover could succeed now. Pure: read-validator.ts does the I/O. */
+
+/** The state that all validators share. */
+export interface FleetReading {
+  readonly table: {
+    readonly state: 'safe' | 'unsafe' | 'unknown';
+    readonly sentence: string;
+    readonly next?: string;
+  };
+  /** Why the breaker is open, or null. */
+  readonly frozen: Observed<{ readonly sentence: string } | null>;
+  /** The caller's ARN. */
+  readonly caller: Observed<string>;
+  readonly fleet: Observed<readonly ValidatorId[]>;
+  /** When an alert test was last acknowledged, or null if none ever was. */
+  readonly acknowledgedMs: Observed<number | null>;
+}
+
+export interface ValidatorReading {
+  readonly validator: ValidatorId;
+  /** It is not enrolled, so it needs no lease, key or drill yet. */
+  readonly isPrepared?: boolean;
+  /** The stack has SingleOperator=true. */
+  readonly singleOperator?: boolean;
+  readonly caller: Observed<string>;
+  readonly config: Observed<ValidatorConfig | undefined>;
+  readonly lease: Observed<Lease | undefined>;
+  readonly claimRunning: Observed<boolean>;
+  /** The pause that is in effect. */
+  readonly pause: Observed<{ readonly by: string; readonly reason: string } | undefined>;
+  readonly history: Observed<readonly { readonly atMs: number }[]>;
+  /** The result of the last fence test. */
+  readonly fenceTest: Observed<FenceTestRecord | undefined>;
+  /** Whether the vault holds a sealed key. Null without `--vault`. */
+  readonly vault: Observed<boolean> | null;
+  /** Nodes that were fenced and have not been readmitted. */
+  readonly quarantined: Observed<readonly NodeId[]>;
+  readonly placement: Observed<PlacementFacts>;
+  /** The chain's head from before the last reports, or null if this machine cannot read it. */
+  readonly head: number | null;
+  readonly outage: Outage | undefined;
+  /** The nodes' reports, read twice, some seconds apart. */
+  readonly reports: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
+}
+
+/** Days until a drill or an alert test is overdue. The stack's alarms have the same defaults. */
+export const overdueDays = { drill: 90, alertTest: 30 } as const;
+
+const tableStates = { safe: 'ok', unsafe: 'fail', unknown: 'unknown' } as const;
+
+export const checkFleet = (reading: FleetReading, nowMs: EpochMs): Finding[] => {
+  const { table, fleet } = reading;
+  const safe = table.state === 'safe';
+  const tableNext =
+    'Use a single-Region or strongly consistent table, and a role that may call dynamodb:DescribeTable on it.';
+  const diagnoses: [string, Diagnosis][] = [
+    [
+      'table',
+      {
+        state: tableStates[table.state],
+        sentence: table.sentence,
+        next: safe ? null : (table.next ?? tableNext),
+      },
+    ],
+    [
+      'caller',
+      checkObserved(reading.caller, 'Test your credentials: aws sts get-caller-identity', (arn) =>
+        ok(`You are ${arn}.`),
+      ),
+    ],
+    [
+      'fleet',
+      checkObserved(fleet, 'baton status', ({ length }) =>
+        length === 0
+          ? fail('No validator is configured.', 'baton apply validators.yaml')
+          : ok(`Validators configured: ${length}.`),
+      ),
+    ],
+    [
+      'breaker',
+      checkObserved(reading.frozen, 'baton breaker', (frozen) =>
+        frozen === null
+          ? ok('The breaker is closed, so failovers can start.')
+          : fail(frozen.sentence, 'baton breaker'),
+      ),
+    ],
+    [
+      'alert-test',
+      checkObserved(reading.acknowledgedMs, 'baton alert-test', (atMs) => {
+        if (atMs === null) {
+          return diagnose('warn', 'No alert test has been acknowledged yet.', 'baton alert-test');
+        }
+        const days = daysSince(atMs, nowMs);
+        const sentence = `An alert test was acknowledged ${pluralize(days, 'day')} ago.`;
+        return days >= overdueDays.alertTest
+          ? diagnose('warn', sentence, 'baton alert-test')
+          : ok(sentence);
+      }),
+    ],
+  ];
+  return diagnoses.map(([check, diagnosis]) => ({
+    check,
+    validator: null,
+    node: null,
+    ...diagnosis,
+  }));
+};
+
+const checkLease = (
+  { validator, lease, claimRunning }: ValidatorReading,
+  config: ValidatorConfig,
+): Diagnosis =>
+  checkObserved(lease, `baton status ${validator}`, (found) => {
+    const signer = formatWhoMaySign({ config, lease: found });
+    if (config.custody === 'gate') return ok(signer);
+    if (!found) return fail(signer, 'baton apply validators.yaml');
+    const holder = config.nodes.find(({ id }) => id === found.holder);
+    if (!holder) {
+      return fail(
+        `The holder ${found.holder} is not among the nodes.`,
+        'Add that node to validators.yaml again, then: baton apply validators.yaml',
+      );
+    }
+    if (found.phase === 'HELD') return ok(signer);
+    const termPhase = `Term ${found.term} is ${found.phase}`;
+    if (found.claim === endClaim) {
+      return fail(
+        `${termPhase}, because an operator ended the lease.`,
+        `baton failover ${validator}`,
+      );
+    }
+    return checkObserved(claimRunning, `baton explain ${found.claim}`, (running) =>
+      running
+        ? diagnose(
+            'warn',
+            `${termPhase}; ${found.claim} is running.`,
+            `baton explain ${found.claim}`,
+          )
+        : fail(
+            `${termPhase} and ${found.claim} has ended. Watch starts an execution that finishes the move, unless the validator is paused or the breaker is open.`,
+            `baton status ${validator}`,
+          ),
+    );
+  });
+
+const checkDrill = (
+  { validator, history }: ValidatorReading,
+  { nodes, custody }: ValidatorConfig,
+  nowMs: EpochMs,
+): Diagnosis => {
+  if (custody === 'gate')
+    return ok('An active-active validator needs no drill: its key never moves.');
+  const next = `baton switchover ${validator} --reason drill`;
+  if (nodes.length < 2) {
+    return diagnose(
+      'warn',
+      'It has only one node, so there is no standby to move to.',
+      'Add a node to validators.yaml, then: baton apply validators.yaml',
+    );
+  }
+  return checkObserved(history, next, (failovers) => {
+    if (failovers.length === 0)
+      return diagnose(
+        'warn',
+        'It has never been moved, so no drill shows that a failover works.',
+        next,
+      );
+    const days = daysSince(Math.max(...failovers.map(({ atMs }) => atMs)), nowMs);
+    return days >= overdueDays.drill
+      ? diagnose('warn', `It was last moved ${pluralize(days, 'day')} ago.`, next)
+      : ok(`It was last moved ${pluralize(days, 'day')} ago.`);
+  });
+};
+
+const checkFences = (
+  { validator, fenceTest }: ValidatorReading,
+  config: ValidatorConfig,
+  nowMs: EpochMs,
+): Diagnosis => {
+  if (config.custody === 'gate') {
+    return ok('An active-active validator needs no fence: closing the arbiter ends all signing.');
+  }
+  const next = `baton fence-test ${validator}`;
+  return checkObserved(fenceTest, next, (record) => {
+    const { ok: passed, sentence } = describeFences({ config, record }, nowMs);
+    return passed
+      ? ok(sentence)
+      : diagnose(
+          listFailedFences(listRequiredFences(config), record).length > 0 ? 'fail' : 'warn',
+          sentence,
+          next,
+        );
+  });
+};
+
+const checkSealedKey = (
+  { validator, vault }: ValidatorReading,
+  { kmsKey }: ValidatorConfig,
+): Diagnosis => {
+  if (kmsKey !== undefined) {
+    if (vault !== null && observedValue(vault) === true) {
+      return diagnose(
+        'warn',
+        'The key is in KMS, but the vault also holds a sealed key. Baton cannot tell whether they are the same.',
+        `baton gate show ${validator}`,
+      );
+    }
+    return ok('The key is in KMS, so none is sealed.');
+  }
+  const next = `baton doctor ${validator} --vault   (as custodian)`;
+  if (vault === null) {
+    return diagnose('unchecked', 'Only a custodian may check whether the key is sealed.', next);
+  }
+  return checkObserved(vault, next, (sealed) =>
+    sealed
+      ? ok('The key is sealed.')
+      : fail(
+          'No key is sealed, so Baton has no key to release.',
+          `baton seal ${validator} --key-file FILE`,
+        ),
+  );
+};
+
+const restartHint = (validator: ValidatorId): string =>
+  `On that machine: sudo systemctl restart baton-guard@${validator}.service`;
+
+type NamedDiagnosis = [check: string, node: string | null, diagnosis: Diagnosis];
+
+/** The reports that were rewritten while doctor watched. The others are stale, and are ignored. */
+type FreshReports = ReportSnapshot;
+
+const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports): Diagnosis => {
+  const report = fresh[lease.holder];
+  if (config.policy.onControlPlaneLoss === 'hold') {
+    return report?.armed === true
+      ? diagnose(
+          'warn',
+          'The policy is hold, but its guard still stops when it cannot read the lease.',
+          `The change needs a new term. Set onControlPlaneLoss to hold in the standbys' files and restart those guards, then: baton switchover ${config.id}`,
+        )
+      : ok('With the policy hold, it keeps signing when it cannot read the lease.');
+  }
+  if (lease.phase !== 'HELD') {
+    return diagnose('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
+  }
+  if (!report) return diagnose('unknown', 'Its guard is not reporting.', restartHint(config.id));
+  return report.armed && report.armedTerm === lease.releasedTerm
+    ? ok(
+        `It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`,
+      )
+    : fail(
+        `Its guard is not armed (committed to stop when the lease expires) for term ${lease.releasedTerm}, so a lapsed lease will not count as proof.`,
+        `Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover ${config.id}`,
+      );
+};
+
+const checkBuilds = (config: ValidatorConfig, fresh: FreshReports): Diagnosis => {
+  const builds = [
+    ...new Set(config.nodes.flatMap(({ id }) => fresh[id]?.build ?? []).map(formatBuild)),
+  ];
+  if (builds.length === 0) {
+    return diagnose('unknown', 'No guard reports its build.', `baton status ${config.id}`);
+  }
+  if (builds.length === 1) return ok(`Every guard is build ${builds.join()}.`);
+  const mixed = `The guards run builds ${builds.join(', ')}`;
+  return areBuildsCompatible(builds)
+    ? ok(`${mixed}, which are compatible.`)
+    : fail(`${mixed}, which share no protocol.`, `baton upgrade ${config.id}`);
+};
+
+/** A full machine is a fault only if no other node could take over. Drains have their own check. */
+const checkRoom = (state: ValidatorState, node: NodeId): Diagnosis | null => {
+  const { unavailable } = getReadiness(state, node, moveKinds.outage);
+  if (unavailable?.code !== 'MachineFull') return null;
+  const hasOther = state.config.nodes.some(
+    ({ id }) =>
+      id !== state.lease?.holder && getReadiness(state, id, moveKinds.outage).reason === null,
+  );
+  return diagnose(
+    hasOther ? 'warn' : 'fail',
+    `Not ready: ${unavailable.reason}.`,
+    unavailable.next,
+  );
+};
+
+const checkReady = (
+  state: ValidatorState,
+  { id, name }: NodeConfig,
+  report: NodeReport,
+  { isPrepared = false, placement }: ValidatorReading,
+): Diagnosis => {
+  const { config } = state;
+  const status = `baton status ${config.id}`;
+  if (state.quarantined.includes(id)) {
+    return fail(
+      'Not ready: it was fenced and has not been readmitted.',
+      `baton readmit ${config.id} ${name}`,
+    );
+  }
+  // Until the hand-over the holder has its own key, and its client may be stopped.
+  const isHandingOver = isPrepared && name === config.holder && awaitsHandOver(report);
+  const isDown = isHandingOver && !report.synced;
+  const judged = {
+    ...report,
+    ...(isHandingOver && { distress: null }),
+    ...(isDown && { synced: true, height: state.head ?? 0 }),
+  };
+  const reason = explainNotReady({ ...state, reports: { [id]: judged } }, id, moveKinds.planned);
+  if (reason !== null) return fail(`Not ready: ${reason}.`, status);
+  if (isDown) {
+    return diagnose(
+      'warn',
+      `Its client is down or not synced. Its guard reports: ${String(report.distress)}`,
+      `If the client works, correct its address in the guard's file, then: baton node add ${name}`,
+    );
+  }
+  return checkObserved(
+    placement,
+    status,
+    () => checkRoom(state, id) ?? ok(`Synced, at height ${String(report.height)}.`),
+  );
+};
+
+const checkNode = (
+  state: ValidatorState,
+  node: NodeConfig,
+  reading: ValidatorReading,
+): NamedDiagnosis[] => {
+  const { id, name } = node;
+  const next = restartHint(reading.validator);
+  const report = state.reports[id];
+  if (!report || state.silent.includes(id)) {
+    const reason = report ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';
+    return [
+      ['guard', name, fail(reason, next)],
+      ['ready', name, diagnose('unknown', 'Its guard has sent no recent report.', next)],
+    ];
+  }
+  const ready = checkObserved(reading.quarantined, `baton status ${reading.validator}`, () =>
+    checkReady(state, node, report, reading),
+  );
+  return [
+    ['guard', name, ok('Its guard is alive.')],
+    ['ready', name, ready],
+  ];
+};
+
+const checkGuards = (
+  config: ValidatorConfig,
+  reading: ValidatorReading,
+  { before, after }: { before: ReportSnapshot; after: ReportSnapshot },
+): NamedDiagnosis[] => {
+  const lease = observedValue(reading.lease);
+  const ids = config.nodes.map(({ id }) => id);
+  const silent = findSilentNodes(ids, [before, after]);
+  const fresh: FreshReports = Object.fromEntries(
+    ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]),
+  );
+  const facts = { config, lease, reports: after, silent };
+  const state = {
+    ...facts,
+    ...(observedValue(reading.placement) ?? unknownPlacement),
+    quarantined: observedValue(reading.quarantined) ?? [],
+    head: reading.head ?? estimateHead({ ...facts, reports: before }, reading.outage),
+    obstacle: null,
+  };
+  const holders = config.nodes.filter(({ id }) => id === lease?.holder);
+  return [
+    ...config.nodes.flatMap((node) => checkNode(state, node, reading)),
+    ...holders.map(({ name }): NamedDiagnosis => [
+      'armed',
+      name,
+      checkArmed(config, lease as Lease, fresh),
+    ]),
+    ['builds', null, checkBuilds(config, fresh)],
+  ];
+};
+
+const checkPause = ({ validator, pause }: ValidatorReading): Diagnosis =>
+  checkObserved(pause, `baton status ${validator}`, (found) =>
+    found
+      ? diagnose(
+          'warn',
+          `Paused by ${found.by}: ${found.reason}. No failover starts.`,
+          `baton resume ${validator}`,
+        )
+      : ok('Not paused.'),
+  );
+
+interface DoctorContext {
+  readonly nowMs: EpochMs;
+  readonly chains: ChainTable;
+}
+
+const runValidatorChecks = (
+  reading: ValidatorReading,
+  config: ValidatorConfig,
+  { nowMs, chains }: DoctorContext,
+): NamedDiagnosis[] => {
+  const { reports } = reading;
+  return [
+    ['configuration', null, checkConfig(config, chains)],
+    ['lease', null, checkLease(reading, config)],
+    ['pause', null, checkPause(reading)],
+    ['principals', null, checkPrincipals(config)],
+    ['vantages', null, checkVantages(config)],
+    ['approvers', null, checkApprovers(config, reading.caller, reading.singleOperator)],
+    ['timing', null, checkTiming(config)],
+    ['key', null, checkSealedKey(reading, config)],
+    ['drill', null, checkDrill(reading, config, nowMs)],
+    ['fences', null, checkFences(reading, config, nowMs)],
+    ...('value' in reports
+      ? checkGuards(config, reading, reports.value)
+      : [
+          [
+            'guards',
+            null,
+            diagnoseUnobserved(reports, `baton status ${config.id}`),
+          ] as NamedDiagnosis,
+        ]),
+  ];
+};
+
+const enrolledChecks = ['lease', 'key', 'drill', 'armed'];
+
+/** If the validator's configuration cannot be read, that is the only finding. */
+export const checkValidatorReading = (
+  reading: ValidatorReading,
+  context: DoctorContext,
+): Finding[] => {
+  const { validator } = reading;
+  const config = observedValue(reading.config);
+  const missing = (): Diagnosis => fail('It is not configured.', 'baton apply validators.yaml');
+  const diagnoses = config
+    ? runValidatorChecks(reading, config, context)
+    : [
+        [
+          'configuration',
+          null,
+          checkObserved(reading.config, `baton status ${validator}`, missing),
+        ] as const,
+      ];
+  return diagnoses
+    .filter(([check]) => !reading.isPrepared || !enrolledChecks.includes(check))
+    .map(([check, node, diagnosis]) => ({ check, validator, node, ...diagnosis }));
+};

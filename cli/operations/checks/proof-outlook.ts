@@ -1,0 +1,283 @@
+import type { NodeConfig, Policy, ValidatorConfig } from '../../../core/config/config.ts';
+import { getPowerConfig } from '../../../core/config/power.ts';
+import { getPrincipalName } from '../../../core/safety/approval.ts';
+import type { EvidenceKind } from '../../../core/safety/evidence.ts';
+import type { NodeId } from '../../../core/safety/ids.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import { checkMemoryLost } from '../../../core/safety/power-proof.ts';
+import { acceptsEvidence } from '../../../core/safety/proofs.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { lapseMs } from '../../../core/safety/timing.ts';
+import type { Observed } from './finding.ts';
+import type { MachineFacts } from '../stack/stack-reader.ts';
+
+/**
+ * Predicts which kinds of evidence could prove that the holder cannot sign. This is only advice for
+ * the operator: only the Fence state accepts proofs.
+ */
+
+/**
+ * - `expected`: the proof exists, or will come automatically once the term is taken.
+ * - `people`: a second operator must attest.
+ * - `unknown`: it could not be determined.
+ * - `returns`: only if the machine comes back.
+ * - `never`: not with this policy and this machine.
+ */
+export const outlooks = ['expected', 'people', 'unknown', 'returns', 'never'] as const;
+export type Outlook = (typeof outlooks)[number];
+
+export interface Prospect {
+  readonly kind: EvidenceKind;
+  readonly outlook: Outlook;
+  readonly sentence: string;
+}
+
+/** What can be observed of the holder from outside. */
+export interface HolderFacts {
+  readonly report: NodeReport | undefined;
+  /** Its guard wrote no new report while it was watched, or has never reported. */
+  readonly silent: boolean;
+  /** The ping status of its SSM agent. Undefined if SSM does not know the node. */
+  readonly agent: Observed<string | undefined>;
+  /** Its state in EC2. Undefined if EC2 cannot find it, and null if it is not an EC2 instance. */
+  readonly machine: Observed<MachineFacts | undefined> | null;
+}
+
+export interface OutlookInput {
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+  /** The holder's entry in the configuration. */
+  readonly node: NodeConfig;
+  readonly holder: HolderFacts;
+  /** The new machine. */
+  readonly to: NodeId;
+  /** The ARN of the requester. */
+  readonly caller: string;
+  /** The requester may also attest: see `maySelfApprove`. */
+  readonly isAlone?: boolean;
+  /** The stack's name. It may stop only machines whose tag `baton` has this value. */
+  readonly stack: string;
+  /** The guard is the signer, so a lapsed lease could be a proof: see ChainRules. */
+  readonly guardSigns: boolean;
+}
+
+type ExplainedOutlook = readonly [outlook: Outlook, sentence: string];
+
+/** Null if the state is unknown, or the node is not an EC2 instance. */
+const getEc2State = ({ machine }: HolderFacts): string | null => {
+  if (machine === null || !('value' in machine)) return null;
+  return machine.value === undefined ? 'none' : machine.value.state;
+};
+
+const goneStates: readonly (string | null)[] = ['none', 'shutting-down', 'terminated'];
+const isGone = (holder: HolderFacts): boolean => goneStates.includes(getEc2State(holder));
+const getFailureReason = (observed: Observed<unknown>): string =>
+  'unknown' in observed ? observed.unknown : (observed as { readonly broken: string }).broken;
+
+const predictRelinquished = ({ lease, holder }: OutlookInput): ExplainedOutlook => {
+  if (lease.phase === 'FENCING' && holder.report?.relinquished?.term === lease.term) {
+    return ['expected', `Its guard has given up term ${lease.term}.`];
+  }
+  if (!holder.silent) {
+    return ['expected', 'Its guard is alive, and will give up the term once a failover starts.'];
+  }
+  if (isGone(holder)) return ['never', 'Its machine is gone, and its guard with it.'];
+  return [
+    'returns',
+    'Its guard is silent. That is no proof: the guard would have to come back and give up the term.',
+  ];
+};
+
+const predictStopped = ({ holder }: OutlookInput): ExplainedOutlook => {
+  const { agent } = holder;
+  if (isGone(holder)) return ['never', 'Its machine is gone: no command runs on it.'];
+  if (!('value' in agent)) return ['unknown', getFailureReason(agent)];
+  if (agent.value === 'Online' && getEc2State(holder) !== 'stopped') {
+    return [
+      'expected',
+      'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
+    ];
+  }
+  return [
+    'returns',
+    `SSM does not reach it (${agent.value ?? 'not known to SSM'}): no command runs there unless it comes back.`,
+  ];
+};
+
+/** Assumes that the configuration lets EC2 power the node off. */
+const predictEc2PowerOff = ({ holder, stack, node }: OutlookInput): ExplainedOutlook => {
+  const state = getEc2State(holder);
+  const { machine } = holder;
+  if (machine !== null && !('value' in machine)) return ['unknown', getFailureReason(machine)];
+  if (machine === null || !machine.value) {
+    return ['never', `EC2 cannot find ${node.id}, so it cannot confirm that it is off.`];
+  }
+  if (state === 'terminated') {
+    return ['expected', 'EC2 shows it as terminated: that counts as proof once the term is taken.'];
+  }
+  if (state === 'shutting-down') {
+    return [
+      'expected',
+      'EC2 shows it as shutting-down: that counts as proof once it has finished.',
+    ];
+  }
+  if (machine.value.hibernates) {
+    return [
+      'never',
+      `EC2 shows it as ${state}, and hibernation is enabled: a stop does not prove that its memory is gone.`,
+    ];
+  }
+  if (machine.value.tag !== stack) {
+    return [
+      'never',
+      `EC2 shows it as ${state}, and without the tag baton=${stack} nothing may stop it.`,
+    ];
+  }
+  const memoryRisk = checkMemoryLost({
+    hibernates: false,
+    spot: false,
+    reason: '',
+    ...machine.value,
+  });
+  // A running instance gets a new reason when Baton stops it.
+  if (memoryRisk !== null && (state === 'stopped' || state === 'stopping')) {
+    return ['never', `EC2 shows it as ${state}, but ${memoryRisk}. Terminating it would be proof.`];
+  }
+  if (state === 'stopped') {
+    return ['expected', 'EC2 shows it as stopped: that counts as proof once the term is taken.'];
+  }
+  if (state === 'stopping') {
+    return ['expected', 'EC2 shows it as stopping: that counts as proof once it has finished.'];
+  }
+  return ['expected', `EC2 shows it as ${state}, and Baton will stop it once the term is taken.`];
+};
+
+const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
+  const power = getPowerConfig(input.node);
+  if (power === null) {
+    return [
+      'never',
+      'The node has power: false, so Baton cannot power it off and its EC2 state does not count.',
+    ];
+  }
+  if (power.kind === 'ec2') return predictEc2PowerOff(input);
+  return [
+    'unknown',
+    `Once the term is taken, Baton cuts the power through its ${power.kind} and checks that it is off.`,
+  ];
+};
+
+const predictLapsed = ({ lease, holder, config, to }: OutlookInput): ExplainedOutlook => {
+  const { report } = holder;
+  if (!report?.armed || report.armedTerm !== lease.releasedTerm) {
+    return ['never', `Its guard did not declare itself armed for term ${lease.releasedTerm}.`];
+  }
+  if (report.asks && !report.asks.includes(to)) {
+    return [
+      'never',
+      `Its guard keeps signing while its peers promise, and ${to} was not one of its peers in term ${lease.releasedTerm}.`,
+    ];
+  }
+  const waitMs = lapseMs(durationMs(report.leaseMs), config.timing);
+  return [
+    'expected',
+    `Its guard was armed for term ${lease.releasedTerm}: it will have stopped ${waitMs} ms after the term is taken.`,
+  ];
+};
+
+/** Whether an approver entry covers everyone who can assume a role. */
+export const isGroup = (approver: string): boolean =>
+  /(^|:)role\/|^permission-set\//.test(approver);
+
+/** Whether enough approvers are left when the requester is excluded. */
+export const hasQuorumWithout = (
+  { approvers, quorum }: Pick<Policy, 'approvers' | 'quorum'>,
+  caller: string,
+): boolean => {
+  const others = new Set(approvers.map(getPrincipalName));
+  others.delete(getPrincipalName(caller));
+  return approvers.some(isGroup) || others.size >= quorum;
+};
+
+const predictAttested = ({
+  config: { id, policy },
+  caller,
+  isAlone,
+}: OutlookInput): ExplainedOutlook => {
+  const approvers = policy.approvers.join(', ');
+  if (isAlone && policy.approvers.length > 0) {
+    return [
+      'people',
+      `One of ${approvers}, who may be the requester, must state how they stopped it: baton attest ${id}`,
+    ];
+  }
+  if (!hasQuorumWithout(policy, caller)) {
+    return [
+      'never',
+      `${policy.quorum} of ${approvers} must attest. The requester cannot, so too few are left.`,
+    ];
+  }
+  return [
+    'people',
+    `${policy.quorum} of ${approvers}, other than the requester, must state how they stopped it: baton attest ${id}`,
+  ];
+};
+
+const predictors: Readonly<Record<EvidenceKind, (input: OutlookInput) => ExplainedOutlook>> = {
+  relinquished: predictRelinquished,
+  stopped: predictStopped,
+  'powered-off': predictPoweredOff,
+  lapsed: predictLapsed,
+  attested: predictAttested,
+};
+
+/** @returns a prospect for each kind of evidence that the policy accepts, in the policy's order. */
+export const predictEvidence = (input: OutlookInput): Prospect[] =>
+  input.config.policy.evidence.map((kind) => {
+    const [outlook, sentence] = predictors[kind](input);
+    return { kind, outlook, sentence };
+  });
+
+/**
+ * False if nothing that is known now could lead to a proof. A failover would then take the term and
+ * end with no node signing.
+ */
+export const canProve = (prospects: readonly Prospect[]): boolean =>
+  prospects.some(
+    ({ outlook }) => outlook === 'expected' || outlook === 'people' || outlook === 'unknown',
+  );
+
+/**
+ * Changes to validators.yaml that would make a proof possible, strongest first. Each is the
+ * operators' decision, because it changes what they trust and not what is true.
+ */
+export const suggestPolicyChanges = (input: OutlookInput): string[] => {
+  const { config, node } = input;
+  const { policy } = config;
+  const power =
+    node.power === false || !acceptsEvidence(policy, 'powered-off')
+      ? predictEc2PowerOff(input)
+      : null;
+  const lapse =
+    !acceptsEvidence(policy, 'lapsed') && input.guardSigns && policy.onControlPlaneLoss !== 'hold'
+      ? predictLapsed(input)
+      : null;
+  const needsAttestation =
+    !acceptsEvidence(policy, 'attested') || predictAttested(input)[0] === 'never';
+  return [
+    ...(power?.[0] === 'expected'
+      ? [`power: true for ${node.name}, and powered-off in policy.evidence. ${power[1]}`]
+      : []),
+    ...(lapse?.[0] === 'expected'
+      ? [
+          `lapsed in policy.evidence, with policy.assumptions.lapsed: clocks within ${config.timing.drift * 100} %, no machine resumed. ${lapse[1]}`,
+        ]
+      : []),
+    ...(needsAttestation
+      ? [
+          `attested in policy.evidence, with policy.assumptions.attested and ${input.isAlone ? 'yourself among the approvers: you attest' : 'approvers other than the requester: a second person attests'}.`,
+        ]
+      : []),
+  ];
+};

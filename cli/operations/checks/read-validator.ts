@@ -1,0 +1,115 @@
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getActivePause } from '../../../core/failover/limits/pause.ts';
+import { unknownPlacement } from '../../../core/failover/placement/placement.ts';
+import { findSilentNodes, type ReportSnapshot } from '../../../core/fleet/survey.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { homeVantage } from '../../../core/watch/shard.ts';
+import { readPlacement, type LoadReader } from '../../../functions/queries/placement.ts';
+import { findQuarantined } from '../../../functions/queries/quarantine.ts';
+import { readReports, idleReportTimeoutMs } from '../../../functions/queries/reports.ts';
+import { isClaimActive } from '../../../functions/queries/validator.ts';
+import type { Context } from '../context.ts';
+import type { ValidatorReading } from './check-validator.ts';
+import { observedValue, type Observed } from './finding.ts';
+import { observe, readMachines } from './read.ts';
+import type { ValidatorFacts } from '../stack/stack-reader.ts';
+
+/** Reads the facts that check-validator.ts checks. */
+
+const pollMs = durationMs(1_000);
+const maxPolls = idleReportTimeoutMs / pollMs;
+const readMs = durationMs(10_000);
+
+export interface Subject {
+  readonly validator: ValidatorId;
+  /** The configuration of a validator that is not enrolled. */
+  readonly prepared?: ValidatorConfig;
+}
+
+type FirstReading = Omit<ValidatorReading, 'reports'> & {
+  readonly first: Observed<ReportSnapshot>;
+  readonly machines: ValidatorFacts | undefined;
+};
+
+export const readValidator = async (
+  context: Context,
+  { validator, prepared }: Subject,
+  caller: Observed<string>,
+  options: { readonly vault?: boolean; readonly readLoads: LoadReader },
+): Promise<FirstReading> => {
+  const { records, clock } = context;
+  const signal = clock.timeout(readMs);
+  const [config, lease, pause, history, fenceTest, vault] = await Promise.all([
+    prepared
+      ? { value: prepared }
+      : observe(records.readConfig(validator, signal).then((found) => found?.config)),
+    observe(context.lease.read(validator, signal)),
+    observe(
+      records.readPause(validator, signal).then((found) => getActivePause(found, clock.epochMs())),
+    ),
+    observe(records.readHistory(validator, signal)),
+    observe(context.fenceTests.read(validator, signal)),
+    options.vault
+      ? observe(records.readVault(validator, signal).then((found) => found !== undefined))
+      : null,
+  ]);
+  const currentLease = observedValue(lease);
+  const claimRunning: Observed<boolean> = currentLease
+    ? await observe(isClaimActive(context, currentLease, signal))
+    : { value: true };
+  const loaded = observedValue(config);
+  const nodes = loaded?.nodes.map(({ id }) => id) ?? [];
+  const [quarantined, placement, outage, machines] = await Promise.all([
+    observe(findQuarantined(context, validator, nodes, signal)),
+    loaded
+      ? observe(readPlacement(context, loaded, currentLease, signal, options.readLoads))
+      : { value: unknownPlacement },
+    observe(records.journal.readOutage(validator, homeVantage, signal)),
+    loaded && readMachines(context, loaded),
+  ]);
+  // After the head, so that each later report is newer than it.
+  const first = await observe(readReports(context, validator, nodes, clock.timeout(readMs)));
+  return {
+    validator,
+    isPrepared: prepared !== undefined,
+    caller,
+    config,
+    lease,
+    pause,
+    history,
+    fenceTest,
+    vault,
+    claimRunning,
+    quarantined,
+    placement,
+    outage: observedValue(outage),
+    head: (machines && observedValue(machines.head)) ?? null,
+    machines,
+    first,
+  };
+};
+
+/**
+ * Polls the reports until each guard has written a new one, for at most half a minute. A single
+ * read cannot show that a guard is alive.
+ */
+export const watchReports = async (
+  context: Context,
+  reading: FirstReading,
+): Promise<ValidatorReading & FirstReading> => {
+  const before = reading.first;
+  if (!('value' in before)) return { ...reading, reports: before };
+  const nodes = observedValue(reading.config)?.nodes.map(({ id }) => id) ?? [];
+  for (let poll = 1; ; poll += 1) {
+    await context.clock.sleep(pollMs);
+    const after = await observe(
+      readReports(context, reading.validator, nodes, context.clock.timeout(readMs)),
+    );
+    if ('unknown' in after && poll < maxPolls) continue;
+    if (!('value' in after)) return { ...reading, reports: after };
+    if (poll >= maxPolls || findSilentNodes(nodes, [before.value, after.value]).length === 0) {
+      return { ...reading, reports: { value: { before: before.value, after: after.value } } };
+    }
+  }
+};

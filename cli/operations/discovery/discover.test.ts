@@ -1,0 +1,154 @@
+import { describe, expect, test } from 'vitest';
+import type { HttpRequest } from '../../../chains/http.ts';
+import type { ChainMonitor } from '../../../chains/monitor.ts';
+import { monitors } from '../../../chains/monitors.ts';
+import type { BatonError } from '../../../core/errors.ts';
+import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
+import { VirtualClock } from '../../../test/support/virtual-clock.ts';
+import { discover, graceMs } from './discover.ts';
+
+const clock = new VirtualClock();
+const hub = new PlainCometbft(clock);
+const addresses = hub.members.map(({ address }) => address);
+const [address = ''] = addresses;
+
+const respondWith =
+  (status: number): HttpRequest =>
+  async () => ({ status, text: '' });
+const failWith =
+  (code: string): HttpRequest =>
+  () =>
+    Promise.reject(Object.assign(new Error(`the connection failed (${code})`), { code }));
+
+/** By host name. */
+const hosts: Readonly<Record<string, HttpRequest>> = {
+  hub: hub.request,
+  'token.hub.example': hub.request,
+  testnet: new PlainCometbft(clock, { chainId: 'testnet' }).request,
+  small: new PlainCometbft(clock, { chainId: 'small', size: 1 }).request,
+  dead: failWith('ECONNREFUSED'),
+  hung: () => new Promise(() => undefined),
+  h2: failWith('HPE_INVALID_CONSTANT'),
+  plain: failWith('EPROTO'),
+  rest: async ({ pathname }) =>
+    pathname.endsWith('/v1beta1/node_info')
+      ? { status: 200, text: '{"default_node_info":{"network":"hub"}}' }
+      : { status: 501, text: '' },
+  geth: async (_, { body }) => {
+    if (body === undefined) return { status: 404, text: '' };
+    const isKnown = (body as { method: string }).method === 'eth_chainId';
+    const reply = isKnown ? { result: '0x1' } : { error: { code: -32601, message: 'no method' } };
+    return { status: 200, text: JSON.stringify({ jsonrpc: '2.0', id: 1, ...reply }) };
+  },
+  website: async () => ({ status: 200, text: '<html></html>' }),
+  ...Object.fromEntries([301, 401, 404, 415, 429, 502].map((n) => [`http${n}`, respondWith(n)])),
+};
+
+const find = async (urls: string[], queries = [address], known = monitors) => {
+  const warnings: string[] = [];
+  const entries = await clock.run(
+    discover(
+      {
+        clock,
+        monitors: known,
+        connect: ({ url }) => hosts[new URL(url).hostname] ?? failWith('ENOTFOUND'),
+        warn: (message) => warnings.push(message),
+      },
+      { urls, queries, waitMs: graceMs.watching },
+    ),
+  );
+  return { entries, warnings };
+};
+
+const getError = (urls: string[], queries?: string[]): Promise<string> =>
+  find(urls, queries).then(
+    () => 'no error',
+    (error: BatonError) => `${error.code}: ${error.message} / ${error.fix}`,
+  );
+
+test('detects the chain, and lists a validator once however it is named', async () => {
+  const key = hub.members[0]?.publicKey ?? '';
+  const { entries } = await find(['http://hub:26657'], [address, key, addresses[1] ?? '']);
+  expect(entries.map(({ id }) => id)).toEqual(
+    addresses.slice(0, 2).map((hex) => `cometbft-${hex.slice(0, 8).toLowerCase()}`),
+  );
+  expect(entries[0]).toMatchObject({
+    chain: { kind: 'cometbft', chainId: 'hub', publicKey: key },
+    vantages: [{ name: 'hub-26657', url: 'http://hub:26657' }],
+  });
+});
+
+test('derives the id from the key in the output of show-validator', async () => {
+  const value = hub.members[0]?.publicKey ?? '';
+  const printed = JSON.stringify({ type: 'tendermint/PubKeyEd25519', value });
+  const fromJson = await find(['http://hub:26657'], [printed]);
+  expect(fromJson.entries).toEqual((await find(['http://hub:26657'], [value])).entries);
+});
+
+test('derives valid and distinct ids from names', async () => {
+  const names = ['🚀 Café Staking | 0% fee', 'Cafe staking, 0 fee', '検証者', 'x'.repeat(70)];
+  const named: ChainMonitor = {
+    mainDuty: 'vote',
+    readHealth: () => Promise.reject(new Error('unused')),
+    findValidator: async (_, name) => ({ chain: { kind: 'cometbft', publicKey: name }, name }),
+  };
+  const { entries } = await find(['http://hub'], names, { named });
+  expect(entries.map(({ id }) => id)).toEqual([
+    'cafe-staking-0-fee',
+    'cafe-staking-0-fee-2',
+    'cometbft',
+    'x'.repeat(32),
+  ]);
+});
+
+test('keeps a vantage that does not respond, without waiting for it', async () => {
+  const urls = ['http://hung', 'http://dead', 'https://token.hub.example/secret'];
+  const { entries, warnings } = await find(urls);
+  expect(entries[0]?.vantages.map(({ name }) => name)).toEqual(['hung', 'dead', 'hub-example']);
+  expect(warnings).toEqual([expect.stringContaining('http://dead does not respond')]);
+});
+
+describe('explains', () => {
+  test.each([
+    ['localhost:26657', /^InputInvalid: .*Write it as http:\/\/localhost:26657$/],
+    ['rpc.example.com', /Write it as https:\/\/rpc.example.com$/],
+    ['wss://hub/websocket', /Use https:\/\/ instead/],
+    ['tcp://hub:26657', /tcp:\/\/ URL \/ Use http/],
+    ['http://hub:99999', /not a URL/],
+    ['http://rest:1317', /^InputInvalid: .*REST API/],
+    ['http://h2:9090', /^InputInvalid: .*gRPC/],
+    ['https://http415', /^InputInvalid: .*gRPC/],
+    ['http://geth:8545', /^InputInvalid: .*execution client.*beacon node/],
+    ['http://http401:8551', /execution client/],
+    ['http://http401', /refuses the requests \(HTTP 401\)/],
+    ['http://http301', /redirects/],
+    ['http://http404', /^InputInvalid: .*serves no chain/],
+    ['http://website', /^InputInvalid: .*serves no chain/],
+    ['http://http429', /^EndpointUnreachable: .*429/],
+    ['http://http502', /^EndpointUnreachable: .*502/],
+    ['http://dead', /^EndpointUnreachable: .*ECONNREFUSED/],
+    ['https://plain', /Try http:\/\//],
+  ])('--rpc %s', async (url, expected) => {
+    expect(await getError([url])).toMatch(expected);
+  });
+
+  test.each([
+    [['http://hub', 'http://HUB:80/'], address, /given twice/],
+    [['http://hub', 'http://testnet'], address, /serves cometbft hub, but .* cometbft testnet/],
+    [['http://hub', 'http://small'], addresses[1], /on cometbft hub, but http:\/\/small does not/],
+    [['http://hub', 'http://rest'], address, /REST API/],
+    [['http://dead', 'http://hub'], 'nobody', /^InputInvalid: "nobody"/],
+    [['http://hub'], ' ', /--validator is empty/],
+  ])('%j with %s', async (urls, query = '', expected) => {
+    expect(await getError(urls, [query])).toMatch(expected);
+  });
+
+  test.each(['', 'wss://', 'http://'])(
+    'no secret in a URL that starts with "%s"',
+    async (scheme) => {
+      const text = await getError([`${scheme}user:hunter2@dead/hunter2?key=hunter2`]);
+      expect(text).toMatch(/^(InputInvalid|EndpointUnreachable)/);
+      expect(text).not.toContain('hunter2');
+    },
+  );
+});

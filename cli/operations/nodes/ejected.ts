@@ -1,0 +1,120 @@
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { create, extract } from 'tar';
+import { parse } from 'yaml';
+import { buffer } from 'node:stream/consumers';
+import { sha256Hex } from '../../../adapters/aws/deployment/install-bucket.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { version } from '../../../adapters/os/installation.ts';
+import { setupFailed } from './step.ts';
+
+export type TemplateName = 'reach' | 'documents' | 'machines' | 'node';
+
+/** The smallest valid content, for a document that is never created. */
+const placeholder = JSON.stringify({
+  schemaVersion: '2.2',
+  mainSteps: [{ name: 'none', action: 'aws:runShellScript', inputs: { runCommand: ['false'] } }],
+});
+
+/**
+ * Loads a small template with its documents inlined, because CloudFormation includes files only
+ * from S3. A template in a request may have 51,200 bytes, so `reach` is deployed with
+ * SeparateDocuments=true, and the two documents that it then does not create get a placeholder.
+ */
+export const loadTemplate = (folder: string, name: TemplateName): string => {
+  const read = (file: string): string => readFileSync(join(folder, 'templates', file), 'utf8');
+  return read(`${name}.yaml`).replaceAll(
+    /Fn::Transform: \{ Name: AWS::Include, Parameters: \{ Location: (\S+) \} \}/g,
+    (_, file: string) =>
+      name === 'reach' && !file.endsWith('/fence.yaml')
+        ? placeholder
+        : JSON.stringify(parse(read(file))),
+  );
+};
+
+const nodeArchs: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64' };
+
+/**
+ * The folder that `baton eject` wrote. What operators review there is exactly what gets deployed
+ * and installed.
+ */
+export class Ejected {
+  readonly folder: string;
+  /** Version and commit. */
+  readonly build: string;
+  /** The checksum of SHA256SUMS, which identifies the whole guard. */
+  readonly release: string;
+  /** The Node version for machines that have none, such as `node-v24.21.0`. */
+  readonly runtime: string;
+  readonly #nodes = new Map<string, Promise<Buffer>>();
+
+  /** @throws BatonError InputInvalid. */
+  constructor(folder: string | undefined) {
+    this.folder = folder ?? (existsSync('guard/VERSION') ? '.' : 'baton-stack');
+    const isComplete = ['guard/VERSION', 'templates', 'node-sums.txt'].every((path) =>
+      existsSync(join(this.folder, path)),
+    );
+    this.build =
+      (isComplete && /^version=([\w .+-]+)$/m.exec(this.#read('guard/VERSION'))?.[1]) || '';
+    if (this.build.split(' ')[0] !== version()) {
+      throw new BatonError(
+        'InputInvalid',
+        `the folder ${this.folder} holds no stack of Baton ${version()}`,
+        { field: '--from', fix: `baton eject ${this.folder} --force` },
+      );
+    }
+    this.release = sha256Hex(this.#read('guard/SHA256SUMS'));
+    this.runtime = /node-v[\d.]+/.exec(this.#read('node-sums.txt'))?.[0] ?? '';
+  }
+
+  #read(path: string): string {
+    return readFileSync(join(this.folder, path), 'utf8');
+  }
+
+  guardArchive(): Promise<Buffer> {
+    const files = this.#read('guard/SHA256SUMS').match(/(?<= {2}).+/g) ?? [];
+    return buffer(
+      create({ cwd: join(this.folder, 'guard'), gzip: true, portable: true, noMtime: true }, [
+        'SHA256SUMS',
+        ...files,
+      ]),
+    );
+  }
+
+  /** @param machine the output of `uname -m`. */
+  nodeArchive(machine: string): Promise<Buffer> {
+    const archive = this.#nodes.get(machine) ?? this.#packNode(nodeArchs[machine]);
+    this.#nodes.set(machine, archive);
+    return archive;
+  }
+
+  /**
+   * npm is the one source that every user of Baton can reach. The checksum shows that the binary is
+   * the one from nodejs.org.
+   */
+  async #packNode(arch: string | undefined): Promise<Buffer> {
+    const fix = 'Install Node 22 or later on the machine.';
+    if (arch === undefined) throw setupFailed('Baton has Node for x64 and arm64 only', fix);
+    const cwd = mkdtempSync(join(tmpdir(), 'baton-node-'));
+    try {
+      const name = `node-linux-${arch}@${this.runtime.replace('node-v', '')}`;
+      const { stdout } = await promisify(execFile)(
+        'npm',
+        ['pack', '--loglevel=error', '--prefer-offline', '--ignore-scripts', name],
+        { cwd },
+      );
+      const file = join(cwd, stdout.trim());
+      await extract({ file, cwd }, ['package/bin/node']);
+      const sum = sha256Hex(readFileSync(join(cwd, 'package/bin/node')));
+      if (!this.#read('node-sums.txt').includes(`${sum}  ${this.runtime}-linux-${arch}`)) {
+        throw setupFailed(`${name} from npm does not match its checksum in node-sums.txt`, fix);
+      }
+      return readFileSync(file);
+    } finally {
+      rmSync(cwd, { recursive: true, force: true });
+    }
+  }
+}

@@ -1,0 +1,142 @@
+import { z } from 'zod';
+import { getChain } from '../../../chains/registry.ts';
+import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { findUnavailability } from '../../../core/failover/placement/placement.ts';
+import { explainNotReady, moveKinds } from '../../../core/failover/readiness/standby.ts';
+import { tryParseJson } from '../../../core/parse.ts';
+import { executionName, nodeId, type ValidatorId } from '../../../core/safety/ids.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
+import { loadAssessState } from '../../commands/explain/policy.ts';
+import { rejectMonitored } from '../../../functions/queries/validator.ts';
+import type { Context } from '../context.ts';
+import { observedValue } from '../checks/finding.ts';
+import { suggestPolicyChanges, predictEvidence } from '../checks/proof-outlook.ts';
+import { readMachines } from '../checks/read.ts';
+import { estimateWatermark, type RecoveryState } from './next-step.ts';
+
+/**
+ * Reads what a recovery depends on: what Assess reads, what AWS reports about the lost machine, and
+ * any running execution.
+ */
+
+export interface RecoveryReading {
+  readonly state: RecoveryState;
+  readonly floor: Watermark | null;
+  /** The holder's name. */
+  readonly from: string;
+}
+
+const executionInput = z.looseObject({ to: nodeId.optional(), notBefore: z.string().optional() });
+
+/** @throws BatonError LeaseMissing. */
+export const requireLease = async (context: Context, validator: ValidatorId): Promise<Lease> => {
+  const lease = await context.lease.read(validator);
+  if (lease) return lease;
+  await rejectMonitored(context, validator);
+  throw new BatonError('LeaseMissing', `${validator} is not enrolled`, {
+    fix: 'baton apply validators.yaml',
+  });
+};
+
+/**
+ * The execution that is moving this validator now. A HELD term can have one too, which is waiting
+ * for approval. One that is waiting for its window does not count.
+ */
+const findRunningMove = async (
+  context: Context,
+  lease: Lease,
+  claimRunning: boolean,
+): Promise<RecoveryState['running']> => {
+  if (lease.phase !== 'HELD') {
+    return claimRunning ? { execution: lease.claim, to: lease.candidate } : null;
+  }
+  const termPrefix = `${lease.validator}.t${lease.term}.`;
+  for (const { name } of await context.workflow.list({ running: true })) {
+    const execution = executionName.safeParse(name).data;
+    if (execution === undefined || !name.startsWith(termPrefix)) continue;
+    const [first] = await context.workflow.fullHistory(execution);
+    const input = tryParseJson(executionInput, String(first?.details['input']));
+    if (input?.notBefore === undefined) return { execution, to: input?.to ?? null };
+  }
+  return null;
+};
+
+/**
+ * The configuration always contains the holder, because `apply` refuses a file without it.
+ * @throws BatonError HolderUnknown.
+ */
+const requireHolderNode = (config: ValidatorConfig, { holder }: Lease): NodeConfig => {
+  const node = config.nodes.find(({ id }) => id === holder);
+  if (node) return node;
+  throw new BatonError(
+    'HolderUnknown',
+    `the holder ${holder} is not among the nodes of ${config.id}`,
+    {
+      field: 'nodes',
+      fix: 'Add that node to validators.yaml again, then: baton apply validators.yaml',
+    },
+  );
+};
+
+/**
+ * Watches the reports for some seconds, as Assess does, because a single read cannot show that a
+ * guard is alive.
+ */
+export const readRecoveryState = async (
+  context: Context,
+  validator: ValidatorId,
+  options: { to: NodeConfig; caller: string; isAlone: boolean },
+): Promise<RecoveryReading> => {
+  const { to, caller, isAlone } = options;
+  const { state, verdict } = await loadAssessState(context, validator);
+  const { config, reports, silent, paused } = state;
+  const lease = state.lease ?? (await requireLease(context, validator));
+  const node = requireHolderNode(config, lease);
+  const facts = await readMachines(context, config);
+  const { agents, machines } = facts.remoteNodes?.[node.id] ?? facts;
+  const head = observedValue(facts.head) ?? null;
+  const instance = 'value' in machines ? { value: machines.value[node.id] } : machines;
+  const holder = {
+    report: reports[node.id],
+    silent: silent.includes(node.id),
+    agent: 'value' in agents ? { value: agents.value[node.id] } : agents,
+    machine: node.id.startsWith('i-') ? instance : null,
+  };
+  const chain = getChain(config);
+  const input = {
+    config,
+    lease,
+    node,
+    holder,
+    to: to.id,
+    caller,
+    isAlone,
+    stack: context.stackReader.stack,
+    guardSigns: chain.guardSigns(config.chain),
+  };
+  const report = reports[to.id];
+  const nodes = { heights: [report?.height, holder.report?.height], maxLag: config.policy.maxLag };
+  return {
+    from: node.name,
+    floor: estimateWatermark({
+      lease,
+      duty: chain.duty(config.chain),
+      head,
+      margin: config.policy.watermarkMargin,
+      nodes,
+    }),
+    state: {
+      validator,
+      to,
+      lease,
+      running: await findRunningMove(context, lease, state.claimRunning),
+      paused,
+      prospects: predictEvidence(input),
+      changes: suggestPolicyChanges(input),
+      notReady: explainNotReady({ ...state, head: head ?? state.head }, to.id, moveKinds.manual),
+      unavailable: findUnavailability(state, lease, to.id, { isDown: verdict !== 'healthy' }),
+    },
+  };
+};

@@ -1,0 +1,237 @@
+import { createHash } from 'node:crypto';
+import { existsSync, statSync } from 'node:fs';
+import * as z from 'zod';
+import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
+import { parseConfig as ethereumConfig } from '../../../chains/ethereum/config.ts';
+import { decryptKeystores, type KeystorePaths } from '../../../chains/ethereum/keystore-files.ts';
+import { UnsupportedKey, type ParsedKey } from '../../../chains/key-format.ts';
+import { findKeyFormat, keyFormats } from '../../../chains/key-formats.ts';
+import type { ChainConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { tryParseAnyJson } from '../../../core/parse.ts';
+import { decodeText, readBytes } from '../../../adapters/os/text-file.ts';
+import type { Context } from '../context.ts';
+import { openVantages } from './compare-key.ts';
+
+/** Reads and parses the file or folder that is given to `--key-file`. */
+
+const field = '--key-file';
+const maxSealedBytes = 65_536;
+const seedBytes = 32;
+
+export interface KeyToSeal extends Pick<ParsedKey, 'publicKeys' | 'voter'> {
+  /** In the format that the guard reads. The caller must wipe it, and `original` too. */
+  readonly plaintext: Buffer;
+  /** In the format that the chain's own programs read, for the recovery copy. */
+  readonly original: Buffer;
+  /** Null for bytes that Baton does not parse. */
+  readonly publicKey: string | null;
+  readonly summary: string;
+  readonly passedOver: readonly string[];
+}
+
+const parseKnownFormat = async (text: string): Promise<ParsedKey | null> => {
+  for (const format of Object.values(keyFormats)) {
+    const opened = await format.read(text);
+    if (opened) return opened;
+  }
+  return null;
+};
+
+/** How the key files of the known chains begin. */
+const keyFileStart = /^\s*(\[\s*\d+\s*,|\{.*"(priv_key|pub_key|secret_key|identity|suri|crypto)")/s;
+
+const signState = z.union([
+  z.object({ height: z.string().regex(/^\d+$/) }),
+  z.object({ metadata: z.object({ interchange_format_version: z.string() }) }),
+]);
+
+/** A damaged key file or a sign state is a mistake, whatever the chain turns out to be. */
+const isMistake = (text: string): boolean => {
+  const value = tryParseAnyJson(text);
+  return value === undefined ? keyFileStart.test(text) : signState.safeParse(value).success;
+};
+
+const unrecognised = (file: string, text: string, chain: ChainConfig | undefined): BatonError => {
+  const expected = chain && findKeyFormat(chain)?.description;
+  const reason =
+    tryParseAnyJson(text) === undefined && /^\s*[{[]/.test(text)
+      ? 'is not valid JSON: it was cut short or edited'
+      : 'is not in a key format that Baton knows';
+  const next = expected === undefined ? 'For kind systemd, add --raw.' : `Give ${expected}.`;
+  return new BatonError('KeyInvalid', `${file} ${reason}`, {
+    field,
+    fix: `Nothing was sealed; keep every copy of the key. ${next}`,
+  });
+};
+
+const toRawKey = (bytes: Buffer): KeyToSeal => ({
+  plaintext: bytes,
+  original: bytes,
+  publicKey: null,
+  summary: 'the key is sealed',
+  passedOver: [],
+});
+
+interface KeyFileOptions {
+  /** Undefined before the validator is configured anywhere. */
+  readonly chain: ChainConfig | undefined;
+  readonly raw: boolean;
+  readonly warn: (message: string) => void;
+}
+
+/**
+ * Without a chain, only a bare CometBFT seed is read: its bytes are sealed unchanged, so it also
+ * suits a daemon.
+ */
+const readBare = (bytes: Buffer, chain: ChainConfig | undefined): ParsedKey | null | undefined => {
+  if (chain) return findKeyFormat(chain)?.readBare?.(bytes);
+  return bytes.length === seedBytes ? cometbftKey.readBare(bytes) : null;
+};
+
+/** @param file names the source in messages. @throws BatonError KeyInvalid. */
+export const parseKeyBytes = async (
+  file: string,
+  bytes: Buffer,
+  { chain, warn }: KeyFileOptions,
+): Promise<KeyToSeal> => {
+  const text = decodeText(bytes);
+  let reason = 'it is not in a key format that Baton knows';
+  const framed = await parseKnownFormat(text).catch((error: unknown) => {
+    if (chain || !(error instanceof UnsupportedKey)) throw error;
+    reason = error.message;
+    return null;
+  });
+  const opened = framed ?? readBare(bytes, chain);
+  if (!opened) {
+    if (chain || isMistake(text)) throw unrecognised(file, text, chain);
+    warn(
+      `${file} is sealed as raw bytes, because ${reason}. That is right for kind systemd. For any other chain, keep every copy and seal again with --file validators.yaml.`,
+    );
+    return toRawKey(bytes);
+  }
+  const original = framed ? Buffer.from(text) : Buffer.from(bytes);
+  bytes.fill(0);
+  const fingerprint = createHash('sha256').update(opened.publicKey).digest('hex').slice(0, 12);
+  return {
+    ...opened,
+    original,
+    summary: `the key is sealed; public key ${opened.publicKey} (${fingerprint})`,
+    passedOver: [],
+  };
+};
+
+/** @throws BatonError InputInvalid, KeyInvalid or KeyTooLarge. */
+const readKeyFile = async (file: string, options: KeyFileOptions): Promise<KeyToSeal> => {
+  const { chain, raw } = options;
+  const expected = chain && findKeyFormat(chain)?.description;
+  const fix = expected
+    ? `Give ${expected}.`
+    : 'Give the key file itself. A folder of keystores needs --password-file, and a Polkadot keystore needs --file validators.yaml.';
+  // UTF-16 and Windows' line ends more than double a file.
+  const bytes = readBytes(file, {
+    field,
+    fix,
+    maxBytes: 3 * maxSealedBytes,
+    tooLarge: 'KeyTooLarge',
+  });
+  if (bytes.length === 0) throw new BatonError('KeyInvalid', `${file} is empty`, { field, fix });
+  // A daemon gets the file unchanged. From a CometBFT key file it gets the seed, unless --raw is
+  // given.
+  const isDaemon = chain !== undefined && findKeyFormat(chain) === undefined;
+  const isRaw = raw || (isDaemon && !decodeText(bytes).includes('"tendermint/PrivKeyEd25519"'));
+  const size = isRaw ? bytes.length : Math.min(bytes.length, Buffer.byteLength(decodeText(bytes)));
+  if (size > maxSealedBytes) {
+    throw new BatonError(
+      'KeyTooLarge',
+      `${file} has ${size} bytes, expected 1 to ${maxSealedBytes}`,
+      { field, fix },
+    );
+  }
+  return isRaw ? toRawKey(bytes) : parseKeyBytes(file, bytes, options);
+};
+
+/** @throws BatonError InputInvalid or KeyInvalid. */
+const readKeystores = async (
+  paths: KeystorePaths,
+  progress: (line: string) => void,
+): Promise<KeyToSeal> => {
+  const onOpened = (opened: number, all: number): void => {
+    if (all > 1 && (opened === 1 || opened % 20 === 0 || opened === all)) {
+      progress(`Opened ${opened} of ${all} keystores.`);
+    }
+  };
+  const {
+    plaintext,
+    publicKeys,
+    set,
+    skipped: passedOver,
+    forImport,
+  } = await decryptKeystores({ ...paths, onOpened });
+  const range = [publicKeys[0], publicKeys.at(-1)]
+    .map((key) => `${key?.slice(0, 14)}…`)
+    .join(' to ');
+  const summary =
+    publicKeys.length === 1
+      ? `the key is sealed: ${publicKeys[0]}`
+      : `${publicKeys.length} keys are sealed: ${range}, all of them ${set}`;
+  return {
+    plaintext,
+    original: Buffer.from(forImport),
+    publicKey: set,
+    publicKeys,
+    summary,
+    passedOver,
+  };
+};
+
+export const formatFirstFew = (items: readonly string[]): string =>
+  `${items.slice(0, 5).join(', ')}${items.length > 5 ? `, and ${items.length - 5} more` : ''}`;
+
+/** The comparison with the configuration shows only the hashes of the two sets. */
+const listDifferences = (
+  file: string,
+  found: readonly string[],
+  configured: readonly string[],
+): string[] => {
+  const extra = found.filter((key) => !configured.includes(key));
+  const missing = configured.filter((key) => !found.includes(key));
+  return [
+    ...(extra.length > 0
+      ? [`${file} has keys that chain.publicKeys lacks: ${formatFirstFew(extra)}`]
+      : []),
+    ...(missing.length > 0
+      ? [`${file} lacks keys of chain.publicKeys: ${formatFirstFew(missing)}`]
+      : []),
+  ];
+};
+
+interface KeyOptions extends Omit<KeyFileOptions, 'chain'> {
+  readonly config: ValidatorConfig | undefined;
+  readonly passwords: string | undefined;
+}
+
+/** @throws BatonError InputInvalid, KeyInvalid, KeyTooLarge or ProbeFailed. */
+export const readKey = async (
+  context: Context,
+  file: string,
+  { config, passwords, raw, warn }: KeyOptions,
+): Promise<KeyToSeal> => {
+  const chain = config?.chain;
+  if (passwords !== undefined) {
+    const configured = chain?.kind === 'ethereum' ? ethereumConfig(chain).publicKeys : undefined;
+    const key = await readKeystores({ keystores: file, passwords, configured }, (line) =>
+      context.output.progress(line),
+    );
+    if (configured) {
+      for (const line of listDifferences(file, key.publicKeys ?? [], configured)) warn(line);
+    }
+    return key;
+  }
+  const readFolder = chain && findKeyFormat(chain)?.readFolder;
+  if (config && readFolder && existsSync(file) && statSync(file).isDirectory()) {
+    const text = await readFolder(file, config, openVantages(context, config));
+    return parseKeyBytes(file, Buffer.from(text), { chain, raw, warn });
+  }
+  return readKeyFile(file, { chain, raw, warn });
+};
