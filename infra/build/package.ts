@@ -26,7 +26,7 @@ const listAssets = (): string[] => [
   'docs/runbooks',
   ...globSync('{cli,functions,local}/**', {
     cwd: root,
-    exclude: ['**/*.{ts,md}', '**/fixtures/**', 'cli/bin.js', 'local/**/*.mjs'],
+    exclude: ['**/*.{ts,md,snap}', '**/fixtures/**', 'cli/bin.js', 'local/**/*.mjs'],
   }).filter((path) => statSync(join(root, path)).isFile()),
 ];
 
