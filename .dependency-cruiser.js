@@ -32,6 +32,7 @@ const subfolders = {
     'view',
   ],
   adapters: ['os', 'aws', 'alerts', 'power'],
+  cli: ['io', 'operations', 'commands', 'program', ''],
   functions: [
     'queries',
     'console',
@@ -108,8 +109,21 @@ export default {
       { path: '^node_modules/@aws-sdk/' },
     ),
     forbid(
+      'no-command-imports-another',
+      { path: '^cli/commands/([^/]+)' },
+      { path: '^cli/commands/', pathNot: '^cli/commands/$1/' },
+    ),
+    forbid(
       'real-commands-avoid-the-simulation',
-      { path: '^cli/', pathNot: [tests, '^cli/(local|cost|eject)/', '^cli/commands/drill/(?!real[.]ts)'] },
+      {
+        path: '^cli/',
+        pathNot: [
+          tests,
+          '^cli/operations/sandbox/',
+          '^cli/commands/(local|cost|eject)/',
+          '^cli/commands/drill/(?!real[.]ts)',
+        ],
+      },
       { path: '^(local|infra)/' },
     ),
     forbid(

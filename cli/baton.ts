@@ -1,11 +1,6 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander';
 import { BatonError } from '../core/errors.ts';
-import { registerCost } from './commands/cost/command.ts';
-import { registerDrill } from './commands/drill/command.ts';
-import { registerEject } from './commands/eject/command.ts';
-import { registerLocal } from './commands/local/command.ts';
-import { registerWatch } from './commands/watch/command.ts';
 import { formatFailure, setFailureLog } from '../adapters/os/failure-log.ts';
 import { version } from '../adapters/os/installation.ts';
 import { setUpNetwork } from '../adapters/os/network.ts';
@@ -13,14 +8,9 @@ import type { Context } from './operations/context.ts';
 import type { GlobalOptions } from './io/global-options.ts';
 import { createOutput, type Output } from './io/output.ts';
 import type { Program, Run, RunOffline } from './operations/action.ts';
-import { registerCompletion } from './commands/completion/command.ts';
-import { registerControls } from './program/controls.ts';
 import { addExamples } from './program/examples.ts';
 import { groupCommands } from './program/help.ts';
-import { registerInspection } from './program/inspection.ts';
-import { registerMoves } from './program/moves.ts';
-import { registerInit, registerSetup } from './program/setup.ts';
-import { registerMaintenance } from './program/maintenance.ts';
+import { registerCommands } from './program/commands.ts';
 
 type ContextFactory = (output: Output, options: GlobalOptions) => Context | Promise<Context>;
 
@@ -81,18 +71,7 @@ export const buildProgram = (
   const run: Run = (action) =>
     runOffline(async (output, ...args) => action(await connect(output), ...args));
 
-  registerWatch(program, runOffline);
-  registerDrill(program, runOffline, connect);
-  registerLocal(program, runOffline);
-  registerEject(program, runOffline);
-  registerInit(program, runOffline);
-  registerCost(program, runOffline);
-  registerCompletion(program, runOffline);
-  registerSetup(program, run);
-  registerMaintenance(program, run);
-  registerInspection(program, run, runOffline);
-  registerMoves(program, run);
-  registerControls(program, run);
+  registerCommands(program, run, runOffline, connect);
   addExamples(program);
   groupCommands(program);
   return program;

@@ -1,22 +1,32 @@
+import type { z } from 'zod';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { utcTimestampPattern, stripDurations } from '../../core/approvals/timestamps.ts';
 import { toPrintable, toPrintableJson } from '../../core/safety/text.ts';
 import { detectStyle, paint } from './style.ts';
 import { toExitCode, exitCodes } from './exit-codes.ts';
-import type { JsonOutput, OutputName } from '../program/json.ts';
+import type { errorJson } from './json-fields.ts';
+
+type Primitive = string | number | boolean | null | undefined;
+type DeepReadonly<T> = unknown extends T
+  ? T
+  : T extends Primitive
+    ? T
+    : { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
+
+/** The object that a command prints with `--json`. */
+export type JsonOutput<Schema> = DeepReadonly<z.output<Schema>>;
 
 /**
  * What a command returns: `lines` for the terminal, and `json` for `--json`.
- * @typeParam Name selects the schema in cli/json that `json` must match.
  */
-export interface CommandResult<Name extends OutputName = OutputName> {
+export interface CommandResult<Schema = z.ZodType<object>> {
   readonly lines: readonly string[];
   /** The lines are already sanitized and laid out, and may contain colour codes. */
   readonly styled?: true;
   /** Those of `lines` that a terminal shows in red. */
   readonly redLines?: readonly string[];
-  readonly json: JsonOutput<Name>;
+  readonly json: JsonOutput<Schema>;
   readonly exitCode?: number;
 }
 
@@ -95,7 +105,9 @@ const createLiveView = (options: { json: boolean }, streams: Streams): Output['s
   };
 };
 
-const describeError = (error: unknown): JsonOutput<'error'>['error'] & { exitCode: number } => {
+const describeError = (
+  error: unknown,
+): JsonOutput<typeof errorJson>['error'] & { exitCode: number } => {
   if (error instanceof BatonError) return { ...error.toJSON(), exitCode: toExitCode(error.code) };
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   return {

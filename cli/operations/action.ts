@@ -35,3 +35,23 @@ export const chainNotSeen = [
   '--chain-not-seen',
   'go on if the chain cannot confirm that the key is silent; you have checked that yourself',
 ] as const;
+
+export const yes = ['--yes', 'do not ask for confirmation'] as const;
+
+/** Options of the commands that change the stack and the nodes' roles. */
+export const adminOptions = {
+  from: ['--from <folder>', 'the output of baton eject (default: . or baton-stack)'],
+  profiles: [
+    '--profiles <names>',
+    'administrator profiles for the nodes’ other accounts, comma-separated',
+  ],
+  boundaries: [
+    '--boundaries <arns>',
+    'permissions boundaries for new roles in those accounts, comma-separated',
+  ],
+} as const;
+
+export const planOption = [
+  '--plan <hash>',
+  'respond only to the plan with this hash, as shown in the request (at least 8 digits)',
+] as const;

@@ -1,19 +1,8 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
-import {
-  fleetScope,
-  formatFailoverCount,
-  hourMs,
-  liftedUntil,
-  listRecentStarts,
-  getNotifiedCause,
-} from '../../core/failover/limits/hourly-limit.ts';
-import { formatUtc } from '../../core/safety/time.ts';
+import { fleetScope, formatFailoverCount, liftedUntil, listRecentStarts, getNotifiedCause } from '../../core/failover/limits/hourly-limit.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { requireConfig } from '../../functions/queries/validator.ts';
-import { parseValidator, type Context } from './context.ts';
-import type { CommandResult } from '../io/output.ts';
-import { readFreeText } from './free-text.ts';
+import type { Context } from './context.ts';
 
 /**
  * The hourly limits on automatic failovers, for each chain and for the fleet: which have started,
@@ -198,35 +187,3 @@ export const formatHourlyLimits = ({ chains, fleet }: HourlyLimits): string[] =>
     : []),
 ];
 
-/**
- * Lifts a limit for an hour. Each failover is still assessed, approved and fenced as usual.
- * @param name a validator of the chain, or null for the fleet's limit.
- */
-export const liftHourlyLimit = async (
-  context: Context,
-  name: string | null,
-  givenReason: string | undefined,
-): Promise<CommandResult<'breaker'>> => {
-  const reason = await readFreeText(context, givenReason, {
-    option: '--reason',
-    question: 'What did you find?',
-  });
-  const scope =
-    name === null
-      ? fleetScope
-      : chainLabel((await requireConfig(context, parseValidator(name))).config.chain);
-  const by = await context.whoAmI();
-  const atMs = context.clock.epochMs();
-  await context.limits.lift(scope, { by, reason, atMs });
-  const untilMs = atMs + hourMs;
-  const remaining = name === null ? 'up to the limit of each chain' : 'without a limit';
-  return {
-    lines: [
-      `Until ${formatUtc(untilMs)} the failovers of ${scope} start automatically, ${remaining}.`,
-      'The watch starts those that were held back in its next rounds. Each is assessed, approved and fenced as usual.',
-      '  next: baton status',
-      '  to stop all failovers: baton breaker --trip',
-    ],
-    json: { lifted: scope, by, reason, untilMs },
-  };
-};

@@ -1,37 +1,41 @@
-import { z } from 'zod';
-import { errorCodes, errorReasons } from '../../core/errors.ts';
-import { executionName, nodeId } from '../../core/safety/ids.ts';
-import { watermark } from '../../core/safety/watermark.ts';
+import { moveJson, decisionJson } from '../operations/move/json.ts';
+import { pauseJson, resumeJson } from '../operations/pause/json.ts';
+import { breakerJson } from '../commands/breaker/json.ts';
+import { alertTestJson } from '../commands/alert-test/json.ts';
+import { nodeJson } from '../commands/node/json.ts';
+import { upgradeJson } from '../commands/upgrade/json.ts';
+import { undoJson } from '../commands/undo/json.ts';
+import { retireJson } from '../commands/retire/json.ts';
+import { exportKeyJson } from '../commands/export-key/json.ts';
+import { importKeyJson } from '../commands/import-key/json.ts';
+import { ejectJson } from '../commands/eject/json.ts';
+import { localJson } from '../commands/local/json.ts';
+import { errorJson } from '../io/json-fields.ts';
 import { adoptJson } from '../commands/adopt-table/json.ts';
-import { alertsJson } from '../commands/breaker/json.ts';
-import { bundleJson, verifyBundleJson } from '../commands/bundle/json.ts';
-import { cancelListJson, moveListJson, undoDrainJson } from '../operations/drain/json.ts';
-import { text, ms, count, validator } from '../io/json-fields.ts';
-import { gateJson } from '../operations/gate/json.ts';
-import {
-  doctorJson,
-  explainExecutionJson,
-  explainGatesJson,
-  explainPolicyJson,
-  fenceTestJson,
-  historyJson,
-  reportJson,
-  statusJson,
-} from '../commands/status/json.ts';
-import { decisionJson, localDrillJson, moveJson, realDrillJson } from '../operations/move/json.ts';
-import { recoverJson } from '../operations/recover/json.ts';
-import { applyJson, costJson, initJson, planJson } from '../operations/apply/json.ts';
-import { upkeepJson } from '../commands/node/json.ts';
+import { lockSecretsJson } from '../commands/lock-secrets/json.ts';
+import { sealJson } from '../operations/seal/json.ts';
+import { initJson } from '../commands/init/json.ts';
+import { planJson } from '../commands/plan/json.ts';
+import { applyJson } from '../operations/apply/json.ts';
+import { statusJson } from '../commands/status/json.ts';
 import { watchJson } from '../commands/watch/json.ts';
-
-const pausedJson = z.object({
-  validator,
-  paused: z.literal(true),
-  by: text,
-  reason: text,
-  untilMs: ms.nullable(),
-});
-const resumedJson = z.object({ validator, paused: z.literal(false) });
+import { doctorJson } from '../commands/doctor/json.ts';
+import { switchoverJson } from '../commands/switchover/json.ts';
+import { drainJson } from '../commands/drain/json.ts';
+import { recoverJson } from '../operations/recover/json.ts';
+import { cancelJson } from '../commands/cancel/json.ts';
+import { costJson } from '../commands/cost/json.ts';
+import { exportStateJson } from '../commands/export-state/json.ts';
+import { readmitJson } from '../commands/readmit/json.ts';
+import { explainJson } from '../commands/explain/json.ts';
+import { historyJson } from '../commands/history/json.ts';
+import { reportJson } from '../commands/report/json.ts';
+import { bundleJson } from '../commands/bundle/json.ts';
+import { verifyBundleJson } from '../commands/verify-bundle/json.ts';
+import { fenceTestJson } from '../commands/fence-test/json.ts';
+import { gateJson } from '../operations/gate/json.ts';
+import { completionJson } from '../commands/completion/json.ts';
+import { drillJson } from '../commands/drill/json.ts';
 
 /**
  * What `--json` prints, by command; `error` is what any command prints when it fails. Published as
@@ -39,104 +43,47 @@ const resumedJson = z.object({ validator, paused: z.literal(false) });
  * which keeps these schemas out of their start-up.
  */
 export const cliJson = {
-  eject: z.object({ folder: text, version: text }),
-  local: z.union([
-    z.object({
-      page: text,
-      slack: text,
-      folder: text,
-      validators: z.array(
-        z.object({
-          validator: text,
-          chain: text,
-          head: z.number(),
-          doubleSigned: z.number(),
-          nodes: z.array(z.object({ node: text, id: text, state: text })),
-        }),
-      ),
-    }),
-    z.object({ variables: z.record(text, text) }),
-    z.object({ sentence: text }),
-  ]),
-  error: z.object({
-    error: z.object({
-      code: z.enum([...errorCodes, 'Unexpected']),
-      reason: z.enum(errorReasons).optional(),
-      message: text,
-      fix: text,
-      field: text.optional(),
-    }),
-  }),
+  eject: ejectJson,
+  local: localJson,
+  error: errorJson,
   'adopt-table': adoptJson,
-  'lock-secrets': z.object({
-    key: z.string(),
-    locked: z.array(z.string()),
-    stranded: z.array(z.string()),
-  }),
-  seal: z.object({
-    validator,
-    sealed: z.literal(true),
-    staged: z.boolean(),
-    recovery: text.nullable(),
-    publicKey: text.nullable(),
-    watermark: watermark.nullable(),
-  }),
+  'lock-secrets': lockSecretsJson,
+  seal: sealJson,
   init: initJson,
   plan: planJson,
   apply: applyJson,
-  /** With --watch: one object per change, and finally the number of polls. */
-  status: z.union([statusJson, z.object({ looks: count })]),
+  status: statusJson,
   watch: watchJson,
   doctor: doctorJson,
   failover: moveJson,
-  /** The second form is for --preferred. */
-  switchover: z.union([moveJson, moveListJson]),
-  /** The second form is for --undo. */
-  drain: z.union([moveListJson, undoDrainJson]),
+  switchover: switchoverJson,
+  drain: drainJson,
   'lower-floor': moveJson,
   recover: recoverJson,
-  /** The second form is for a drain or a return. */
-  cancel: z.union([
-    z.object({ validator, execution: executionName, cancelled: z.boolean(), by: text }),
-    cancelListJson,
-  ]),
+  cancel: cancelJson,
   cost: costJson,
-  'export-state': z.object({ validator, format: text, watermark, state: z.unknown() }),
-  readmit: z.object({ validator, node: nodeId, readmitted: z.boolean() }),
+  'export-state': exportStateJson,
+  readmit: readmitJson,
   approve: decisionJson,
   deny: decisionJson,
   attest: decisionJson,
-  explain: z.union([explainExecutionJson, explainPolicyJson, explainGatesJson]),
+  explain: explainJson,
   history: historyJson,
   report: reportJson,
   bundle: bundleJson,
   'verify-bundle': verifyBundleJson,
-  /** The second form is for several validators, a label or --all. */
-  pause: z.union([
-    pausedJson,
-    z.object({ validators: z.array(pausedJson.extend({ kept: z.boolean() })) }),
-  ]),
-  resume: z.union([
-    resumedJson,
-    z.object({ validators: z.array(resumedJson.extend({ wasPaused: z.boolean() })) }),
-  ]),
-  ...alertsJson,
-  ...upkeepJson,
+  pause: pauseJson,
+  resume: resumeJson,
+  breaker: breakerJson,
+  'alert-test': alertTestJson,
+  node: nodeJson,
+  upgrade: upgradeJson,
+  undo: undoJson,
+  retire: retireJson,
+  'export-key': exportKeyJson,
+  'import-key': importKeyJson,
   'fence-test': fenceTestJson,
   gate: gateJson,
-  completion: z.object({ shell: z.enum(['bash', 'zsh', 'fish']), script: text }),
-  drill: z.union([localDrillJson, realDrillJson]),
+  completion: completionJson,
+  drill: drillJson,
 } as const;
-
-/** A command's name, or `error`. */
-export type OutputName = keyof typeof cliJson;
-
-type Primitive = string | number | boolean | null | undefined;
-type DeepReadonly<T> = unknown extends T
-  ? T
-  : T extends Primitive
-    ? T
-    : { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
-
-/** The object that a command prints with `--json`. */
-export type JsonOutput<Name extends OutputName> = DeepReadonly<z.output<(typeof cliJson)[Name]>>;

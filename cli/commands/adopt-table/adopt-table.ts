@@ -35,6 +35,7 @@ import { diffFile } from '../../operations/plan/changes.ts';
 import { isPrepared } from '../../operations/plan/monitored-changes.ts';
 import { raiseArbiter } from './raise-arbiter.ts';
 import { readFreeText } from '../../operations/free-text.ts';
+import type { adoptJson } from './json.ts';
 
 /**
  * `baton adopt-table`: shows which nodes use a restored table, allows key releases from it, and
@@ -335,7 +336,7 @@ export const adoptTable = async (
   context: Context,
   file: string,
   options: AdoptOptions,
-): Promise<CommandResult<'adopt-table'>> => {
+): Promise<CommandResult<typeof adoptJson>> => {
   const table = await requireIdentity(context);
   const { configs, others } = await loadMatchingConfigs(context, file);
   const entries: ValidatorInTable[] = [];

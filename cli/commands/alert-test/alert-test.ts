@@ -5,6 +5,7 @@ import { durationMs, formatUtc } from '../../../core/safety/time.ts';
 import type { Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { alertTestJson } from './json.ts';
 
 const ackCode = z
   .string()
@@ -40,7 +41,10 @@ const waitForRelayResults = async (
   return undefined;
 };
 
-const send = async (context: Context, wait: boolean): Promise<CommandResult<'alert-test'>> => {
+const send = async (
+  context: Context,
+  wait: boolean,
+): Promise<CommandResult<typeof alertTestJson>> => {
   const { by, test: id = '' } = await context.requests.request({ want: 'alert-test' });
   const next = '  next: baton alert-test --ack CODE   (CODE is in the message)';
   const sent = 'A test message is on its way to all alert recipients.';
@@ -59,7 +63,7 @@ const send = async (context: Context, wait: boolean): Promise<CommandResult<'ale
   };
 };
 
-const showStatus = async (context: Context): Promise<CommandResult<'alert-test'>> => {
+const showStatus = async (context: Context): Promise<CommandResult<typeof alertTestJson>> => {
   const latest = await context.alertTests.read();
   if (!latest) {
     return {
@@ -100,7 +104,7 @@ const showStatus = async (context: Context): Promise<CommandResult<'alert-test'>
 const acknowledge = async (
   context: Context,
   text: string,
-): Promise<CommandResult<'alert-test'>> => {
+): Promise<CommandResult<typeof alertTestJson>> => {
   const code = parseWith(ackCode, text, {
     what: '--ack',
     code: 'InputInvalid',
@@ -133,7 +137,7 @@ export interface AlertTestOptions {
 export const alertTest = (
   context: Context,
   options: AlertTestOptions,
-): Promise<CommandResult<'alert-test'>> => {
+): Promise<CommandResult<typeof alertTestJson>> => {
   if (options.ack !== undefined) return acknowledge(context, options.ack);
   return options.status === true ? showStatus(context) : send(context, options.wait === true);
 };

@@ -14,6 +14,7 @@ import { apply, type ApplyOptions, type Silence } from '../../operations/apply/a
 import { findRecoveryCopy, type RecoveryOptions } from './check-recovery.ts';
 import { checkReadiness } from './checks.ts';
 import { getSignatureMinutes, HandOverWait, maxSilenceMinutes, type Unfinished } from './wait.ts';
+import type { applyJson } from '../../operations/apply/json.ts';
 
 /**
  * `baton apply --wait`: takes one validator from its own key to Baton.
@@ -28,7 +29,7 @@ export interface ProtectOptions extends ApplyOptions, RecoveryOptions {
   readonly withoutRecovery?: boolean;
 }
 
-type Result = CommandResult<'apply'>;
+type Result = CommandResult<typeof applyJson>;
 
 /** @returns the validator to enrol, or else those that an earlier run may have enrolled. */
 const chooseValidators = async (

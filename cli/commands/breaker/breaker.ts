@@ -1,13 +1,6 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { BatonError } from '../../../core/errors.ts';
-import {
-  findFreeze,
-  isOperatorStop,
-  createOperatorStop,
-  type Frozen,
-  frozenEffectMessage,
-  suspicion,
-} from '../../../core/failover/limits/breaker.ts';
+import { findFreeze, isOperatorStop, createOperatorStop, type Frozen, frozenEffectMessage, suspicion, formatFrozen } from '../../../core/failover/limits/breaker.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
 import { readFreeze } from '../../../functions/queries/breaker.ts';
@@ -15,11 +8,9 @@ import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { readFreeText } from '../../operations/free-text.ts';
-import {
-  formatHourlyLimits,
-  liftHourlyLimit,
-  readHourlyLimits,
-} from '../../operations/hourly-limit.ts';
+import { formatHourlyLimits, readHourlyLimits } from '../../operations/hourly-limit.ts';
+import { liftHourlyLimit } from './lift.ts';
+import type { breakerJson } from './json.ts';
 
 export interface BreakerOptions {
   /** The number of the newest suspicion that the operator has investigated, as typed. */
@@ -31,10 +22,6 @@ export interface BreakerOptions {
   readonly liftFleet?: boolean;
   readonly reason?: string;
 }
-
-/** For `baton status`. Empty while the breaker is closed. */
-export const formatFrozen = (frozen: { readonly sentence: string } | null): string[] =>
-  frozen === null ? [] : [`${frozen.sentence} ${frozenEffectMessage}`, '  next: baton breaker'];
 
 const formatNextSteps = ({ open, last }: Frozen): string[] => {
   if (last === null) return [];
@@ -86,7 +73,7 @@ const formatInterrupted = (halfway: readonly string[] | null, frozen: boolean): 
   ];
 };
 
-const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
+const show = async (context: Context): Promise<CommandResult<typeof breakerJson>> => {
   const frozen = await readFreeze(context);
   const { clearance } = await context.records
     .readBreaker()
@@ -125,7 +112,7 @@ const clear = async (
   context: Context,
   number: string,
   givenReason: string | undefined,
-): Promise<CommandResult<'breaker'>> => {
+): Promise<CommandResult<typeof breakerJson>> => {
   const reason = await readFreeText(context, givenReason, {
     option: '--reason',
     question: 'What did you find, and why is it safe now?',
@@ -181,7 +168,10 @@ const notifyStop = ({ requests }: Context): Promise<boolean> =>
 /**
  * Stops all failovers with one write. Every function on the way to a key release reads that item.
  */
-const trip = async (context: Context, givenReason: string): Promise<CommandResult<'breaker'>> => {
+const trip = async (
+  context: Context,
+  givenReason: string,
+): Promise<CommandResult<typeof breakerJson>> => {
   const reason = parseWith(stopReasonSchema, givenReason, {
     what: '--reason',
     code: 'InputInvalid',
@@ -228,7 +218,7 @@ const trip = async (context: Context, givenReason: string): Promise<CommandResul
 export const breaker = (
   context: Context,
   options: BreakerOptions,
-): Promise<CommandResult<'breaker'>> => {
+): Promise<CommandResult<typeof breakerJson>> => {
   const { clear: number, lift: validator, reason } = options;
   const modes = [
     number !== undefined && '--clear',

@@ -15,6 +15,7 @@ import { readListContent } from '../../operations/bundle/list.ts';
 import { findApprovalIds, findBatchId, buildRecords, findInput } from './records.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { bundleJson } from './json.ts';
 
 export interface BundleOptions {
   readonly out?: string;
@@ -119,7 +120,7 @@ export const bundle = async (
   context: Context,
   name: string,
   options: BundleOptions,
-): Promise<CommandResult<'bundle'>> => {
+): Promise<CommandResult<typeof bundleJson>> => {
   const execution = parseWith(executionName, name, { what: 'EXECUTION', code: 'InputInvalid' });
   const sources = await readSources(context, execution);
   const records = buildRecords({

@@ -8,12 +8,13 @@ import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { readListState } from '../../operations/drain/follow.ts';
 import { sendDrainRequest } from '../../operations/drain/request.ts';
+import type { cancelJson } from './json.ts';
 
 /** `baton cancel` for a drain or a return: no further move starts, and machines stay excluded. */
 export const cancelList = async (
   context: Context,
   id: BatchId,
-): Promise<CommandResult<'cancel'>> => {
+): Promise<CommandResult<typeof cancelJson>> => {
   const { by } = await sendDrainRequest(context, { want: 'cancel-moves', id });
   const { record, progress } = await readListState(withBatchedReads(context), id);
   const { drain, moves, approval } = progress;

@@ -14,6 +14,7 @@ import { cancelList } from './cancel-list.ts';
 import type { Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { cancelJson } from './json.ts';
 
 const parseValidatorFromExecution = (execution: ExecutionName): ValidatorId =>
   parseWith(validatorId, execution.split('.')[0], {
@@ -42,7 +43,10 @@ const findList = async ({ records }: Context, name: string): Promise<BatchId | u
  * `baton cancel`: cancels a list of moves, or a planned move that is still waiting. That execution is not stopped: it
  * sees the cancellation when its window opens, and ends.
  */
-export const cancel = async (context: Context, name: string): Promise<CommandResult<'cancel'>> => {
+export const cancel = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<typeof cancelJson>> => {
   const list = await findList(context, name);
   if (list !== undefined) return cancelList(context, list);
   const execution = parseWith(executionName, name, {

@@ -3,6 +3,7 @@ import type { GlobalOptions } from '../../io/global-options.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { Program, RunOffline } from '../../operations/action.ts';
 import type { NameKind } from './known-names.ts';
+import type { completionJson } from './json.ts';
 
 /**
  * Shell completion. Each shell's script passes the typed words to `baton completion SHELL --
@@ -149,7 +150,7 @@ export const registerCompletion = (program: Program, runOffline: RunOffline): vo
           words.length === 0
             ? [script.trimEnd()]
             : await listCompletions(program, words, listNames);
-        return { lines, json: { shell, script } } satisfies CommandResult<'completion'>;
+        return { lines, json: { shell, script } } satisfies CommandResult<typeof completionJson>;
       }),
     );
 };

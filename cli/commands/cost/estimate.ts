@@ -15,6 +15,7 @@ import { readPrices, type Line } from './prices.ts';
 import { describeRotation, resolveDefaultStack } from './table.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { pluralize } from '../../../core/format.ts';
+import type { costJson } from './json.ts';
 
 /** Estimates the monthly cost of some validators and of the stack that watches them. */
 
@@ -40,7 +41,7 @@ const describeCustody = (config: MonitoredConfig): string =>
 export const estimateCost = async (
   configs: readonly MonitoredConfig[],
   blockMs: number | undefined,
-): Promise<CommandResult<'cost'>> => {
+): Promise<CommandResult<typeof costJson>> => {
   const prices = readPrices();
   const resolved = resolveDefaultStack();
   const minute = await countMinute(configs);
@@ -103,7 +104,7 @@ export const estimateCost = async (
 export const estimateFileCost = async (
   file: string,
   blockMs: number | undefined,
-): Promise<CommandResult<'cost'>> => {
+): Promise<CommandResult<typeof costJson>> => {
   const text = await readValidatorsText(file);
   const { validators, monitored = [] } = parseDraftText(text, file);
   return estimateCost([...validators, ...monitored], blockMs);

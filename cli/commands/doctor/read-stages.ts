@@ -8,23 +8,14 @@ import { hasId, hasPrincipal } from '../../../core/config/draft.ts';
 import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import type { MonitoredSnapshot } from '../../../core/view/monitored-status.ts';
 import type { Context } from '../../operations/context.ts';
 import { parseYaml, readValidatorsText } from '../../io/yaml.ts';
 import type { ValidatorReading } from '../../operations/checks/check-validator.ts';
-import { observedValue, type Finding } from '../../operations/checks/finding.ts';
+import { observedValue } from '../../operations/checks/finding.ts';
 import { decideStage, defaultFile, type Stage, type StageFacts, type StageName } from './stage.ts';
+import type { Examination } from '../../operations/checks/examine.ts';
 
 /** Reads what stage.ts needs beyond the checks: the local validators.yaml, and what it adds. */
-
-/** What the checks have read and found. */
-export interface Examination {
-  readonly findings: Finding[];
-  readonly readings: readonly ValidatorReading[];
-  readonly monitored: readonly MonitoredSnapshot[];
-  /** The lists of validators could be read. */
-  readonly isFleetKnown: boolean;
-}
 
 type LocalFile = Pick<ValidatorsFile, 'validators' | 'monitored'>;
 

@@ -17,6 +17,7 @@ import {
   type ListOptions,
 } from '../../operations/drain/run.ts';
 import { undoDrain } from './undo.ts';
+import type { drainJson } from './json.ts';
 
 export interface DrainOptions extends ListOptions {
   readonly to?: string;
@@ -49,7 +50,7 @@ export const drain = async (
   baseContext: Context,
   names: readonly string[],
   options: DrainOptions,
-): Promise<CommandResult<'drain'>> => {
+): Promise<CommandResult<typeof drainJson>> => {
   const labels = (options.label ?? []).map(parseLabel);
   if (names.length === 0 && labels.length === 0) {
     throw new BatonError('InputInvalid', 'no machine was given', {

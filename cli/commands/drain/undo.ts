@@ -15,6 +15,7 @@ import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { FleetState } from '../../operations/drain/fleet.ts';
 import { sendDrainRequest } from '../../operations/drain/request.ts';
+import type { drainJson } from './json.ts';
 
 interface Selector {
   readonly names: readonly string[];
@@ -94,7 +95,7 @@ export const undoDrain = async (
   context: Context,
   fleet: FleetState,
   selector: Selector,
-): Promise<CommandResult<'drain'>> => {
+): Promise<CommandResult<typeof drainJson>> => {
   const { record } = fleet;
   const machines = selectWithRemoved(fleet, selector);
   const ids = new Set(machines.map(({ id }) => id));

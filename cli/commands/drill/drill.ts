@@ -11,6 +11,7 @@ import type { DrillOptions, DrillResult } from './options.ts';
 import { runDrill } from './run.ts';
 import type { ScenarioName } from '../../operations/sandbox/scenarios.ts';
 import { formatSummary } from './summary.ts';
+import type { drillJson } from './json.ts';
 
 /** The terminal front end of `baton drill`. */
 
@@ -66,7 +67,7 @@ const createSlackOptions = (print: (line: string) => void): NonNullable<DrillOpt
 const runRealDrill = async (
   context: () => Promise<Context>,
   flags: DrillFlags,
-): Promise<CommandResult<'drill'>> => {
+): Promise<CommandResult<typeof drillJson>> => {
   const { validator } = flags;
   if (validator === undefined) {
     throw new BatonError('InputInvalid', '--real needs the name of the validator to move', {
@@ -101,7 +102,7 @@ const runLocalDrill = async (
   flags: DrillFlags,
   json: boolean,
   output: Output,
-): Promise<CommandResult<'drill'>> => {
+): Promise<CommandResult<typeof drillJson>> => {
   let close: () => Promise<void> = async () => undefined;
   const stop = (): void => {
     void close().finally(() => process.exit(exitCodes.unexpected));
@@ -144,7 +145,7 @@ const runLocalDrill = async (
 export const drill = async (
   flags: DrillFlags,
   options: { json: boolean; output: Output; context: () => Promise<Context> },
-): Promise<CommandResult<'drill'>> => {
+): Promise<CommandResult<typeof drillJson>> => {
   if (flags.real) return runRealDrill(options.context, flags);
   rejectRealOnlyFlags(flags);
   return runLocalDrill(flags, options.json, options.output);

@@ -19,19 +19,19 @@ import { randomHex } from '../../../adapters/os/clock.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { nodeLabel, parseValidator, type Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
-import type { JsonOutput } from '../../program/json.ts';
-import type { CommandResult } from '../../io/output.ts';
+import type { CommandResult, JsonOutput } from '../../io/output.ts';
 import { computeTimings, type Timings } from '../../operations/timings.ts';
-import { runChecks } from '../doctor/doctor.ts';
+import { runChecks } from '../../operations/checks/examine.ts';
 import { followExecution, requireNodeId } from '../../operations/move/failover.ts';
+import type { drillJson } from './json.ts';
 
 /**
  * `baton drill --real`: a switchover of a real validator, there and back. Each leg is an ordinary
  * execution, so every precondition of Assess applies.
  */
 
-interface RealDrillResult extends CommandResult<'drill'> {
-  readonly json: Extract<JsonOutput<'drill'>, { legs: unknown }>;
+interface RealDrillResult extends CommandResult<typeof drillJson> {
+  readonly json: Extract<JsonOutput<typeof drillJson>, { legs: unknown }>;
 }
 
 export interface RealDrillOptions {

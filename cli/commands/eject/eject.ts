@@ -12,6 +12,7 @@ import { saveEntries } from '../../operations/discovery/save.ts';
 import { promptAnswers, readAnswers, type AnswerOptions, type Answers } from './answers.ts';
 import { createFolder, requireEmpty, updateFolder } from './folder.ts';
 import { fillSamconfig } from './samconfig.ts';
+import type { ejectJson } from './json.ts';
 
 type EjectOptions = AnswerOptions & GlobalOptions & { readonly force?: boolean };
 
@@ -121,7 +122,7 @@ export const eject = async (
   output: Output,
   folder: string,
   options: EjectOptions,
-): Promise<CommandResult<'eject'>> => ({
+): Promise<CommandResult<typeof ejectJson>> => ({
   lines: existsSync(join(folder, 'guard', 'VERSION'))
     ? await update(folder, options)
     : await create(output, folder, options),

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { formatStep, buildSteps } from './explain.ts';
+import { formatStep } from '../../operations/move/format-step.ts';
+import { buildSteps } from './explain.ts';
 
 const events = [
   { id: 1, type: 'ExecutionStarted', atMs: 1_000 },

@@ -1,6 +1,6 @@
 import { buildSteps, listStepAttempts } from '../../../core/view/steps.ts';
 import { findDowntimeMs } from '../../../core/view/downtime.ts';
-import type { StepAttempt, StepView } from '../../../core/view/failover.ts';
+import type { StepView } from '../../../core/view/failover.ts';
 import type { Named } from '../../../core/view/format.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { Attempt } from '../../../core/failover/attempts.ts';
@@ -19,20 +19,10 @@ import { requireConfig } from '../../../functions/queries/validator.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { formatPreconditions, findPreconditions } from './preconditions.ts';
+import type { explainJson } from './json.ts';
+import { formatStep } from '../../operations/move/format-step.ts';
 
 export { buildSteps, type StepView };
-
-const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
-
-export const formatStep = (step: StepView & Partial<StepAttempt>): string => {
-  const { startedMs, state, sentence, tookMs, passes = 1, failed = false } = step;
-  const notes = [
-    ...(tookMs >= 100 ? [formatSeconds(tookMs)] : []),
-    ...(passes > 1 ? [`${passes} checks`] : []),
-  ];
-  const suffix = notes.length === 0 ? '' : `  (${notes.join(', ')})`;
-  return `  +${formatSeconds(startedMs).padStart(8)}  ${state.padEnd(18)} ${failed ? 'FAILED: ' : ''}${sentence}${suffix}`;
-};
 
 interface Stored extends Named {
   readonly attempt: Attempt | undefined;
@@ -86,7 +76,7 @@ const resolveExecution = async (context: Context, name: string): Promise<Executi
 export const explain = async (
   context: Context,
   name: string,
-): Promise<CommandResult<'explain'>> => {
+): Promise<CommandResult<typeof explainJson>> => {
   const execution = await resolveExecution(context, name);
   const described = await context.workflow.describe(execution);
   const events = await context.workflow.history(execution);

@@ -1,107 +1,19 @@
-import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { getChain } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { assessRequest, type Assessment } from '../../../core/failover/assess/assess.ts';
-import type { AssessInput } from '../../../core/failover/assess/assess-input.ts';
 import { failoverName } from '../../../core/failover/execution-names.ts';
-import { getActivePause, type Pause } from '../../../core/failover/limits/pause.ts';
 import type { Precondition } from '../../../core/failover/assess/check-result.ts';
 import { listCountedFailovers } from '../../../core/failover/assess/preconditions.ts';
-import { estimateHead, getReadiness, moveKinds } from '../../../core/failover/readiness/standby.ts';
+import { getReadiness, moveKinds } from '../../../core/failover/readiness/standby.ts';
 import type { Term } from '../../../core/safety/ids.ts';
-import { acceptsEvidence } from '../../../core/safety/proofs.ts';
-import { durationMs } from '../../../core/safety/time.ts';
-import { homeVantage } from '../../../core/watch/shard.ts';
 import type { VerdictState } from '../../../core/watch/verdict.ts';
-import { readFreeze } from '../../../functions/queries/breaker.ts';
-import { readPlacement } from '../../../functions/queries/placement.ts';
-import { findQuarantined } from '../../../functions/queries/quarantine.ts';
-import {
-  readReports,
-  idleReportTimeoutMs,
-  waitForNewReports,
-} from '../../../functions/queries/reports.ts';
-import { inspectTableIdentity } from '../../../functions/queries/table-identity.ts';
-import { readVerdict } from '../../../functions/queries/reading.ts';
-import { isClaimActive, requireConfig } from '../../../functions/queries/validator.ts';
-import { nodeLabel, parseValidator, type Context } from '../../operations/context.ts';
+import { nodeLabel, type Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { explain } from './explain.ts';
 import { formatPrecondition, verdictLabels } from './preconditions.ts';
-
-const readMs = durationMs(idleReportTimeoutMs + 10_000);
-
-export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
-
-/**
- * Reads what Assess would read, except the chain: often only the functions can reach the vantages.
- */
-export const readAssessState = async (
-  context: Context,
-  { config, hash }: { config: ValidatorConfig; hash: string },
-): Promise<{ state: AssessState & { readonly paused: Pause | null }; verdict: VerdictState }> => {
-  const { records, clock } = context;
-  const signal = clock.timeout(readMs);
-  const nodes = config.nodes.map(({ id }) => id);
-  const before = await readReports(context, config.id, nodes, signal);
-  const [frozen, lease, pause, history, attempts, verdict, outage, observed] = await Promise.all([
-    readFreeze(context, signal),
-    context.lease.read(config.id, signal),
-    records.readPause(config.id, signal),
-    records.readHistory(config.id, signal),
-    records.journal.readAttempts(config.id, signal),
-    readVerdict(context, config.id, signal),
-    records.journal
-      .readOutage(config.id, homeVantage, signal)
-      .catch(logAndReturn('Reading the outage', undefined)),
-    waitForNewReports(
-      context,
-      { validator: config.id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
-      signal,
-    ),
-  ]);
-  return {
-    verdict,
-    state: {
-      config,
-      configHash: hash,
-      lease,
-      reports: observed.reports,
-      silent: observed.silent,
-      quarantined: await findQuarantined(context, config.id, nodes, signal),
-      ...(await readPlacement(context, config, lease, signal)),
-      head: estimateHead({ config, lease, reports: before, silent: observed.silent }, outage),
-      obstacle: null,
-      window: null,
-      paused: getActivePause(pause, clock.epochMs()) ?? null,
-      frozen,
-      history,
-      attempts,
-      here:
-        lease && config.custody === 'release'
-          ? await inspectTableIdentity(
-              context,
-              { config, lease, relinquishes: acceptsEvidence(config.policy, 'relinquished') },
-              signal,
-            )
-          : null,
-      nowMs: clock.epochMs(),
-      claimRunning:
-        lease !== undefined &&
-        lease.phase !== 'HELD' &&
-        (await isClaimActive(context, lease, signal)),
-      dryRun: false,
-      approvalAlways: false,
-    },
-  };
-};
-
-export const loadAssessState = async (
-  context: Context,
-  name: string,
-): ReturnType<typeof readAssessState> =>
-  readAssessState(context, await requireConfig(context, parseValidator(name)));
+import type { explainJson } from './json.ts';
+import { type AssessState, loadAssessState } from '../../operations/validator-state.ts';
 
 export const scenarios = [
   {
@@ -203,7 +115,7 @@ const describeNodes = (state: AssessState) =>
 export const explainPolicy = async (
   context: Context,
   name: string,
-): Promise<CommandResult<'explain'>> => {
+): Promise<CommandResult<typeof explainJson>> => {
   const { state, verdict } = await loadAssessState(context, name);
   const { config, lease, paused, history, nowMs } = state;
   const risk = describeRisk(config);
@@ -254,7 +166,7 @@ export const explainPolicy = async (
 const explainPreconditions = async (
   context: Context,
   name: string,
-): Promise<CommandResult<'explain'>> => {
+): Promise<CommandResult<typeof explainJson>> => {
   const { state, verdict } = await loadAssessState(context, name);
   const assessments = scenarios.map((scenario) => assessScenario(state, scenario));
   // Only a switchover is refused by a drain in progress, and then skips that node's other checks.
@@ -318,7 +230,7 @@ export const runExplain = (
   context: Context,
   name: string,
   validator: string | undefined,
-): Promise<CommandResult<'explain'>> => {
+): Promise<CommandResult<typeof explainJson>> => {
   const subcommand = subcommands[name];
   if (!subcommand && validator === undefined) return explain(context, name);
   if (subcommand && validator !== undefined) return subcommand(context, validator);

@@ -1,18 +1,12 @@
 import * as z from 'zod';
 import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
-import { vault } from '../../../adapters/aws/stores/vault.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { kmsKeyArn } from '../../../core/config/kms-key.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
-import { validatorId } from '../../../core/safety/ids.ts';
 import { maxLoggedVotes } from '../../../core/safety/recorded-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import {
-  getHeight,
-  watermark as watermarkSchema,
-  type Watermark,
-} from '../../../core/safety/watermark.ts';
+import { getHeight, type Watermark } from '../../../core/safety/watermark.ts';
 import { rejectMonitored } from '../../../functions/queries/validator.ts';
 import { readAllVotes } from '../../../functions/queries/recorded-votes.ts';
 import {
@@ -28,17 +22,9 @@ import { type Context, parseValidator, requireYes } from '../../operations/conte
 import { endLease } from '../../operations/end-lease.ts';
 import { writeAtomically, readOptionalText } from '../../io/files.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { readFinalWatermark } from '../export-state/export-state.ts';
-
-/** The file that `export-key` writes and `import-key` reads. */
-export const exportedKey = z.strictObject({
-  format: z.literal(1),
-  validator: validatorId,
-  keyArn: kmsKeyArn,
-  vault,
-  /** Recorded votes above the head of the chain. Absent if there are none, as on a running chain. */
-  votes: z.array(watermarkSchema).max(maxLoggedVotes).optional(),
-});
+import { readFinalWatermark } from '../../operations/final-watermark.ts';
+import type { exportKeyJson } from './json.ts';
+import { exportedKey } from '../../operations/exported-key.ts';
 
 const readMs = durationMs(10_000);
 
@@ -109,7 +95,7 @@ export const exportKey = async (
   context: Context,
   name: string,
   options: { readonly to: string; readonly out?: string; readonly yes?: boolean },
-): Promise<CommandResult<'export-key'>> => {
+): Promise<CommandResult<typeof exportKeyJson>> => {
   const { records, keys } = context;
   const validator = parseValidator(name);
   const fix = 'Give the output CustodyKeyArn of the other stack.';

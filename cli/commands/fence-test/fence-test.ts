@@ -12,6 +12,7 @@ import { requireNodesConfig } from '../../../functions/queries/validator.ts';
 import { nodeLabel, parseValidator, type Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { fenceTestJson } from './json.ts';
 
 export interface FenceTestOptions {
   /** A node's name or id. */
@@ -56,7 +57,7 @@ export const fenceTest = async (
   context: Context,
   name: string | undefined,
   { node }: FenceTestOptions,
-): Promise<CommandResult<'fence-test'>> => {
+): Promise<CommandResult<typeof fenceTestJson>> => {
   const only = name === undefined ? undefined : parseValidator(name);
   if (node !== undefined && only === undefined) {
     throw new BatonError('InputInvalid', '--node needs the validator too', {

@@ -12,6 +12,7 @@ import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { parseValidator, type Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { historyJson } from './json.ts';
 
 export interface HistoryOptions {
   /** How many entries to show, as typed. */
@@ -100,7 +101,7 @@ export const history = async (
   context: Context,
   name: string,
   options: HistoryOptions,
-): Promise<CommandResult<'history'>> => {
+): Promise<CommandResult<typeof historyJson>> => {
   const { config } = await requireConfig(context, parseValidator(name));
   const count = parseWith(countSchema, options.last, {
     what: '--last',

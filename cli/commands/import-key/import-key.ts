@@ -6,13 +6,14 @@ import { readTextFile } from '../../../adapters/os/text-file.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { parseYaml } from '../../io/yaml.ts';
-import { exportedKey } from '../export-key/export-key.ts';
+import { exportedKey } from '../../operations/exported-key.ts';
+import type { importKeyJson } from './json.ts';
 
 /** `baton import-key`: stores a key that `export-key` has sealed for this stack. */
 export const importKey = async (
   context: Context,
   file: string,
-): Promise<CommandResult<'import-key'>> => {
+): Promise<CommandResult<typeof importKeyJson>> => {
   const fix = 'Give the file that baton export-key wrote.';
   const text = readTextFile(file, { field: 'FILE', maxBytes: 1_000_000, fix });
   const {

@@ -26,6 +26,7 @@ import { promptYesNo, type Terminal, withBackNavigation } from '../../io/prompt.
 import type { CommandResult } from '../../io/output.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { findEntryIndex, parseYaml, parseYamlDocument } from '../../io/yaml.ts';
+import type { initJson } from './json.ts';
 
 export interface InitOptions {
   /** The path of validators.yaml. */
@@ -125,7 +126,7 @@ const writeGuardFiles = async (
 const runInit = async (
   options: InitOptions,
   terminal: () => Terminal,
-): Promise<CommandResult<'init'>> => {
+): Promise<CommandResult<typeof initJson>> => {
   const { out, add, force = false } = options;
   const before = add ? await readOptionalText(out) : undefined;
   if (add && before === undefined) {
@@ -196,7 +197,7 @@ const runInit = async (
  * `baton init`: writes validators.yaml from the answers, and prints the next steps for that
  * validator. Needs no AWS.
  */
-export const init = async (options: InitOptions): Promise<CommandResult<'init'>> => {
+export const init = async (options: InitOptions): Promise<CommandResult<typeof initJson>> => {
   let opened: Terminal | undefined;
   try {
     return await runInit(options, () => (opened ??= options.terminal()));

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { BatonError } from '../../../core/errors.ts';
+import type { localJson } from './json.ts';
 
 /**
  * How another terminal reaches a running `baton local`: one JSON request on a Unix socket that only
@@ -23,7 +24,8 @@ export interface LocalRequest {
   readonly validator?: string | undefined;
 }
 
-type LocalReply = { answer: CommandResult<'local'> } | { error: ReturnType<BatonError['toJSON']> };
+type LocalReply =
+  { answer: CommandResult<typeof localJson> } | { error: ReturnType<BatonError['toJSON']> };
 
 const controlDir = (): string =>
   resolve(process.env['BATON_LOCAL_DIR'] ?? join(homedir(), '.cache', 'baton', 'local'));
@@ -41,7 +43,9 @@ const tryConnect = async (): Promise<Socket | null> => {
 };
 
 /** Waits while the cloud is still starting. @throws BatonError InputInvalid if none is running. */
-export const sendLocalRequest = async (request: LocalRequest): Promise<CommandResult<'local'>> => {
+export const sendLocalRequest = async (
+  request: LocalRequest,
+): Promise<CommandResult<typeof localJson>> => {
   const socket = await tryConnect();
   const body = socket
     ? await text(socket.end(JSON.stringify(request))).catch(
@@ -63,7 +67,7 @@ export const sendLocalRequest = async (request: LocalRequest): Promise<CommandRe
  * @throws BatonError InputInvalid if a local cloud is already running.
  */
 export const serveLocal = async (
-  handle: (request: LocalRequest) => Promise<CommandResult<'local'>>,
+  handle: (request: LocalRequest) => Promise<CommandResult<typeof localJson>>,
 ): Promise<() => Promise<void>> => {
   const other = await tryConnect();
   if (other) {

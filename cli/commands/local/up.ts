@@ -11,6 +11,7 @@ import { serveLocal, type LocalRequest } from './control.ts';
 import { startFleet, type RunningFleet } from './fleet.ts';
 import { requireMachine } from './machine.ts';
 import { loadFleetSpec } from './fleet-spec.ts';
+import type { localJson } from './json.ts';
 
 /**
  * `baton local`: keeps the fleet running, and serves requests from other terminals until it is
@@ -30,13 +31,13 @@ const clearedVariables = [
   'BATON_APPROVALS_URL',
 ];
 
-const toMessageResult = (sentence: string): CommandResult<'local'> => ({
+const toMessageResult = (sentence: string): CommandResult<typeof localJson> => ({
   lines: [sentence],
   json: { sentence },
 });
 
 /** Each operator gets an AWS profile. */
-const buildEnvironment = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => {
+const buildEnvironment = ({ cloud, dir }: RunningFleet): CommandResult<typeof localJson> => {
   const profiles = Object.values(operatorArns).map((arn) => {
     const { accessKeyId, secretAccessKey } = cloud.credentials(arn);
     return `[${getPrincipalName(arn)}]\naws_access_key_id = ${accessKeyId}\naws_secret_access_key = ${secretAccessKey}\n`;
@@ -68,7 +69,7 @@ const readLocalStatus = async ({
   dir,
   validators: running,
   machines,
-}: RunningFleet): Promise<CommandResult<'local'>> => {
+}: RunningFleet): Promise<CommandResult<typeof localJson>> => {
   const validators = await Promise.all(
     running.map(async ({ spec, chain, nodes }) => {
       const head = await chain.head();
@@ -104,7 +105,7 @@ const readLocalStatus = async ({
 const handleRequest = async (
   fleet: RunningFleet,
   request: LocalRequest,
-): Promise<CommandResult<'local'>> => {
+): Promise<CommandResult<typeof localJson>> => {
   if (request.verb === 'env') return buildEnvironment(fleet);
   if (request.verb === 'status') return readLocalStatus(fleet);
   const { machine, name } = requireMachine(fleet.machines, request);
@@ -126,7 +127,7 @@ const formatWelcome = (holder: string | undefined): string[] => [
 export const runLocalCloud = async (
   options: Parameters<typeof loadFleetSpec>[0],
   output: Output,
-): Promise<CommandResult<'local'>> => {
+): Promise<CommandResult<typeof localJson>> => {
   const progress = (line: string): void => output.progress(line);
   const specs = await loadFleetSpec(options, progress);
   const ready = Promise.withResolvers<RunningFleet>();

@@ -2,6 +2,7 @@ import { secretsAlias } from '../../../adapters/aws/secrets/secrets.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { lockSecretsJson } from './json.ts';
 
 /**
  * `baton lock-secrets`: re-encrypts the stack's exposed secrets under the key that only its
@@ -10,7 +11,7 @@ import type { CommandResult } from '../../io/output.ts';
 export const lockSecrets = async (
   context: Context,
   { yes }: { readonly yes?: boolean },
-): Promise<CommandResult<'lock-secrets'>> => {
+): Promise<CommandResult<typeof lockSecretsJson>> => {
   const { secrets, output } = context;
   const key = secretsAlias(context.stackReader.stack);
   const { open, stranded } = await secrets.inspect();

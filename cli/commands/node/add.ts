@@ -43,8 +43,8 @@ import {
 } from './node-role.ts';
 import { deploySite, machineRole, describeSite, listSites } from '../../operations/nodes/sites.ts';
 import { setupFailed, pollUntil, runStep } from '../../operations/nodes/step.ts';
-import type { JsonOutput } from '../../program/json.ts';
-import type { CommandResult } from '../../io/output.ts';
+import type { CommandResult, JsonOutput } from '../../io/output.ts';
+import type { nodeJson } from './json.ts';
 
 export interface AddOptions extends AdminOptions, NodeChoice {
   /** Allow stopping the validator on a node where it signs. */
@@ -251,7 +251,7 @@ export const addNodes = async (
   context: Context,
   names: readonly string[],
   options: AddOptions,
-): Promise<CommandResult<'node'>> => {
+): Promise<CommandResult<typeof nodeJson>> => {
   const { file } = options;
   const entries = (await chooseNodes(names, options)).map((entry) => ({
     ...entry,
@@ -280,7 +280,7 @@ export const addNodes = async (
   await requireYes(context, options.yes, 'Continue?');
 
   for (const site of sites) await deploySite(admin, site);
-  const nodes: JsonOutput<'node'>['nodes'][number][] = [];
+  const nodes: JsonOutput<typeof nodeJson>['nodes'][number][] = [];
   const registered: NewNode[] = [];
   for (const entry of entries) {
     const { config, node } = entry;

@@ -41,6 +41,7 @@ import { runStep } from '../../operations/nodes/step.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { diffValidator } from '../../operations/plan/changes.ts';
 import { replaceConfig } from '../../operations/apply/write.ts';
+import type { nodeJson } from './json.ts';
 
 export interface RemoveOptions extends AdminOptions, NodeChoice {
   /** The machine is lost, so nothing is run on it. */
@@ -245,7 +246,7 @@ export const removeNodes = async (
   names: readonly string[],
   options: RemoveOptions,
   connect: typeof connectAdmin = connectAdmin,
-): Promise<CommandResult<'node'>> => {
+): Promise<CommandResult<typeof nodeJson>> => {
   const entries = await chooseNodes(names, options);
   for (const entry of entries) {
     await requireStandby(context, entry);

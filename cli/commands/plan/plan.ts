@@ -23,6 +23,7 @@ import {
   type MonitoredChange,
 } from '../../operations/plan/monitored-changes.ts';
 import { findFarWatermark, withWatermarkWarning } from '../../operations/plan/watermarks.ts';
+import type { planJson } from './json.ts';
 
 export interface PlanOptions extends DiffOptions {
   /** Exit with a distinct code if anything would change. */
@@ -55,7 +56,7 @@ export const plan = async (
   context: Context,
   file: string,
   options: PlanOptions,
-): Promise<CommandResult<'plan'>> => {
+): Promise<CommandResult<typeof planJson>> => {
   const diff = await diffFile(context, file, { ...options, usesSealNote: true });
   const { changes: stored, monitored, kept, id } = diff;
   await reviewVantages(context, [...stored, ...monitored]);

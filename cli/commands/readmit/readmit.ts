@@ -3,6 +3,7 @@ import { isQuarantined } from '../../../core/failover/fencing/quarantine.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { readmitJson } from './json.ts';
 
 /**
  * `baton readmit`: an operator declares a fenced node healthy, which makes it a candidate again. It
@@ -13,7 +14,7 @@ export const readmit = async (
   name: string,
   nodeName: string,
   options: { readonly reason: string },
-): Promise<CommandResult<'readmit'>> => {
+): Promise<CommandResult<typeof readmitJson>> => {
   const { config } = await requireConfig(context, parseValidator(name));
   const node = config.nodes.find(
     (candidate) => candidate.name === nodeName || candidate.id === nodeName,

@@ -23,6 +23,7 @@ import {
   type FailoverRun,
 } from './figures.ts';
 import { computeTimings } from '../../operations/timings.ts';
+import type { reportJson } from './json.ts';
 
 export interface ReportOptions {
   /** Both as typed. */
@@ -206,7 +207,7 @@ export const report = async (
   context: Context,
   name: string | undefined,
   options: ReportOptions,
-): Promise<CommandResult<'report'>> => {
+): Promise<CommandResult<typeof reportJson>> => {
   const days = parseWith(daysSchema, options.days, {
     what: '--days',
     code: 'InputInvalid',

@@ -13,6 +13,7 @@ import {
 } from '../../operations/context.ts';
 import { endLease } from '../../operations/end-lease.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { retireJson } from './json.ts';
 
 const requireAtRest = async (context: Context, config: ValidatorConfig): Promise<void> => {
   const { id } = config;
@@ -69,7 +70,7 @@ const retireMonitored = async (
   context: Context,
   validator: ValidatorId,
   yes: boolean | undefined,
-): Promise<CommandResult<'retire'>> => {
+): Promise<CommandResult<typeof retireJson>> => {
   const question = `Baton will no longer monitor ${validator}. Type ${validator} to retire it:`;
   await requireYes(context, yes, question, validator);
   const prepared = await context.records.monitored.readPrepared(validator);
@@ -96,7 +97,7 @@ export const retire = async (
   context: Context,
   name: string,
   options: RetireOptions,
-): Promise<CommandResult<'retire'>> => {
+): Promise<CommandResult<typeof retireJson>> => {
   const validator = parseValidator(name);
   const statement = parseStatement(options);
   const isMonitored = (await context.records.monitored.read(validator)) !== undefined;

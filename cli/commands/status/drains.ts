@@ -1,9 +1,10 @@
 import { describeOrigin, splitObstacles, type DrainView } from '../../../core/view/drains.ts';
-import type { JsonOutput } from '../../program/json.ts';
 import { pluralize } from '../../../core/format.ts';
+import type { JsonOutput } from '../../io/output.ts';
+import type { statusJson } from './json.ts';
 
 type DrainJson = NonNullable<
-  Extract<JsonOutput<'status'>, { validators: unknown }>['drains']
+  Extract<JsonOutput<typeof statusJson>, { validators: unknown }>['drains']
 >[number];
 
 const maxObstacles = 5;

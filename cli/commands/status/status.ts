@@ -17,15 +17,19 @@ import { requireAnyConfig, requireConfig } from '../../../functions/queries/vali
 import { withBatchedReads } from '../../operations/batched-reads.ts';
 import { type Context, parseValidator } from '../../operations/context.ts';
 import { toExitCode } from '../../io/exit-codes.ts';
-import type { JsonOutput } from '../../program/json.ts';
-import type { CommandResult } from '../../io/output.ts';
+import type { CommandResult, JsonOutput } from '../../io/output.ts';
 import { singleOperatorNotice } from '../../operations/single-operator.ts';
-import { formatFrozen } from '../breaker/breaker.ts';
+import { formatFrozen } from '../../../core/failover/limits/breaker.ts';
 import { describeHeldBack } from '../../operations/hourly-limit.ts';
 import { formatDrains, toDrainJson } from './drains.ts';
 import { type StatusEntry, formatFleetAway, formatStatus } from './format.ts';
+import type { errorJson } from '../../io/json-fields.ts';
+import type { statusJson } from './json.ts';
 
-type ValidatorJson = Extract<JsonOutput<'status'>, { validators: unknown }>['validators'][number];
+type ValidatorJson = Extract<
+  JsonOutput<typeof statusJson>,
+  { validators: unknown }
+>['validators'][number];
 
 const readMs = durationMs(60_000);
 const maxConcurrency = 500;
@@ -135,7 +139,7 @@ export const status = async (
   baseContext: Context,
   name: string | undefined,
   all = false,
-): Promise<CommandResult<'status' | 'error'>> => {
+): Promise<CommandResult<typeof statusJson | typeof errorJson>> => {
   const { validators, withoutNodes } = await selectValidators(baseContext, name);
   const context = name === undefined ? withBatchedReads(baseContext) : baseContext;
   const signal = context.clock.timeout(readMs);

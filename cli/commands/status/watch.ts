@@ -4,6 +4,8 @@ import type { Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { status } from './status.ts';
+import type { errorJson } from '../../io/json-fields.ts';
+import type { statusJson } from './json.ts';
 
 const pollMs = durationMs(2_000);
 /** Half a day, so that a forgotten watch ends. */
@@ -17,7 +19,7 @@ const readStatus = async (
   context: Context,
   name: string | undefined,
   all: boolean,
-): Promise<CommandResult<'status' | 'error'>> => {
+): Promise<CommandResult<typeof statusJson | typeof errorJson>> => {
   try {
     return await status(context, name, all);
   } catch (error) {
@@ -38,7 +40,7 @@ export const watchStatus = async (
   context: Context,
   name: string | undefined,
   all = false,
-): Promise<CommandResult<'status'>> => {
+): Promise<CommandResult<typeof statusJson>> => {
   const { clock, output } = context;
   const interrupted = context.interrupted();
   for (let polls = 1; ; polls += 1) {

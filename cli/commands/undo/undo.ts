@@ -23,6 +23,7 @@ import type { CommandResult } from '../../io/output.ts';
 import { formatChange, diffValidator } from '../../operations/plan/changes.ts';
 import { checkImportedState } from '../../operations/plan/watermarks.ts';
 import { readStartingWatermark, writeChange } from '../../operations/apply/write.ts';
+import type { undoJson } from './json.ts';
 
 const headMs = durationMs(10_000);
 
@@ -63,7 +64,7 @@ const restoreRetired = async (
   context: Context,
   retired: Retirement,
   options: UndoOptions,
-): Promise<CommandResult<'undo'>> => {
+): Promise<CommandResult<typeof undoJson>> => {
   const { config, carriedTo } = retired;
   const { id } = config;
   if (carriedTo !== undefined) {
@@ -124,7 +125,7 @@ export const undo = async (
   context: Context,
   name: string,
   options: UndoOptions,
-): Promise<CommandResult<'undo'>> => {
+): Promise<CommandResult<typeof undoJson>> => {
   const validator = parseValidator(name);
   const { past, monitored } = context.records;
   const retired = await past.retirement(validator);

@@ -6,7 +6,7 @@ import type { NodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { readPlacement } from '../../../functions/queries/placement.ts';
 import { checkPrepared } from '../../operations/checks/check-prepared.ts';
-import { loadAssessState } from '../explain/policy.ts';
+import { loadAssessState } from '../../operations/validator-state.ts';
 import { failover, followExecution } from '../../operations/move/failover.ts';
 import type { Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';

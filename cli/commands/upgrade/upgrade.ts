@@ -21,6 +21,7 @@ import { createRollActions } from './actions.ts';
 import { type ClientOptions, parseClientTarget } from './client.ts';
 import { roll, type RollResult, type RollOptions } from './roll.ts';
 import { canaryParameter, upgradeStack } from './stack.ts';
+import type { upgradeJson } from './json.ts';
 
 export interface UpgradeOptions extends AdminOptions, ClientOptions, RollOptions {
   /** Only the named validators get the new functions. */
@@ -106,7 +107,7 @@ export const upgrade = async (
   context: Context,
   names: readonly string[],
   options: UpgradeOptions,
-): Promise<CommandResult<'upgrade'>> => {
+): Promise<CommandResult<typeof upgradeJson>> => {
   const { canary = false, skipStack = false, yes = false } = options;
   const client = parseClientTarget(options);
   const waitMs = parseDuration(options.wait, '--wait');

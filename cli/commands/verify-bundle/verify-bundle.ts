@@ -7,6 +7,7 @@ import { checkClaims, type Claim } from './claims.ts';
 import { checkBundle, maxBundleLength } from '../../operations/bundle/format.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { verifyBundleJson } from './json.ts';
 
 const hash = z.string().regex(/^[a-f0-9]{64}$/, 'expected the 64 digits that baton bundle printed');
 
@@ -62,7 +63,7 @@ const describeGuarantee = (expected: boolean | null): string[] => [
 export const verifyBundle = (
   file: string,
   options: { readonly expect?: string },
-): CommandResult<'verify-bundle'> => {
+): CommandResult<typeof verifyBundleJson> => {
   const expected =
     options.expect === undefined
       ? null

@@ -7,6 +7,7 @@ import type { Clock } from '../../../core/safety/time.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { parseYaml } from '../../io/yaml.ts';
+import type { watchJson } from './json.ts';
 
 /** `--alerts` and `--test-alert`. */
 
@@ -31,7 +32,7 @@ export const describeAlerts = (notifier: Notifier | undefined): string => {
 export const testAlerts = async (
   { recipients, ping }: Notifier,
   clock: Clock,
-): Promise<CommandResult<'watch'>> => {
+): Promise<CommandResult<typeof watchJson>> => {
   const { signal } = new AbortController();
   const id = randomHex(16);
   const notice = {

@@ -9,7 +9,7 @@ import { chainLabel, type MonitoredConfig } from '../../../core/config/config.ts
 import { BatonError } from '../../../core/errors.ts';
 import type { ListenAddress } from '../../../core/listen-address.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
-import type { WatchEvent } from './json.ts';
+import type { WatchEvent, watchJson } from './json.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { describeAlerts } from './alerts.ts';
 import { formatEvent } from './changes.ts';
@@ -116,7 +116,7 @@ export const runUntilStopped = async (
   deps: RunDeps,
   target: Target,
   options: RunOptions,
-): Promise<CommandResult<'watch'>> => {
+): Promise<CommandResult<typeof watchJson>> => {
   const { clock, chains } = deps;
   const { fleet } = target;
   const { alerts, listen, json } = options;

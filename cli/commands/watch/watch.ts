@@ -17,6 +17,7 @@ import { parseOptions, type WatchOptions } from './options.ts';
 import { formatTable, isTerminal } from './reporter.ts';
 import { runUntilStopped, type Target } from './run.ts';
 import { saveEntries } from '../../operations/discovery/save.ts';
+import type { watchJson } from './json.ts';
 
 /** `baton watch`: finds out what to watch, and watches it once or until it is stopped. */
 
@@ -76,7 +77,7 @@ const reportOnce = async (
   chains: Chains,
   fleet: readonly MonitoredConfig[],
   timeoutMs: DurationMs | undefined,
-): Promise<CommandResult<'watch'>> => {
+): Promise<CommandResult<typeof watchJson>> => {
   const validators = await watchOnce({ clock, chains }, fleet, timeoutMs);
   const levels = new Set(validators.map(({ level }) => level));
   const uncertain = levels.has('unknown') ? 'unknown' : 'healthy';
@@ -95,7 +96,7 @@ export const watch = async (
   output: Output,
   file: string | undefined,
   options: WatchOptions,
-): Promise<CommandResult<'watch'>> => {
+): Promise<CommandResult<typeof watchJson>> => {
   const { listen, timeoutMs } = parseOptions(file, options);
   const alerts = options.alerts === undefined ? undefined : await loadAlerts(options.alerts, clock);
   if (alerts && options.testAlert) return testAlerts(alerts, clock);

@@ -36,6 +36,7 @@ import {
   type StartingWatermark,
 } from './write.ts';
 import { writeMonitored } from './write-monitored.ts';
+import type { applyJson } from './json.ts';
 
 const minStatementLength = 20;
 
@@ -175,7 +176,7 @@ export const apply = async (
   file: string,
   options: ApplyOptions,
   handOver?: { readonly validator: string; readonly waitForSilence: () => Promise<Silence> },
-): Promise<CommandResult<'apply'>> => {
+): Promise<CommandResult<typeof applyJson>> => {
   const stored = await diffFile(context, file, options);
   const { id, monitored } = stored;
   if (options.plan !== undefined) requirePlan(id, options.plan, file);
@@ -231,7 +232,7 @@ export const apply = async (
       json: { ...json, applied: false },
     };
   }
-  const refused: CommandResult<'apply'> = {
+  const refused: CommandResult<typeof applyJson> = {
     lines: ['Nothing was written. Add --yes to skip the confirmation.'],
     json: { ...json, applied: false },
     exitCode: 4,

@@ -6,9 +6,9 @@ import { text, ms, count, validator } from '../../io/json-fields.ts';
 
 /** The JSON output of drains, and of returns to the preferred nodes. */
 
-const kind = z.enum(['drain', 'return']);
-const machines = z.array(z.object({ id: nodeId, name: text }));
-const obstacles = z.array(
+export const kind = z.enum(['drain', 'return']);
+export const machines = z.array(z.object({ id: nodeId, name: text }));
+export const obstacles = z.array(
   z.object({ code: text, validator: validator.nullable(), message: text, next: text }),
 );
 
@@ -38,36 +38,4 @@ export const moveListJson = z.object({
   approval: z.object({ validator, plan: text, expiresAtMs: ms }).nullable(),
   obstacles,
   next: text.nullable(),
-});
-
-export const undoDrainJson = z.object({
-  undone: machines,
-  /** The drains that were still running. */
-  cancelled: z.array(batchId),
-  /** The validators that prefer one of the machines, and sign elsewhere. */
-  away: z.array(validator),
-});
-
-export const cancelListJson = z.object({
-  id: batchId,
-  kind,
-  cancelled: z.boolean(),
-  by: text,
-  /** The validators whose moves had begun. */
-  underWay: z.array(validator),
-});
-
-/** An entry of `drains` in `baton status`. */
-export const drainStatusJson = z.object({
-  id: batchId,
-  kind,
-  machines,
-  state: z.enum([...drainStates, 'unknown']),
-  safeToReboot: z.boolean(),
-  by: text,
-  reason: text,
-  atMs: ms,
-  /** Null once the list has ended. */
-  progress: z.object({ moved: count, total: count, wave: count, waves: count }).nullable(),
-  obstacles,
 });

@@ -14,15 +14,15 @@ import {
   splitObstacles,
 } from '../../../core/view/drains.ts';
 import { endWithPeriod, pluralize } from '../../../core/format.ts';
-import type { JsonOutput } from '../../program/json.ts';
 import { requireYes, type Context } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
-import type { CommandResult } from '../../io/output.ts';
+import type { CommandResult, JsonOutput } from '../../io/output.ts';
 import type { FleetState } from './fleet.ts';
 import { followList, isOver, readListState, type ListState } from './follow.ts';
 import { formatMoveTable, formatObstacles, formatPlan, type NodeNamer } from './format.ts';
 import type { ListPlan, Obstacle } from './plan.ts';
 import { sendDrainRequest } from './request.ts';
+import type { moveListJson } from './json.ts';
 
 /** What a drain and a return share: show the plan, ask, request, follow, and report the end. */
 
@@ -42,9 +42,9 @@ export interface ListRun {
   readonly again: string;
 }
 
-type MoveListJson = Extract<JsonOutput<'drain'>, { safeToReboot: boolean }>;
+type MoveListJson = Extract<JsonOutput<typeof moveListJson>, { safeToReboot: boolean }>;
 
-export interface ListResult extends CommandResult<'drain'> {
+export interface ListResult extends CommandResult<typeof moveListJson> {
   readonly json: MoveListJson;
 }
 

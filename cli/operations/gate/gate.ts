@@ -15,6 +15,7 @@ import { closeLanes, readArbiter, type CombinedArbiter } from '../arbiter-lanes.
 import { nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { checkFarWatermark } from '../plan/watermarks.ts';
+import type { gateJson } from './json.ts';
 
 /**
  * `baton gate`: shows, adds and removes the members of an active-active validator, and closes its
@@ -72,7 +73,10 @@ const describeMember = (member: Member | undefined, report: NodeReport | undefin
   return `member, ${activity}${report.synced ? '' : ', not synced'}${report.distress === null ? '' : `: ${report.distress}`}`;
 };
 
-const show = async (context: Context, config: ValidatorConfig): Promise<CommandResult<'gate'>> => {
+const show = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<CommandResult<typeof gateJson>> => {
   const arbiter = await requireArbiter(context, config);
   const nodes = await Promise.all(
     config.nodes.map(async ({ id, name }) => ({
@@ -156,7 +160,7 @@ const add = async (
   context: Context,
   config: ValidatorConfig,
   name: string | undefined,
-): Promise<CommandResult<'gate'>> => {
+): Promise<CommandResult<typeof gateJson>> => {
   const node = requireNode(config, name);
   const { phase } = await requireArbiter(context, config);
   if (phase === 'closed') {
@@ -210,7 +214,7 @@ const remove = async (
   context: Context,
   config: ValidatorConfig,
   name: string | undefined,
-): Promise<CommandResult<'gate'>> => {
+): Promise<CommandResult<typeof gateJson>> => {
   const node = requireNode(config, name);
   const before = await context.members.read(config.id, node.id);
   if (!hasSigningKey(before)) {
@@ -250,7 +254,7 @@ const close = async (
   context: Context,
   config: ValidatorConfig,
   { yes }: GateOptions,
-): Promise<CommandResult<'gate'>> => {
+): Promise<CommandResult<typeof gateJson>> => {
   const { phase } = await requireArbiter(context, config);
   // Closing a restored copy stops no member of the previous table, and its watermark is not the
   // last duty.
@@ -283,7 +287,7 @@ export const gate = async (
   context: Context,
   args: { subcommand: string; validator: string; node: string | undefined },
   options: GateOptions,
-): Promise<CommandResult<'gate'>> => {
+): Promise<CommandResult<typeof gateJson>> => {
   const subcommand = gateSubcommands.find((name) => name === args.subcommand);
   if (subcommand === undefined) {
     throw new BatonError(

@@ -26,6 +26,7 @@ import { parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { formatWholeBatch, readPendingBatch } from '../pending-batch.ts';
 import { isYes } from '../../io/terminal.ts';
+import type { decisionJson } from './json.ts';
 
 export interface DecisionOptions {
   readonly answer: 'approve' | 'deny';
@@ -197,7 +198,7 @@ const describeAnsweredBatch = async (
 export const showPlan = async (
   context: Context,
   name: string,
-): Promise<CommandResult<'approve'>> => {
+): Promise<CommandResult<typeof decisionJson>> => {
   const { config } = await requireConfig(context, parseValidator(name));
   const record = await context.approvals.waiting(config.id);
   if (record?.purpose !== 'approval' || !isPending(record, context.clock.epochMs())) {
@@ -233,7 +234,7 @@ export const submitDecision = async (
   context: Context,
   name: string,
   options: DecisionOptions,
-): Promise<CommandResult<'approve'>> => {
+): Promise<CommandResult<typeof decisionJson>> => {
   const givenStatement =
     options.statement === undefined ? undefined : parseFreeText(options.statement, '--statement');
   const { config } = await requireConfig(context, parseValidator(name));

@@ -30,9 +30,10 @@ import { requireReleaseCustody, parseValidator, parseFreeText, type Context } fr
 import { exitCodes } from '../../io/exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from './move-window.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { formatStep } from '../../commands/explain/explain.ts';
+import { formatStep } from './format-step.ts';
 import { offerAnswer } from './offer-answer.ts';
 import { planMove, resolveTarget } from './planned-move.ts';
+import type { moveJson } from './json.ts';
 
 export interface FailoverOptions {
   readonly kind: 'failover' | 'switchover';
@@ -207,7 +208,7 @@ export const toMoveResult = (
   validator: ValidatorId,
   execution: ExecutionName,
   ended: EndedExecution,
-): CommandResult<'failover'> => {
+): CommandResult<typeof moveJson> => {
   const succeeded = ended.status === 'SUCCEEDED' && ended.error === undefined;
   const { what } = ended.ending;
   const summary = succeeded
@@ -231,7 +232,7 @@ const joinExecution = async (
   validator: ValidatorId,
   execution: ExecutionName,
   wait: boolean,
-): Promise<CommandResult<'failover'>> => {
+): Promise<CommandResult<typeof moveJson>> => {
   const line = `${execution} is already waiting for approval; your request joins it.`;
   if (!wait) {
     return {
@@ -252,7 +253,7 @@ export const failover = async (
   context: Context,
   name: string,
   options: FailoverOptions,
-): Promise<CommandResult<'failover'>> => {
+): Promise<CommandResult<typeof moveJson>> => {
   const { config, hash } = await requireConfig(context, parseValidator(name));
   requireReleaseCustody(config);
   const reason = parseFreeText(options.reason, '--reason');

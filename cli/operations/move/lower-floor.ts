@@ -13,6 +13,7 @@ import {
 import type { CommandResult } from '../../io/output.ts';
 import { mayActAlone } from '../single-operator.ts';
 import { toMoveResult, followExecution } from './failover.ts';
+import type { moveJson } from './json.ts';
 
 export interface LowerFloorOptions {
   readonly reason: string;
@@ -29,7 +30,7 @@ export const lowerFloor = async (
   context: Context,
   name: string,
   options: LowerFloorOptions,
-): Promise<CommandResult<'failover'>> => {
+): Promise<CommandResult<typeof moveJson>> => {
   const { config } = await requireConfig(context, parseValidator(name));
   requireReleaseCustody(config);
   const reason = parseFreeText(options.reason, '--reason');

@@ -6,6 +6,7 @@ import { formatUtc } from '../../../core/safety/time.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { formatInstant, type MoveWindow } from './move-window.ts';
 import type { CommandResult } from '../../io/output.ts';
+import type { moveJson } from './json.ts';
 
 /** Planned moves are requested now, and assessed and approved when their window opens. */
 
@@ -66,7 +67,7 @@ export const planMove = async (
   context: Context,
   config: ValidatorConfig,
   move: PlannedMove & MoveWindow,
-): Promise<CommandResult<'failover'>> => {
+): Promise<CommandResult<typeof moveJson>> => {
   const before = await context.records.readPlanned(config.id);
   const upcoming = getUpcomingMove(before, context.clock.epochMs());
   if (upcoming || !(await context.records.writePlanned(config.id, move, before?.execution))) {

@@ -10,6 +10,7 @@ import { requireAnyConfig } from '../../../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { selectValidators, type SelectOptions } from '../select-validators.ts';
+import type { resumeJson, pauseJson } from './json.ts';
 
 export interface PauseOptions extends SelectOptions {
   readonly reason: string;
@@ -91,7 +92,7 @@ const pauseOne = async (
   context: Context,
   name: string,
   options: PauseOptions,
-): Promise<CommandResult<'pause'>> => {
+): Promise<CommandResult<typeof pauseJson>> => {
   const config = await requireAnyConfig(context, parseValidator(name));
   const record = await createPause(context, options);
   await context.records.pause(config.id, record);
@@ -119,7 +120,7 @@ export const pause = async (
   context: Context,
   names: readonly string[],
   options: PauseOptions,
-): Promise<CommandResult<'pause'>> => {
+): Promise<CommandResult<typeof pauseJson>> => {
   const name = findOnlyName(names, options);
   if (name !== undefined) return pauseOne(context, name, options);
   const validators = await selectValidators(context, 'pause', names, options);
@@ -155,7 +156,10 @@ export const pause = async (
   };
 };
 
-const resumeOne = async (context: Context, name: string): Promise<CommandResult<'resume'>> => {
+const resumeOne = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<typeof resumeJson>> => {
   const config = await requireAnyConfig(context, parseValidator(name));
   await context.records.resume(config.id);
   return {
@@ -173,7 +177,7 @@ export const resume = async (
   context: Context,
   names: readonly string[],
   options: SelectOptions,
-): Promise<CommandResult<'resume'>> => {
+): Promise<CommandResult<typeof resumeJson>> => {
   const name = findOnlyName(names, options);
   if (name !== undefined) return resumeOne(context, name);
   const validators = await selectValidators(context, 'resume', names, options);

@@ -10,7 +10,7 @@ import {
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { healthOwnerPrefix, homeVantage } from '../../../core/watch/shard.ts';
-import type { monitoredChangeKinds } from '../apply/json.ts';
+import type { monitoredChangeKinds } from './json.ts';
 import type { Context } from '../context.ts';
 import {
   diffFields,

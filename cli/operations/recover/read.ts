@@ -8,7 +8,7 @@ import { tryParseJson } from '../../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { loadAssessState } from '../../commands/explain/policy.ts';
+import { loadAssessState } from '../validator-state.ts';
 import { rejectMonitored } from '../../../functions/queries/validator.ts';
 import type { Context } from '../context.ts';
 import { observedValue } from '../checks/finding.ts';

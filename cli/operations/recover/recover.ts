@@ -6,8 +6,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { nodeLabel, parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { Prospect } from '../checks/proof-outlook.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
-import type { JsonOutput } from '../../program/json.ts';
-import type { CommandResult } from '../../io/output.ts';
+import type { CommandResult, JsonOutput } from '../../io/output.ts';
 import {
   parseCallerRole,
   mayStart,
@@ -21,6 +20,7 @@ import { readRecoveryState, requireLease, type RecoveryReading } from './read.ts
 import { requireSilentHolder } from '../admission/silence.ts';
 import { mayActAlone } from '../single-operator.ts';
 import { toMoveResult, failover, followExecution } from '../move/failover.ts';
+import type { recoverJson } from './json.ts';
 
 /**
  * `baton recover`: cold recovery onto a new machine, as far as the caller's role allows. Run again,
@@ -37,13 +37,14 @@ const pollMs = durationMs(6_000);
 /** Each poll also takes about four seconds to read the reports. */
 const maxPolls = 60;
 
-type RecoveryProgress = Pick<JsonOutput<'recover'>, 'at'> & Partial<JsonOutput<'recover'>>;
+type RecoveryProgress = Pick<JsonOutput<typeof recoverJson>, 'at'> &
+  Partial<JsonOutput<typeof recoverJson>>;
 
 const toJson = (
   validator: ValidatorId,
   to: string,
   progress: RecoveryProgress,
-): JsonOutput<'recover'> => ({
+): JsonOutput<typeof recoverJson> => ({
   validator,
   to,
   wrote: false,
@@ -116,7 +117,7 @@ const handOver = (
   to: string,
   progress: RecoveryProgress & { readonly next: string },
   lines: readonly string[],
-): CommandResult<'recover'> => ({
+): CommandResult<typeof recoverJson> => ({
   lines: [...lines, `  next: ${progress.next}`],
   json: toJson(validator, to, progress),
   exitCode: exitCodes.handedOver,
@@ -127,7 +128,7 @@ const startOrFollow = async (
   context: Context,
   input: { config: ValidatorConfig; node: NodeConfig; options: RecoverOptions },
   progress: RecoveryProgress,
-): Promise<CommandResult<'recover'>> => {
+): Promise<CommandResult<typeof recoverJson>> => {
   const { config, node, options } = input;
   if (!progress.execution) {
     const { lines, json, exitCode } = await failover(context, config.id, {
@@ -176,7 +177,7 @@ export const recover = async (
   context: Context,
   name: string,
   options: RecoverOptions,
-): Promise<CommandResult<'recover'>> => {
+): Promise<CommandResult<typeof recoverJson>> => {
   const validator = parseValidator(name);
   parseFreeText(options.reason, '--reason');
   const caller = await context.whoAmI();

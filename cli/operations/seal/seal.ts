@@ -21,6 +21,7 @@ import {
   type ImportedState,
 } from './state.ts';
 import { checkKey, loadTarget, type Target, type Warn } from './target.ts';
+import type { sealJson } from './json.ts';
 
 const headMs = durationMs(10_000);
 
@@ -143,7 +144,7 @@ export const seal = async (
   name: string,
   file: string,
   options: SealOptions,
-): Promise<CommandResult<'seal'>> => {
+): Promise<CommandResult<typeof sealJson>> => {
   const validator = parseValidator(name);
   if (options.recoveryOut !== undefined && options.recovery === undefined) {
     throw new BatonError('InputInvalid', '--recovery-out needs --recovery', {

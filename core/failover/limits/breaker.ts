@@ -189,3 +189,7 @@ export const mayFenceWhileFrozen = (
   frozen.open.some(
     ({ kind, validator }) => kind === 'two-signers' && validator === options.validator,
   );
+
+/** For `baton status`. Empty while the breaker is closed. */
+export const formatFrozen = (frozen: { readonly sentence: string } | null): string[] =>
+  frozen === null ? [] : [`${frozen.sentence} ${frozenEffectMessage}`, '  next: baton breaker'];

@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { cloudContext } from '../../../cli/operations/sandbox/context.ts';
 import { apply } from '../../../cli/operations/apply/apply.ts';
 import { submitDecision } from '../../../cli/operations/move/decision.ts';
-import { runChecks } from '../../../cli/commands/doctor/doctor.ts';
+import { runChecks } from '../../../cli/operations/checks/examine.ts';
 import { failover } from '../../../cli/operations/move/failover.ts';
 import { seal } from '../../../cli/operations/seal/seal.ts';
 import { executionName, nodeId, validatorId } from '../../../core/safety/ids.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { parseDocument, stringify, type Document } from 'yaml';
 import { root } from '../../../adapters/os/installation.ts';
-import { doctorJson } from '../../../cli/commands/status/json.ts';
+import { doctorJson } from '../../../cli/commands/doctor/json.ts';
 import { account, region } from '../../../local/deployment.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { samBucket } from '../accounts/cloudformation.ts';

@@ -13,7 +13,7 @@ const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 /** Texts that use these words without naming a signer. */
 const others: Readonly<Record<string, string>> = {
   'cli/program/help.ts': 'show who may sign',
-  'cli/program/inspection.ts': 'show who may sign',
+  'cli/commands/status/command.ts': 'show who may sign',
   'functions/failover/verify.ts': 'may sign nothing up to',
 };
 

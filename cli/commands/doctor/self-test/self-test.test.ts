@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { passed } from '../../../../core/self-test/check.ts';
 import { VirtualClock } from '../../../../test/support/virtual-clock.ts';
-import { doctorJson } from '../../status/json.ts';
+import { doctorJson } from '../json.ts';
 import type { SelfTestClients } from './clients.ts';
 import { selfTest } from './self-test.ts';
 

@@ -27,6 +27,7 @@ import {
 import { createClients, type SelfTestClients } from './clients.ts';
 import { invokeSelfTest } from './invoke.ts';
 import { formatTable, toHealthState } from './table.ts';
+import type { doctorJson } from '../json.ts';
 
 /** `baton doctor --self-test`: exercises the deployed stack, and prints one row for each check. */
 
@@ -99,7 +100,7 @@ export const selfTest = async (
   context: SelfTestContext,
   validator: string | undefined,
   clients: SelfTestClients = createClients(),
-): Promise<CommandResult<'doctor'>> => {
+): Promise<CommandResult<typeof doctorJson>> => {
   if (validator !== undefined) {
     throw new BatonError('InputInvalid', `--self-test tests the whole stack, not ${validator}`, {
       field: 'VALIDATOR',

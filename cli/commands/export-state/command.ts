@@ -1,0 +1,20 @@
+import { chainNotSeen, type Program, type Run } from '../../operations/action.ts';
+
+export const registerExportState = (program: Program, run: Run): void => {
+  program
+    .command('export-state <validator>')
+    .description(
+      'print a state file for another signer, covering all that may have been signed; stop the holder first',
+    )
+    .requiredOption(
+      '--format <name>',
+      'cometbft, tmkms, horcrux (threshold mode), horcrux-single or eip3076, depending on the chain',
+    )
+    .option(...chainNotSeen)
+    .action(
+      run(async (context, validator, options) => {
+        const { exportState } = await import('./export-state.ts');
+        return exportState(context, validator, options);
+      }),
+    );
+};

@@ -1,0 +1,19 @@
+import { type Program, type Run, yes } from '../../operations/action.ts';
+
+export const registerRetire = (program: Program, run: Run): void => {
+  program
+    .command('retire <validator>')
+    .description('stop watching and moving a validator; its lease and its sealed key stay')
+    .option('--stop', 'also fence its holder and end its lease, which frees the key for another id')
+    .option(
+      '--attest <statement>',
+      'with --stop, as a second operator, or the only one: state why a lost machine cannot sign',
+    )
+    .option(...yes)
+    .action(
+      run(async (context, validator, options) => {
+        const { retire } = await import('./retire.ts');
+        return retire(context, validator, options);
+      }),
+    );
+};

@@ -1,0 +1,99 @@
+import { getChain } from '../../chains/registry.ts';
+import { hashJson } from '../../core/canonical.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { isEnded, type Lease } from '../../core/safety/lease.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import { precedesProof } from './admission/own-signer.ts';
+import {
+  adviseUnconfirmed,
+  requireSilentHolder,
+  type ChainNotSeenOption,
+} from './admission/silence.ts';
+import { nodeLabel, type Context } from './context.ts';
+import { estimateWatermark } from './recover/next-step.ts';
+import { readAssessState } from './validator-state.ts';
+
+const headMs = durationMs(10_000);
+
+/** A holder that is cut off from AWS reports nothing, and neither does a signer outside Baton. */
+export const requireNoLaterSignature = async (
+  context: Context,
+  config: ValidatorConfig,
+  lease: Lease,
+  options: ChainNotSeenOption,
+): Promise<void> => {
+  const proof = isEnded(lease) ? lease.evidence : undefined;
+  if (proof && proof.kind !== 'attested' && (await precedesProof(context, config, proof))) return;
+  const holder = nodeLabel(config, lease.holder);
+  await requireSilentHolder(context, config, {
+    signer: holder,
+    ifSigning: {
+      problem: `${config.id} is still signing, so the file would miss its later signatures`,
+      fix: `Stop whatever signs with the key, on ${holder} or elsewhere. Then run this again.`,
+    },
+    ifUnconfirmed: proof ? null : adviseUnconfirmed(options),
+  });
+};
+
+/**
+ * An upper bound on what may have been signed: the head plus a margin, and never below the lease's
+ * watermark.
+ * @throws BatonError HolderSigns while the holder's gate is open or the key signs, because later
+ * signatures would be missing.
+ */
+export const readFinalWatermark = async (
+  context: Context,
+  config: ValidatorConfig,
+  requireSilence: (lease: Lease) => Promise<void>,
+): Promise<Watermark> => {
+  const { lease, reports, silent } = (
+    await readAssessState(context, { config, hash: hashJson(config) })
+  ).state;
+  if (!lease) {
+    throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
+      fix: `baton status ${config.id}`,
+    });
+  }
+  const report = reports[lease.holder];
+  if (report?.signing === true && !silent.includes(lease.holder)) {
+    throw new BatonError(
+      'HolderSigns',
+      `${nodeLabel(config, lease.holder)} is still signing, so the file would miss its later signatures`,
+      {
+        fix: 'Stop its guard with systemctl stop on that node, which also stops the validator. Then run this again.',
+      },
+    );
+  }
+  const readHead = (): Promise<number | null> =>
+    context.chains.getHead(config, context.clock.timeout(headMs));
+  let head = await readHead();
+  if (head !== null) {
+    await requireSilence(lease);
+    // The key may have signed during the check.
+    head = await readHead();
+  }
+  const nodes = {
+    heights: config.nodes.map(({ id }) => reports[id]?.height),
+    maxLag: config.policy.maxLag,
+  };
+  const watermark = estimateWatermark({
+    lease,
+    duty: getChain(config).duty(config.chain),
+    head,
+    margin: config.policy.watermarkMargin,
+    nodes,
+  });
+  if (!watermark) {
+    throw new BatonError(
+      'WatermarkUnknown',
+      `${config.id}: too few vantages show the head of the chain`,
+      {
+        field: 'vantages',
+        fix: 'Check the vantage URLs, then run it again.',
+      },
+    );
+  }
+  return watermark;
+};

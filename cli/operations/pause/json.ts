@@ -1,0 +1,23 @@
+import { z } from 'zod';
+import { text, ms, validator } from '../../io/json-fields.ts';
+
+const pausedJson = z.object({
+  validator,
+  paused: z.literal(true),
+  by: text,
+  reason: text,
+  untilMs: ms.nullable(),
+});
+
+/** The second form is for several validators, a label or --all. */
+export const pauseJson = z.union([
+  pausedJson,
+  z.object({ validators: z.array(pausedJson.extend({ kept: z.boolean() })) }),
+]);
+
+const resumedJson = z.object({ validator, paused: z.literal(false) });
+
+export const resumeJson = z.union([
+  resumedJson,
+  z.object({ validators: z.array(resumedJson.extend({ wasPaused: z.boolean() })) }),
+]);
