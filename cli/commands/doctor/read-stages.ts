@@ -11,7 +11,7 @@ import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Context } from '../../operations/context.ts';
 import { parseYaml, readValidatorsText } from '../../io/yaml.ts';
 import type { ValidatorReading } from '../../operations/checks/check-validator.ts';
-import { observedValue } from '../../operations/checks/finding.ts';
+import { observedValue } from '../../../core/observed.ts';
 import { decideStage, defaultFile, type Stage, type StageFacts, type StageName } from './stage.ts';
 import type { Examination } from '../../operations/checks/examine.ts';
 

@@ -5,7 +5,7 @@ import { parseFields } from '../../../core/config/parse-fields.ts';
 import type { InitAnswers } from '../../operations/draft/answers.ts';
 import type { Draft } from '../../operations/draft/file.ts';
 import { proposeSocket, proposeUnit } from '../../operations/draft/guard-settings.ts';
-import { findNetwork } from './networks.ts';
+import { findNetwork } from '../../operations/draft/networks.ts';
 import {
   buildNodeSteps,
   guardFilePath,

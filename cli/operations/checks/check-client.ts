@@ -7,16 +7,8 @@ import {
 } from '../../../core/guard/client.ts';
 import { isStopObstacle } from '../../../core/compat/legacy-text.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import {
-  fail,
-  diagnose,
-  ok,
-  checkObserved,
-  observedValue,
-  type Diagnosis,
-  type Finding,
-  type Observed,
-} from './finding.ts';
+import { fail, diagnose, ok, checkObserved, type Diagnosis, type Finding } from './finding.ts';
+import { observedValue, type Observed } from '../../../core/observed.ts';
 
 /**
  * Checks the chain client on each node: its release, the setting that stops a standby, and its stop

@@ -7,16 +7,9 @@ import { getEndpointId } from '../../../core/config/vantage.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import { getPrincipalName, isApprover, maySelfApprove } from '../../../core/safety/approval.ts';
 import { pluralize } from '../../../core/format.ts';
-import {
-  fail,
-  diagnose,
-  ok,
-  checkObserved,
-  type Observed,
-  type Diagnosis,
-  type HealthState,
-} from './finding.ts';
-import { isGroup } from './proof-outlook.ts';
+import { fail, diagnose, ok, checkObserved, type Diagnosis, type HealthState } from './finding.ts';
+import type { Observed } from '../../../core/observed.ts';
+import { isGroup } from '../../../core/failover/fencing/proof-outlook.ts';
 
 /** Checks a validator's stored configuration against the rules of this version. */
 

@@ -7,7 +7,8 @@ import {
 import { describeOrigin, getUndoCommand } from '../../../core/view/drains.ts';
 import { endWithPeriod } from '../../../core/format.ts';
 import type { ValidatorReading } from './check-validator.ts';
-import { diagnoseUnobserved, observedValue, type Finding, type Observed } from './finding.ts';
+import { diagnoseUnobserved, type Finding } from './finding.ts';
+import { observedValue, type Observed } from '../../../core/observed.ts';
 
 /** Reports the drained machines, and treats their being down as intended. */
 

@@ -1,7 +1,8 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { Context } from '../context.ts';
-import { diagnose, ok, type Diagnosis, type Finding, type Observed } from './finding.ts';
+import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
+import type { Observed } from '../../../core/observed.ts';
 import { observe } from './read.ts';
 
 const readMs = durationMs(10_000);

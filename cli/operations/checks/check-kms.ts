@@ -1,7 +1,8 @@
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { checkKmsKey, type KmsKeyInfo } from '../../../core/config/kms-key.ts';
-import { fail, diagnose, ok, checkObserved, type Observed, type Diagnosis } from './finding.ts';
+import { fail, diagnose, ok, checkObserved, type Diagnosis } from './finding.ts';
+import type { Observed } from '../../../core/observed.ts';
 import { toRoleKey } from './check-config.ts';
 
 /**

@@ -11,7 +11,8 @@ import { checkKeyFiles } from './check-key-files.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
 import { checkValidatorReading, type ValidatorReading } from './check-validator.ts';
-import { observedValue, type Finding, type Observed } from './finding.ts';
+import { observedValue, type Observed } from '../../../core/observed.ts';
+import type { Finding } from './finding.ts';
 import { readValidator, watchReports, type Subject } from './read-validator.ts';
 import { observe, readClients } from './read.ts';
 

@@ -3,7 +3,8 @@ import { getPrincipalName } from '../../../core/safety/approval.ts';
 import type { Context } from '../context.ts';
 import { readSingleOperator, singleOperatorNotice } from '../single-operator.ts';
 import { checkProfiles } from './check-profiles.ts';
-import { diagnose, observedValue, ok, type Diagnosis, type Finding } from './finding.ts';
+import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
+import { observedValue } from '../../../core/observed.ts';
 import { observe } from './read.ts';
 
 /** Reports who the caller is, how many people a move takes, and which roles this machine offers. */

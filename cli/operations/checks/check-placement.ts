@@ -1,6 +1,7 @@
 import { listPlacementWarnings } from '../../../core/fleet/placement-warnings.ts';
 import type { ValidatorReading } from './check-validator.ts';
-import { observedValue, type Finding } from './finding.ts';
+import { observedValue } from '../../../core/observed.ts';
+import type { Finding } from './finding.ts';
 
 /** @param readings the whole fleet. */
 export const checkPlacement = (readings: readonly ValidatorReading[]): Finding[] => {

@@ -3,15 +3,8 @@ import { pluralize } from '../../../core/format.ts';
 import { formatSiteHint } from '../../../core/config/site.ts';
 import { parseSlackUser } from '../../../core/config/slack-names.ts';
 import type { EpochMs } from '../../../core/safety/time.ts';
-import {
-  fail,
-  diagnose,
-  ok,
-  checkObserved,
-  type Finding,
-  type Diagnosis,
-  observedValue,
-} from './finding.ts';
+import { fail, diagnose, ok, checkObserved, type Finding, type Diagnosis } from './finding.ts';
+import { observedValue } from '../../../core/observed.ts';
 import { checkKmsKeyUsable, checkKmsSigners } from './check-kms.ts';
 import type { AlarmFacts, StackFacts, ValidatorFacts } from '../stack/stack-reader.ts';
 

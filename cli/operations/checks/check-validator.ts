@@ -33,11 +33,10 @@ import {
   ok,
   checkObserved,
   diagnoseUnobserved,
-  observedValue,
   type Finding,
-  type Observed,
   type Diagnosis,
 } from './finding.ts';
+import { observedValue, type Observed } from '../../../core/observed.ts';
 import {
   checkApprovers,
   checkConfig,

@@ -1,6 +1,7 @@
 import type { MonitoredSnapshot } from '../../../core/view/monitored-status.ts';
 import { type ValidatorReading, checkFleet, type FleetReading } from './check-validator.ts';
-import { type Finding, observedValue } from './finding.ts';
+import type { Finding } from './finding.ts';
+import { observedValue } from '../../../core/observed.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { readFreeze } from '../../../functions/queries/breaker.ts';

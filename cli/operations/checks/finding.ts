@@ -1,12 +1,9 @@
 import { pluralize } from '../../../core/format.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
+import type { Observed } from '../../../core/observed.ts';
 
 /** The findings of `baton doctor`. Each concerns one precondition of a failover. */
-
-/** A value that was read, or the reason why it is unknown or invalid. */
-export type Observed<T> =
-  { readonly value: T } | { readonly unknown: string } | { readonly broken: string };
 
 /**
  * `unknown`: the check was attempted, without a result. `unchecked`: it was not attempted. Neither
@@ -37,9 +34,6 @@ export const diagnose = (state: HealthState, sentence: string, next: string): Di
   next,
 });
 export const fail = (sentence: string, next: string): Diagnosis => diagnose('fail', sentence, next);
-
-export const observedValue = <T>(observed: Observed<T>): T | undefined =>
-  'value' in observed ? observed.value : undefined;
 
 type Unobserved = Exclude<Observed<never>, { readonly value: never }>;
 

@@ -11,7 +11,7 @@ import { readReports, idleReportTimeoutMs } from '../../../functions/queries/rep
 import { isClaimActive } from '../../../functions/queries/validator.ts';
 import type { Context } from '../context.ts';
 import type { ValidatorReading } from './check-validator.ts';
-import { observedValue, type Observed } from './finding.ts';
+import { observedValue, type Observed } from '../../../core/observed.ts';
 import { observe, readMachines } from './read.ts';
 import type { ValidatorFacts } from '../stack/stack-reader.ts';
 

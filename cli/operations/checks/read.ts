@@ -10,7 +10,7 @@ import { readVerdict } from '../../../functions/queries/reading.ts';
 import type { Context } from '../context.ts';
 import { getExpectedPublicKey } from '../kms-key.ts';
 import { parseYaml } from '../../io/yaml.ts';
-import type { Observed } from './finding.ts';
+import type { Observed } from '../../../core/observed.ts';
 import type { KmsKeyFacts } from './check-kms.ts';
 import type {
   DocumentFacts,

@@ -12,7 +12,11 @@ import {
   type NodeHeights,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { canProve, hasQuorumWithout, type Prospect } from '../checks/proof-outlook.ts';
+import {
+  canProve,
+  hasQuorumWithout,
+  type Prospect,
+} from '../../../core/failover/fencing/proof-outlook.ts';
 
 /**
  * Decides what `baton recover` does next. Pure. Recovery starts an ordinary failover, and proves

@@ -11,8 +11,11 @@ import type { Watermark } from '../../../core/safety/watermark.ts';
 import { loadAssessState } from '../validator-state.ts';
 import { rejectMonitored } from '../../../functions/queries/validator.ts';
 import type { Context } from '../context.ts';
-import { observedValue } from '../checks/finding.ts';
-import { suggestPolicyChanges, predictEvidence } from '../checks/proof-outlook.ts';
+import { observedValue } from '../../../core/observed.ts';
+import {
+  suggestPolicyChanges,
+  predictEvidence,
+} from '../../../core/failover/fencing/proof-outlook.ts';
 import { readMachines } from '../checks/read.ts';
 import { estimateWatermark, type RecoveryState } from './next-step.ts';
 

@@ -15,7 +15,8 @@ import type { RemoteClients } from '../../../adapters/aws/reach.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Clock } from '../../../core/safety/time.ts';
-import type { AlarmFacts, MachineFacts, StackReader } from './stack-reader.ts';
+import type { AlarmFacts, StackReader } from './stack-reader.ts';
+import type { MachineFacts } from '../../../core/failover/fencing/proof-outlook.ts';
 
 /** Implements StackReader with the AWS SDK. */
 

@@ -1,8 +1,9 @@
 import type { SecretsStatus } from '../../../adapters/aws/secrets/secrets.ts';
 import type { NamedSite } from '../../../core/config/site.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import type { Observed } from '../checks/finding.ts';
+import type { Observed } from '../../../core/observed.ts';
 import type { KmsKeyFacts } from '../checks/check-kms.ts';
+import type { MachineFacts } from '../../../core/failover/fencing/proof-outlook.ts';
 
 /**
  * The read-only AWS queries of `baton doctor`. Each rejects with a BatonError if it gets no
@@ -17,17 +18,6 @@ export interface AlarmFacts {
   readonly actions: number;
   /** When it entered this state, by CloudWatch's clock. */
   readonly sinceMs: number;
-}
-
-export interface MachineFacts {
-  readonly state: string;
-  /** The value of its tag `baton`, which lets a fence reach it. */
-  readonly tag: string | null;
-  /** It was launched with hibernation enabled. */
-  readonly hibernates?: boolean;
-  readonly spot?: boolean;
-  /** The reason code of its last change of state. */
-  readonly reason?: string;
 }
 
 export interface StackReader {

@@ -1,16 +1,15 @@
-import type { NodeConfig, Policy, ValidatorConfig } from '../../../core/config/config.ts';
-import { getPowerConfig } from '../../../core/config/power.ts';
-import { getPrincipalName } from '../../../core/safety/approval.ts';
-import type { EvidenceKind } from '../../../core/safety/evidence.ts';
-import type { NodeId } from '../../../core/safety/ids.ts';
-import type { Lease } from '../../../core/safety/lease.ts';
-import { checkMemoryLost } from '../../../core/safety/power-proof.ts';
-import { acceptsEvidence } from '../../../core/safety/proofs.ts';
-import type { NodeReport } from '../../../core/safety/report.ts';
-import { durationMs } from '../../../core/safety/time.ts';
-import { lapseMs } from '../../../core/safety/timing.ts';
-import type { Observed } from './finding.ts';
-import type { MachineFacts } from '../stack/stack-reader.ts';
+import type { NodeConfig, Policy, ValidatorConfig } from '../../config/config.ts';
+import { getPowerConfig } from '../../config/power.ts';
+import { getPrincipalName } from '../../safety/approval.ts';
+import type { EvidenceKind } from '../../safety/evidence.ts';
+import type { NodeId } from '../../safety/ids.ts';
+import type { Lease } from '../../safety/lease.ts';
+import { checkMemoryLost } from '../../safety/power-proof.ts';
+import { acceptsEvidence } from '../../safety/proofs.ts';
+import type { NodeReport } from '../../safety/report.ts';
+import { durationMs } from '../../safety/time.ts';
+import { lapseMs } from '../../safety/timing.ts';
+import type { Observed } from '../../observed.ts';
 
 /**
  * Predicts which kinds of evidence could prove that the holder cannot sign. This is only advice for
@@ -281,3 +280,14 @@ export const suggestPolicyChanges = (input: OutlookInput): string[] => {
       : []),
   ];
 };
+
+export interface MachineFacts {
+  readonly state: string;
+  /** The value of its tag `baton`, which lets a fence reach it. */
+  readonly tag: string | null;
+  /** It was launched with hibernation enabled. */
+  readonly hibernates?: boolean;
+  readonly spot?: boolean;
+  /** The reason code of its last change of state. */
+  readonly reason?: string;
+}

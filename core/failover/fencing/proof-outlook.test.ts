@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { EvidenceKind } from '../../../core/safety/evidence.ts';
+import type { EvidenceKind } from '../../safety/evidence.ts';
 import {
   amber,
   birch,
