@@ -34,3 +34,11 @@ export const getChain = (config: { readonly id: string; readonly chain: ChainCon
 /** @throws BatonError ChainUnknown. */
 export const getDutyNumbering = (config: ValidatorConfig): DutyNumbering =>
   getChain(config).duty(config.chain);
+
+/** What the decision of Assess needs to know about the validator's chain. */
+export const getChainFacts = (
+  config: ValidatorConfig,
+): { duty: DutyNumbering; standbyNeedsOperator: boolean } => ({
+  duty: getDutyNumbering(config),
+  standbyNeedsOperator: getChain(config).standbyNeedsOperator?.(config.chain) ?? false,
+});

@@ -1,5 +1,4 @@
 import { getChain } from '../../chains/registry.ts';
-import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isEnded, type Lease } from '../../core/safety/lease.ts';
@@ -13,7 +12,7 @@ import {
 } from './admission/silence.ts';
 import { nodeLabel, type Context } from './context.ts';
 import { estimateWatermark } from './recover/next-step.ts';
-import { readAssessState } from './validator-state.ts';
+import { observeValidator } from './validator-state.ts';
 
 const headMs = durationMs(10_000);
 
@@ -48,9 +47,7 @@ export const readFinalWatermark = async (
   config: ValidatorConfig,
   requireSilence: (lease: Lease) => Promise<void>,
 ): Promise<Watermark> => {
-  const { lease, reports, silent } = (
-    await readAssessState(context, { config, hash: hashJson(config) })
-  ).state;
+  const { lease, reports, silent } = await observeValidator(context, config);
   if (!lease) {
     throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
       fix: `baton status ${config.id}`,

@@ -1,94 +1,81 @@
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
-import { getActivePause, type Pause } from '../../core/failover/limits/pause.ts';
 import { estimateHead } from '../../core/failover/readiness/standby.ts';
-import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { homeVantage } from '../../core/watch/shard.ts';
-import type { VerdictState } from '../../core/watch/verdict.ts';
-import { readFreeze } from '../../functions/queries/breaker.ts';
-import { readPlacement } from '../../functions/queries/placement.ts';
-import { findQuarantined } from '../../functions/queries/quarantine.ts';
 import {
   readReports,
   idleReportTimeoutMs,
   waitForNewReports,
 } from '../../functions/queries/reports.ts';
-import { inspectTableIdentity } from '../../functions/queries/table-identity.ts';
 import { readVerdict } from '../../functions/queries/reading.ts';
-import { isClaimActive, requireConfig } from '../../functions/queries/validator.ts';
+import { requireConfig } from '../../functions/queries/validator.ts';
 import { parseValidator, type Context } from './context.ts';
+import {
+  type StoredState,
+  requireValidatorState,
+} from '../../functions/queries/validator-state.ts';
+import type { PredictionState } from '../../core/failover/assess/predict.ts';
+import type { FenceFacts } from '../../core/failover/fencing/proof-outlook.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import type { ValidatorFacts } from './stack/stack-reader.ts';
+import type { ClientInfo } from '../../core/guard/client.ts';
+import { type Observed, observedValue } from '../../core/observed.ts';
+import { isStopObstacle } from '../../core/compat/legacy-text.ts';
+import { getChainFacts } from '../../chains/registry.ts';
 
 const readMs = durationMs(idleReportTimeoutMs + 10_000);
 
-export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
+/** Completes the stored state with what a command has observed. */
+export const toPredictionState = (
+  stored: StoredState,
+  observed: Pick<PredictionState, 'reports' | 'silent' | 'head' | 'verdict' | 'nowMs'>,
+): PredictionState => ({ ...stored, ...observed, ...getChainFacts(stored.config), obstacle: null });
 
 /**
  * Reads what Assess would read, except the chain: often only the functions can reach the vantages.
+ * It watches the reports for some seconds, because one read cannot show that a guard is alive.
  */
-export const readAssessState = async (
+export const observeValidator = async (
   context: Context,
-  { config, hash }: { config: ValidatorConfig; hash: string },
-): Promise<{ state: AssessState & { readonly paused: Pause | null }; verdict: VerdictState }> => {
-  const { records, clock } = context;
+  config: ValidatorConfig,
+): Promise<PredictionState> => {
+  const { clock } = context;
   const signal = clock.timeout(readMs);
   const nodes = config.nodes.map(({ id }) => id);
   const before = await readReports(context, config.id, nodes, signal);
-  const [frozen, lease, pause, history, attempts, verdict, outage, observed] = await Promise.all([
-    readFreeze(context, signal),
-    context.lease.read(config.id, signal),
-    records.readPause(config.id, signal),
-    records.readHistory(config.id, signal),
-    records.journal.readAttempts(config.id, signal),
-    readVerdict(context, config.id, signal),
-    records.journal
-      .readOutage(config.id, homeVantage, signal)
-      .catch(logAndReturn('Reading the outage', undefined)),
-    waitForNewReports(
-      context,
-      { validator: config.id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
-      signal,
-    ),
-  ]);
-  return {
-    verdict,
-    state: {
-      config,
-      configHash: hash,
-      lease,
-      reports: observed.reports,
-      silent: observed.silent,
-      quarantined: await findQuarantined(context, config.id, nodes, signal),
-      ...(await readPlacement(context, config, lease, signal)),
-      head: estimateHead({ config, lease, reports: before, silent: observed.silent }, outage),
-      obstacle: null,
-      window: null,
-      paused: getActivePause(pause, clock.epochMs()) ?? null,
-      frozen,
-      history,
-      attempts,
-      here:
-        lease && config.custody === 'release'
-          ? await inspectTableIdentity(
-              context,
-              { config, lease, relinquishes: acceptsEvidence(config.policy, 'relinquished') },
-              signal,
-            )
-          : null,
-      nowMs: clock.epochMs(),
-      claimRunning:
-        lease !== undefined &&
-        lease.phase !== 'HELD' &&
-        (await isClaimActive(context, lease, signal)),
-      dryRun: false,
-      approvalAlways: false,
-    },
+  const wait = {
+    validator: config.id,
+    nodes,
+    watched: nodes,
+    before,
+    withinMs: idleReportTimeoutMs,
   };
+  const { reports, silent } = await waitForNewReports(context, wait, signal);
+  const [stored, verdict] = await Promise.all([
+    requireValidatorState(context, { config, known: { reports } }, signal),
+    readVerdict(context, config.id, signal),
+  ]);
+  const head = estimateHead({ ...stored, reports: before, silent }, stored.outage);
+  return toPredictionState(stored, { reports, silent, head, verdict, nowMs: clock.epochMs() });
 };
 
-export const loadAssessState = async (
+export const observeNamedValidator = async (
   context: Context,
   name: string,
-): ReturnType<typeof readAssessState> =>
-  readAssessState(context, await requireConfig(context, parseValidator(name)));
+): Promise<PredictionState> =>
+  observeValidator(context, (await requireConfig(context, parseValidator(name))).config);
+
+/** What SSM, EC2 and its guard show of one node, at whichever site it is. */
+export const getMachineFacts = (
+  facts: ValidatorFacts,
+  clients: Readonly<Record<NodeId, Observed<ClientInfo | undefined>>>,
+  node: NodeId,
+): Pick<FenceFacts, 'agent' | 'machine' | 'hasStopObstacle'> => {
+  const client = clients[node] && observedValue(clients[node]);
+  const { agents, machines } = facts.remoteNodes?.[node] ?? facts;
+  const instance = 'value' in machines ? { value: machines.value[node] } : machines;
+  return {
+    agent: 'value' in agents ? { value: agents.value[node] } : agents,
+    machine: node.startsWith('i-') ? instance : null,
+    hasStopObstacle: isStopObstacle(client?.setting),
+  };
+};

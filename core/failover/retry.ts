@@ -12,14 +12,14 @@ import {
 } from './attempts.ts';
 import { isPlacementKnown } from './placement/placement.ts';
 import { coolDownAfter, listCountedFailovers } from './assess/preconditions.ts';
-import { getReadiness, moveKinds, type ValidatorState } from './readiness/standby.ts';
+import { getReadiness, moveKinds, type StandbyFacts } from './readiness/standby.ts';
 
 /**
  * When Watch tries again after an execution that did not restore the validator. Watch acts on this
  * plan and `baton status` prints it, so the two cannot disagree.
  */
 
-export interface RetryFacts extends ValidatorState {
+export interface RetryFacts extends StandbyFacts {
   readonly lease: Lease;
   /** Newest first. */
   readonly attempts: readonly Attempt[];

@@ -1,18 +1,14 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import { type Assessment, assessRequest } from '../failover/assess/assess.ts';
-import { findOwnKeyRefusal } from '../failover/assess/candidate.ts';
-import { findUnavailability, isPlacementKnown } from '../failover/placement/placement.ts';
-import type { Cause } from '../failover/plan.ts';
-import { getPrincipalName } from '../safety/approval.ts';
-import type { ExecutionName } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import { toValidatorState, type NodeView } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './signing-status.ts';
 import { replaceIdsWithNames } from '../format.ts';
 import { getNodeName } from './format.ts';
+import { type PredictionState, predictFailover } from '../failover/assess/predict.ts';
+import { uncheckedFences } from '../failover/fencing/proof-outlook.ts';
 
-/** Whether Assess would accept a failover that an operator requested now. */
+/** Whether a failover that an operator requested now would succeed. */
 export interface CouldMove {
   readonly answer: 'yes' | 'no' | 'unknown';
   /** The first reason against it, or for `yes`, the node that would take over. */
@@ -21,34 +17,16 @@ export interface CouldMove {
   readonly next: string | null;
 }
 
-export const hypotheticalCause: Cause = { kind: 'operator', by: 'you', reason: '' };
-
-/** What Assess would decide if the chain is as Watch last saw it. The plan is not stored. */
-export const simulateAssess = (
+/** The state if the chain is as `health` says. */
+export const toPredictionState = (
   snapshot: ValidatorSnapshot,
   config: ValidatorConfig,
-  {
-    kind,
-    health,
-    cause,
-  }: {
-    readonly kind: 'failover' | 'switchover';
-    readonly health: DisplayHealth;
-    readonly cause: Cause;
-  },
-): Assessment =>
-  assessRequest({
-    ...snapshot,
-    ...toValidatorState(snapshot, config),
-    configHash: '',
-    verdict: health === 'unknown' ? 'unobservable' : health,
-    paused: snapshot.pause ?? null,
-    nowMs: epochMs(snapshot.atMs),
-    request: { execution: 'supposed' as ExecutionName, kind, cause },
-    dryRun: false,
-    approvalAlways: false,
-    window: null,
-  });
+  health: DisplayHealth,
+): PredictionState => ({
+  ...toValidatorState(snapshot, config),
+  verdict: health === 'unknown' ? 'unobservable' : health,
+  nowMs: epochMs(snapshot.atMs),
+});
 
 const no = (reason: string, next: string | null): CouldMove => ({ answer: 'no', reason, next });
 const unknown = (reason: string): CouldMove => ({ answer: 'unknown', reason, next: null });
@@ -58,7 +36,7 @@ export const checkCouldMove = (
   health: DisplayHealth,
   nodes: readonly NodeView[],
 ): CouldMove => {
-  const { validator, config, pause, readErrors } = snapshot;
+  const { validator, config, readErrors } = snapshot;
   const doctor = `baton doctor ${validator}`;
   if (readErrors.malformed !== null)
     return no(`It cannot be read: ${readErrors.malformed}.`, doctor);
@@ -66,41 +44,11 @@ export const checkCouldMove = (
   if (snapshot.restored) {
     return no('The table is a restored copy.', 'baton adopt-table validators.yaml');
   }
-  if (pause)
-    return no(`It is paused by ${getPrincipalName(pause.by)}.`, `baton resume ${validator}`);
-
-  const assessment = simulateAssess(snapshot, config, {
-    kind: 'failover',
-    // For a holder that signs in an unsettled term, Assess would not look at the standbys.
-    health: health === 'healthy' && snapshot.lease?.phase === 'RELEASED' ? 'failing' : health,
-    cause: hypotheticalCause,
-  });
-  if (assessment.decision === 'proceed') {
-    if (!isPlacementKnown(snapshot)) return unknown('Its machines may be drained or full.');
-    const { candidate } = assessment.plan;
-    return nodes.some(({ id, guard }) => id === candidate && guard === 'alive')
-      ? { answer: 'yes', reason: `to ${getNodeName(snapshot, candidate)}`, next: null }
-      : unknown(`The age of the report of ${getNodeName(snapshot, candidate)} is not known.`);
-  }
-  if (assessment.code === 'ClaimRunning')
-    return no('A failover is already running.', assessment.next);
-  if (assessment.code === 'NoCandidate') {
-    const ownKey = snapshot.lease && findOwnKeyRefusal({ ...snapshot, config }, snapshot.lease);
-    return no(assessment.sentence, ownKey ? ownKey.next : 'baton recover --help');
-  }
-  if (assessment.code !== 'CandidateNotReady')
-    return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
-  const standbys = nodes.filter(({ holder }) => !holder);
-  const isUnavailable = ({ id }: NodeView): boolean =>
-    findUnavailability({ ...snapshot, config }, snapshot.lease, id, { isDown: false }) !== null;
-  if (standbys.every(isUnavailable)) {
-    return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
-  }
-  const quarantinedStandby = standbys.find(({ quarantined, drain }) => quarantined && !drain);
-  return quarantinedStandby
-    ? no(
-        `No standby: ${quarantinedStandby.name} has not been brought back since the last failover.`,
-        `baton readmit ${validator} ${quarantinedStandby.name}`,
-      )
-    : no(replaceIdsWithNames(snapshot, assessment.sentence), doctor);
+  const state = toPredictionState(snapshot, config, health);
+  const { answer, to, message, next } = predictFailover(state, uncheckedFences);
+  if (answer === 'no') return no(replaceIdsWithNames(snapshot, message), next);
+  if (answer === 'unknown' || to === null) return unknown(message);
+  return nodes.some(({ id, guard }) => id === to && guard === 'alive')
+    ? { answer, reason: `to ${getNodeName(snapshot, to)}`, next }
+    : unknown(`The age of the report of ${getNodeName(snapshot, to)} is not known.`);
 };

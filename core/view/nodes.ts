@@ -1,18 +1,14 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { hasSameHeartbeat } from '../failover/fencing/fence-progress.ts';
 import type { DrainState } from '../failover/placement/placement.ts';
-import {
-  estimateHead,
-  getReadiness,
-  moveKinds,
-  type ValidatorState,
-} from '../failover/readiness/standby.ts';
+import { estimateHead, getReadiness, moveKinds } from '../failover/readiness/standby.ts';
 import { formatBuild } from '../guard/builds.ts';
 import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import { formatDuration } from '../format.ts';
+import type { ValidatorState } from '../failover/readiness/validator-state.ts';
 
 /** What each guard reports about its node, with the age of that report. */
 
@@ -82,14 +78,16 @@ export const toValidatorState = (
   snapshot: ValidatorSnapshot,
   config: ValidatorConfig,
 ): ValidatorState => {
-  const { lease, reports, quarantined, drains, loads, outage } = snapshot;
+  const { lease, reports, outage } = snapshot;
   const silent = config.nodes
     .map(({ id }) => id)
     .filter((id) => evaluateReport(snapshot, reports[id]).guard === 'silent');
   const facts = { config, lease, reports, silent };
   // An idle standby reports rarely, so it is compared with an older height. Watch wakes it in an outage.
   const head = outage?.state === 'failing' ? estimateHead(facts, outage) : snapshot.head;
-  return { ...facts, head, quarantined, drains, loads, obstacle: null };
+  // The views report a failed read or a restored table before they look at this state.
+  const table = { unknown: {}, here: null };
+  return { ...snapshot, ...facts, ...table, paused: snapshot.pause ?? null, head, obstacle: null };
 };
 
 export const buildNodeViews = (snapshot: ValidatorSnapshot): NodeView[] => {

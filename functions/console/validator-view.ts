@@ -2,13 +2,15 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { addNodesCommand } from '../../core/config/monitored.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { getHeight } from '../../core/safety/watermark.ts';
-import { hypotheticalCause, simulateAssess } from '../../core/view/could-move.ts';
 import { buildMonitoredStatus, type MonitoredSnapshot } from '../../core/view/monitored-status.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
 import { replaceIdsWithNames } from '../../core/format.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import type { Fact, SimulatedRequest, ValidatorView } from '../../core/view/failover.ts';
+import { simulateAssess, hypotheticalCause } from '../../core/failover/assess/predict.ts';
+import { toPredictionState } from '../../core/view/could-move.ts';
+import { getChainFacts } from '../../chains/registry.ts';
 
 /** Builds the data for one validator's page. */
 
@@ -104,8 +106,9 @@ const previewAssessments = (
       cause: hypotheticalCause,
     },
   ] as const;
-  return cases.map(({ when, ...scenario }) => {
-    const assessment = simulateAssess(snapshot, config, scenario);
+  return cases.map(({ when, health, ...request }) => {
+    const state = { ...toPredictionState(snapshot, config, health), ...getChainFacts(config) };
+    const assessment = simulateAssess(state, request);
     if (assessment.decision === 'refused') {
       return {
         when,

@@ -1,11 +1,9 @@
 import type { z } from 'zod';
-import { getChain, getDutyNumbering } from '../../chains/registry.ts';
 import { assessRequest, type Assessment } from '../../core/failover/assess/assess.ts';
 import { assessListedMove } from '../../core/failover/assess/assess-listed.ts';
 import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { hashPlanBasis, createAttempt, type Attempt } from '../../core/failover/attempts.ts';
-import { getActivePause } from '../../core/failover/limits/pause.ts';
+import { hashPlanBasis, createAttempt } from '../../core/failover/attempts.ts';
 import type { PlacementFacts } from '../../core/failover/placement/placement.ts';
 import { isStillPlanned } from '../../core/failover/requests/planned-move.ts';
 import { estimateHead, getReadiness, moveKinds } from '../../core/failover/readiness/standby.ts';
@@ -14,7 +12,6 @@ import { findUnsettledMove } from '../../core/failover/assess/unsettled.ts';
 import { reportsUnitDead } from '../../core/compat/legacy-text.ts';
 import type { BatchId, NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { endWithPeriod } from '../../core/format.ts';
@@ -22,20 +19,16 @@ import { isAwaitingDuty } from '../../core/watch/recovery.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';
 import { readBatchState } from '../queries/batch.ts';
-import { readFreeze } from '../queries/breaker.ts';
 import { findLostMachine } from '../queries/incident.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
 import { listSigningNeighbours } from '../queries/neighbours.ts';
-import { createLoadReader, listStandbyIds, readExcludedFor } from '../queries/placement.ts';
-import { findQuarantined } from '../queries/quarantine.ts';
+import { readExcludedFor } from '../queries/placement.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
-import { wakeAndWaitForReports, readReports, type Reports } from '../queries/reports.ts';
-import { inspectTableIdentity } from '../queries/table-identity.ts';
+import { wakeAndWaitForReports, type Reports } from '../queries/reports.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { assess as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
-import * as make from '../middleware/make.ts';
 import { releaseLimitSlot, checkHourlyLimit } from '../watch/hourly-limit.ts';
 import {
   probeAll,
@@ -47,6 +40,9 @@ import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { findIncidentList } from './incident-list.ts';
 import { createStepHandler } from './throwaway.ts';
+import { requireValidatorState } from '../queries/validator-state.ts';
+import { getChainFacts } from '../../chains/registry.ts';
+import * as make from '../middleware/make.ts';
 
 /** The window of a planned move, or null for a move that starts immediately. */
 const readWindow = async (
@@ -128,22 +124,6 @@ const waitForCandidates = (
   return wakeAndWaitForReports(deps, { config, nodes, watched: eligible, isEnough }, signal);
 };
 
-/**
- * An unfinished term depends on what operators have denied, so a failed read throws. Otherwise the
- * attempts only add unsettled moves to the limits, which is no reason to hold up a failover.
- */
-const readAttempts = async (
-  { records }: Pick<Deps, 'records'>,
-  lease: Lease | undefined,
-  signal: AbortSignal,
-): Promise<readonly Attempt[]> => {
-  if (!lease) return [];
-  return records.journal.readAttempts(lease.validator, signal).catch((error: Error) => {
-    if (lease.phase !== 'HELD' && error.name !== 'LeaseInvalid') throw error;
-    return logAndReturn('Reading the earlier attempts', [])(error);
-  });
-};
-
 type AssessDeps =
   | 'clock'
   | 'randomHex'
@@ -177,7 +157,6 @@ const observe = async (
       .catch(logAndReturn('Reading the watch record', undefined)),
     readExcludedFor(deps, input.kind, signal),
   ]);
-  const nodes = config.nodes.map(({ id }) => id);
   // A failover requested by an operator does not wait for a new block to show that the validator is
   // unhealthy. In RELEASED it does, because the verdict decides between settling and moving.
   const needsVerdict = input.cause.kind !== 'operator' || lease?.phase === 'RELEASED';
@@ -203,44 +182,15 @@ const observe = async (
       signal,
     ),
   ]);
-  const isClaimedByOther =
-    lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
   const isAutomaticMove =
     input.cause.kind !== 'operator' && lease !== undefined && !isMidMove(lease);
-  const relinquishes = acceptsEvidence(config.policy, 'relinquished');
-  const [
-    reports,
-    quarantined,
-    pause,
-    frozen,
-    history,
-    attempts,
-    window,
-    claimRunning,
-    tableIdentity,
-    outage,
-    loads,
-  ] = await Promise.all([
-    // Read the reports again: the verdict may have taken a while, and its head must not be
-    // compared with older heights.
-    readReports(deps, config.id, nodes, signal),
-    findQuarantined(deps, config.id, nodes, signal),
-    deps.records.readPause(config.id, signal),
-    readFreeze(deps, signal),
-    deps.records.readHistory(config.id, signal),
-    readAttempts(deps, lease, signal),
+  const known = { lease, drains, ...(!isAutomaticMove && { outage: undefined }) };
+  const [state, window] = await Promise.all([
+    // After the verdict, which may take a while: its head must not be compared with older heights.
+    requireValidatorState(deps, { config, known, execution: input.execution }, signal),
     readWindow(input, deps, signal),
-    isClaimedByOther && deps.workflow.isRunning(lease.claim, signal),
-    lease && config.custody === 'release'
-      ? inspectTableIdentity(deps, { config, lease, relinquishes }, signal)
-      : null,
-    isAutomaticMove
-      ? deps.records.journal
-          .readOutage(config.id, homeVantage, signal)
-          .catch(logAndReturn('Reading the outage', undefined))
-      : undefined,
-    createLoadReader(deps, signal)(config, listStandbyIds(config, lease)),
   ]);
+  const { reports, outage } = state;
   const awaited =
     input.lowerFloor === true ? await deps.chains.findAwaitedDuty(config, signal) : null;
   const earlierVotes =
@@ -254,18 +204,13 @@ const observe = async (
   );
 
   return {
-    config,
+    ...state,
     configHash: hash,
     neighbours: neighbours ?? [],
-    lease,
-    reports,
     silent: guardStatus.silent,
-    quarantined,
-    drains,
-    loads,
     verdict: verdict.state,
     head: verdict.head,
-    duty: getDutyNumbering(config),
+    ...getChainFacts(config),
     waitsFor,
     obstacle: isAutomaticMove ? findObstacle(verdict, outage) : null,
     awaitsDuty: isAwaitingDuty(outage, {
@@ -273,10 +218,6 @@ const observe = async (
       lastMissed: verdict.lastMissed,
       nowMs: deps.clock.epochMs(),
     }),
-    paused: getActivePause(pause, deps.clock.epochMs()) ?? null,
-    frozen,
-    history,
-    attempts,
     nowMs: deps.clock.epochMs(),
     request: {
       execution: input.execution,
@@ -290,10 +231,7 @@ const observe = async (
     earlierVotes,
     dryRun: deps.settings.dryRun,
     approvalAlways: deps.settings.approvalRequired,
-    standbyNeedsOperator: getChain(config).standbyNeedsOperator?.(config.chain) ?? false,
     window,
-    claimRunning,
-    here: tableIdentity,
   };
 };
 

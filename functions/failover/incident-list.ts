@@ -5,15 +5,13 @@ import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
 import { watchPrincipal } from '../../core/failover/attempts.ts';
 import { createBatch, type Batch } from '../../core/failover/requests/batch.ts';
 import type { Incident, Member } from '../../core/failover/incident.ts';
-import { getActivePause } from '../../core/failover/limits/pause.ts';
 import { planMoves, type MoveSubject } from '../../core/failover/placement/plan-moves.ts';
 import type { DisplayRecord } from '../../core/safety/approval.ts';
 import { batchId, type BatchId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readMachineRequest } from '../queries/incident.ts';
-import { findQuarantined } from '../queries/quarantine.ts';
-import { readReports } from '../queries/reports.ts';
 import { readNodesConfig } from '../queries/validator.ts';
+import { requireValidatorState } from '../queries/validator-state.ts';
 
 /** Finds or plans the list of a lost machine's failovers, for Assess. */
 
@@ -32,26 +30,18 @@ const readSubject = async (
   signal: AbortSignal,
 ): Promise<ListedSubject | undefined> => {
   const { validator } = member;
-  const [stored, lease, pause] = await Promise.all([
+  const [stored, lease] = await Promise.all([
     deps.records.readConfig(validator, signal),
     deps.lease.read(validator, signal),
-    deps.records.readPause(validator, signal),
   ]);
   if (!stored || stored.config.policy.mode === 'watch' || lease?.term !== member.term)
     return undefined;
   const { config, hash: configHash } = stored;
-  const nodes = config.nodes.map(({ id }) => id);
-  const [reports, quarantined] = await Promise.all([
-    readReports(deps, validator, nodes, signal),
-    findQuarantined(deps, validator, nodes, signal),
-  ]);
+  const only = ['paused', 'reports', 'quarantined'] as const;
   return {
-    config,
+    ...(await requireValidatorState(deps, { config, only }, signal)),
     configHash,
     lease,
-    reports,
-    quarantined,
-    paused: getActivePause(pause, state.nowMs),
     // A machine that did not respond to this assessment takes no other validator either.
     silent: state.silent,
     // A quiet standby's height is old. Each failover compares its own with the chain.

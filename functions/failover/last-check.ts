@@ -20,7 +20,6 @@ import { durationMs } from '../../core/safety/time.ts';
 import { isHolderDown } from '../../core/watch/halted-chain.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { findQuarantined } from '../queries/quarantine.ts';
 import {
   getPatientWakeTimeoutMs,
   readReports,
@@ -32,6 +31,8 @@ import { releaseLimitSlot } from '../watch/hourly-limit.ts';
 import { probeUntilVerdict } from '../watch/probe-vantages.ts';
 import { findHaltCause } from '../watch/standstill.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
+import { uncheckedFences } from '../../core/failover/fencing/proof-outlook.ts';
+import { requireValidatorState } from '../queries/validator-state.ts';
 
 /** Gathers the facts for core/failover/assess/last-check.ts, just before TakeTerm's write. */
 
@@ -94,15 +95,14 @@ const requireReadyCandidate = async (
   }: Move & { readonly silent: readonly string[]; readonly obstacle?: Obstacle | null },
   signal: AbortSignal,
 ): Promise<{ readonly head: number | null; readonly reports: Reports }> => {
-  const { holder, candidate } = plan;
-  const [head, reports, quarantined] = await Promise.all([
+  const { candidate } = plan;
+  const [head, state] = await Promise.all([
     deps.chains.getHead(config, signal),
-    readReports(deps, config.id, [holder, candidate], signal),
-    findQuarantined(deps, config.id, [candidate], signal),
+    requireValidatorState(deps, { config, only: ['reports', 'quarantined'] }, signal),
   ]);
   const fix = `baton doctor ${config.id}`;
   const reason = explainNotReady(
-    { config, lease, reports, silent, quarantined, head, obstacle },
+    { ...state, lease, silent, head, obstacle },
     candidate,
     plan.kind === 'switchover' ? moveKinds.planned : moveKinds.none,
   );
@@ -110,7 +110,7 @@ const requireReadyCandidate = async (
     const message = `${nodeName(config, candidate)} is not ready: ${reason}`;
     throw new BatonError('CandidateNotReady', message, { fix });
   }
-  return { head, reports };
+  return { head, reports: state.reports };
 };
 
 const refuseWithoutHead = ({ id }: ValidatorConfig): BatonError =>
@@ -142,10 +142,14 @@ const checkPlannedMove = async (
   const refusal = checkProofPossible({
     config,
     lease,
-    report: reports[plan.holder],
-    isSilent: silent.includes(plan.holder),
-    stopObstacle: isStopObstacle(client?.setting) ? 'its guard cannot verify a stop' : null,
-    fenceTests: fenceTest?.results ?? [],
+    reports,
+    silent,
+    to: plan.candidate,
+    fences: {
+      ...uncheckedFences,
+      hasStopObstacle: isStopObstacle(client?.setting),
+      tests: fenceTest?.results ?? [],
+    },
   });
   if (refusal) throw refusal;
   const candidate = reports[plan.candidate];

@@ -22,14 +22,12 @@ import {
   type BatchMove,
 } from '../../core/failover/requests/batch.ts';
 import { isStartedInTerm } from '../../core/failover/execution-names.ts';
-import { getActivePause } from '../../core/failover/limits/pause.ts';
 import { estimateReportAge, getGuardLiveness } from '../../core/guard/report-age.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import { findQuarantined } from './quarantine.ts';
 import { readVerdict } from './reading.ts';
-import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
 import { readNodesConfig, type NodesConfig } from './validator.ts';
+import { requireValidatorState } from './validator-state.ts';
 
 /** Reads the inputs of core/drain/. */
 
@@ -71,15 +69,14 @@ export const readFleetConfigs = async (
 };
 
 const readDetails = async (
-  { records, clock }: Pick<Sources, 'records' | 'clock'>,
+  sources: Pick<Sources, 'records' | 'lease' | 'clock'>,
   { config }: Tenant,
   signal: AbortSignal,
 ): Promise<Pick<Tenant, 'paused' | 'reports' | 'silent' | 'quarantined'>> => {
   const nodes = config.nodes.map(({ id }) => id);
-  const [pause, reports, quarantined, notes] = await Promise.all([
-    records.readPause(config.id, signal),
-    readReports({ records }, config.id, nodes, signal),
-    findQuarantined({ records }, config.id, nodes, signal),
+  const { records, clock } = sources;
+  const [{ paused, reports, quarantined }, notes] = await Promise.all([
+    requireValidatorState(sources, { config, only: ['paused', 'reports', 'quarantined'] }, signal),
     records.journal
       .readSurvey([config.id], signal)
       .catch(logAndReturn("Reading the survey's notes", undefined)),
@@ -90,7 +87,7 @@ const readDetails = async (
     const age = reports[node] && note && estimateReportAge(reports[node], [note], nowMs);
     return age !== undefined && getGuardLiveness(age, false) === 'silent';
   });
-  return { paused: getActivePause(pause, nowMs), reports, silent, quarantined };
+  return { paused, reports, silent, quarantined };
 };
 
 const readFailoverTarget = async (

@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExcludedNodes } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
 import { countPlacesInUse, type Tenant } from '../../core/failover/placement/capacity.ts';
-import type { MachineLoad, PlacementFacts } from '../../core/failover/placement/placement.ts';
+import type { MachineLoad } from '../../core/failover/placement/placement.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { listMachines } from '../../core/failover/placement/machines.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
@@ -112,18 +112,3 @@ export const createLoadReader = (sources: LoadSources, signal: AbortSignal): Loa
 /** The holder may always keep the key, so its machine is not read. */
 export const listStandbyIds = (config: ValidatorConfig, lease: Lease | undefined): NodeId[] =>
   lease ? config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder) : [];
-
-/** @throws BatonError LeaseUnreachable, or LeaseInvalid if the record of drains is malformed. */
-export const readPlacement = async (
-  sources: LoadSources,
-  config: ValidatorConfig,
-  lease: Lease | undefined,
-  signal: AbortSignal,
-  readLoads = createLoadReader(sources, signal),
-): Promise<PlacementFacts> => {
-  const [drains, loads] = await Promise.all([
-    sources.records.drains.readExcluded(signal),
-    readLoads(config, listStandbyIds(config, lease)),
-  ]);
-  return { drains, loads };
-};

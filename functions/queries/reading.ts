@@ -10,10 +10,9 @@ import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
-import { findQuarantined } from './quarantine.ts';
 import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
-import { isClaimActive } from './validator.ts';
+import { readValidatorState } from './validator-state.ts';
 
 /**
  * The stored items of one validator. A failed read is recorded here and does not stop the other
@@ -53,18 +52,22 @@ export interface ReadErrors {
   error?: BatonError;
 }
 
+const recordError = (errors: ReadErrors, error: unknown): void => {
+  if (error instanceof BatonError && error.code !== 'WorkflowFailed') errors.error ??= error;
+  if (error instanceof BatonError && error.code === 'LeaseInvalid') {
+    errors.malformed ??= error.message;
+  } else {
+    errors.unreachable = true;
+  }
+};
+
 /** Returns the result of the read, or records the error and returns undefined. */
 export const tryRead = async <T>(errors: ReadErrors, read: Promise<T>): Promise<T | undefined> => {
   try {
     return await read;
   } catch (error) {
-    if (error instanceof BatonError && error.code !== 'WorkflowFailed') errors.error ??= error;
-    if (error instanceof BatonError && error.code === 'LeaseInvalid') {
-      errors.malformed ??= error.message;
-    } else {
-      errors.unreachable = true;
-      logFailure('Reading the state of a validator', error);
-    }
+    recordError(errors, error);
+    logFailure('Reading the state of a validator', error);
     return undefined;
   }
 };
@@ -138,21 +141,20 @@ export const readValidator = async (
   if (!errors.unreachable && (!stored || (needsLease && !lease))) {
     errors.malformed ??= stored ? 'it has no lease' : 'it has no configuration';
   }
-  const nodes = getNodeIds({ config: stored?.config });
   const atMs = deps.clock.epochMs();
-  const [open, reports, driven, quarantined] = await Promise.all([
+  const only = ['reports', 'quarantined', 'claimRunning'] as const;
+  const [open, state] = await Promise.all([
     openRequest,
-    tryRead(errors, readReports(deps, validator, nodes, signal)),
-    lease && tryRead(errors, isClaimActive(deps, lease, signal)),
-    tryRead(errors, findQuarantined(deps, validator, nodes, signal)),
+    stored && readValidatorState(deps, { config: stored.config, only, known: { lease } }, signal),
   ]);
+  for (const error of Object.values(state?.unknown ?? {})) recordError(errors, error);
   return {
     validator,
     paused: getActivePause(pause, deps.clock.epochMs()) !== undefined,
     pause,
     config: stored?.config,
     lease,
-    claimRunning: driven !== false,
+    claimRunning: (lease?.phase ?? 'HELD') === 'HELD' || (state?.claimRunning ?? true),
     open,
     history: history ?? [],
     verdict: deriveVerdict(watch?.state, dutyHealth, atMs),
@@ -160,8 +162,9 @@ export const readValidator = async (
     paged: watch?.paged ?? false,
     atMs,
     before: options.before,
-    polls: reports ? [reports] : [],
-    quarantined: quarantined ?? [],
+    polls: state?.unknown.reports ? [] : [state?.reports ?? {}],
+    // `readErrors` reports a failed read, which must not show as a quarantine too.
+    quarantined: state && !state.unknown.quarantined ? state.quarantined : [],
     loads: null,
     readErrors: errors,
   };

@@ -15,9 +15,8 @@ import {
   type ExecutionStatus,
 } from '../../core/reconcile/executions.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { readPlacement } from '../queries/placement.ts';
-import { findQuarantined } from '../queries/quarantine.ts';
-import { readReports, type Reports } from '../queries/reports.ts';
+import type { Reports } from '../queries/reports.ts';
+import { readValidatorState } from '../queries/validator-state.ts';
 
 /** Reads the stored state of a validator that is down, or has a move in progress. */
 
@@ -62,37 +61,27 @@ export const readStored = async (
   { config, previousReports }: { config: ValidatorConfig; previousReports: Reports },
   signal: AbortSignal,
 ): Promise<Stored> => {
-  const { records } = deps;
-  const validator = config.id;
   const nodes = config.nodes.map(({ id }) => id);
-  const [lease, paused, attempts, history, reports, quarantined] = await Promise.all([
-    deps.lease.read(validator, signal),
-    readIsPaused(deps, config, signal),
-    records.journal
-      .readAttempts(validator, signal)
-      .catch(logAndReturn(`Reading the attempts of ${validator}`, [])),
-    records
-      .readHistory(validator, signal)
-      .catch(logAndReturn(`Reading the history of ${validator}`, [])),
-    readReports(deps, validator, nodes, signal).catch(
-      logAndReturn(`Reading the reports of ${validator}`, {}),
-    ),
-    findQuarantined(deps, validator, nodes, signal).catch(
-      logAndReturn(`Reading the quarantines of ${validator}`, nodes),
-    ),
-  ]);
+  const only = ['lease', 'paused', 'attempts', 'history', 'reports', 'quarantined'] as const;
+  const state = await readValidatorState(deps, { config, only }, signal);
+  const { lease, attempts, history, reports, quarantined, unknown } = state;
+  const error = unknown.lease ?? unknown.paused;
+  if (error) throw error;
   const unchanged = findSilentNodes(nodes, [previousReports, reports]);
   const silent = nodes.filter((node) => !previousReports[node] || unchanged.includes(node));
   // Only a retry depends on the machines, and a first failover must not wait for these reads.
   const last = attempts.find((attempt) => !hasYielded(attempt));
   const awaitsCandidate =
     (lease && isMidMove(lease)) || (last && getEndReason(last) === 'CandidateNotReady');
-  const placement = awaitsCandidate
-    ? await readPlacement(deps, config, lease, signal).catch(
-        logAndReturn(`Reading the machines of ${validator}`, unknownPlacement),
+  const { drains, loads } = awaitsCandidate
+    ? await readValidatorState(
+        deps,
+        { config, only: ['drains', 'loads'], known: { lease } },
+        signal,
       )
     : unknownPlacement;
-  return { lease, paused, attempts, history, reports, silent, quarantined, ...placement };
+  const paused = state.paused !== null;
+  return { lease, paused, attempts, history, reports, silent, quarantined, drains, loads };
 };
 
 /** Each status with the time of its lookup. */

@@ -13,7 +13,7 @@ import type { ExecutionName, NodeId, ValidatorId } from '../../../core/safety/id
 import type { Lease } from '../../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { formatWhoMaySign } from '../../../core/view/signing-status.ts';
-import { listStandbyIds, readPlacement } from '../../../functions/queries/placement.ts';
+import { listStandbyIds } from '../../../functions/queries/placement.ts';
 import { readReports } from '../../../functions/queries/reports.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
@@ -24,6 +24,7 @@ import { computeTimings, type Timings } from '../../operations/timings.ts';
 import { runChecks } from '../../operations/checks/examine.ts';
 import { followExecution, requireNodeId } from '../../operations/move/failover.ts';
 import type { drillJson } from './json.ts';
+import { requireValidatorState } from '../../../functions/queries/validator-state.ts';
 
 /**
  * `baton drill --real`: a switchover of a real validator, there and back. Each leg is an ordinary
@@ -125,7 +126,11 @@ const requireMachinesAvailable = async (
   config: ValidatorConfig,
   { lease, to }: { readonly lease: Lease; readonly to: NodeId | undefined },
 ): Promise<void> => {
-  const facts = await readPlacement(context, config, lease, context.clock.timeout(readMs));
+  const facts = await requireValidatorState(
+    context,
+    { config, only: ['drains', 'loads'], known: { lease } },
+    context.clock.timeout(readMs),
+  );
   if (facts.drains?.[lease.holder]) {
     throw refused(
       `${nodeLabel(config, lease.holder)} is drained, so ${config.id} could not come back`,

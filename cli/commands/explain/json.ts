@@ -5,6 +5,8 @@ import { precondition } from '../../../core/failover/assess/check-result.ts';
 import { executionName, nodeId } from '../../../core/safety/ids.ts';
 import { allVerdictStates } from '../../../core/watch/verdict.ts';
 import { text, ms, count, validator, lease } from '../../io/json-fields.ts';
+import { outlooks } from '../../../core/failover/fencing/proof-outlook.ts';
+import { evidenceKinds } from '../../../core/safety/evidence.ts';
 
 export const explainExecutionJson = z.object({
   execution: executionName,
@@ -73,6 +75,19 @@ export const explainPolicyJson = z.object({
     z.object({ name: text, id: nodeId, holder: z.boolean(), notReady: text.nullable() }),
   ),
   outcomes: z.array(outcome),
+  /** Whether a failover that an operator requested now would succeed. */
+  failover: z
+    .object({
+      answer: z.enum(['yes', 'no', 'unknown']),
+      to: nodeId.nullable(),
+      proofs: z.array(
+        z.object({ kind: z.enum(evidenceKinds), outlook: z.enum(outlooks), sentence: text }),
+      ),
+      code: text.nullable(),
+      message: text,
+      next: text.nullable(),
+    })
+    .optional(),
 });
 
 export const explainJson = z.union([explainExecutionJson, explainPolicyJson, explainGatesJson]);

@@ -1,19 +1,23 @@
 import { getChain } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { assessRequest, type Assessment } from '../../../core/failover/assess/assess.ts';
-import { failoverName } from '../../../core/failover/execution-names.ts';
+import type { Assessment } from '../../../core/failover/assess/assess.ts';
 import type { Precondition } from '../../../core/failover/assess/check-result.ts';
 import { listCountedFailovers } from '../../../core/failover/assess/preconditions.ts';
 import { getReadiness, moveKinds } from '../../../core/failover/readiness/standby.ts';
-import type { Term } from '../../../core/safety/ids.ts';
-import type { VerdictState } from '../../../core/watch/verdict.ts';
 import { nodeLabel, type Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { explain } from './explain.ts';
 import { formatPrecondition, verdictLabels } from './preconditions.ts';
 import type { explainJson } from './json.ts';
-import { type AssessState, loadAssessState } from '../../operations/validator-state.ts';
+import { observeNamedValidator } from '../../operations/validator-state.ts';
+import {
+  predictFailover,
+  simulateAssess,
+  hypotheticalCause,
+  type PredictionState,
+} from '../../../core/failover/assess/predict.ts';
+import { uncheckedFences } from '../../../core/failover/fencing/proof-outlook.ts';
 
 export const scenarios = [
   {
@@ -24,28 +28,26 @@ export const scenarios = [
   {
     when: 'a person asks for a failover',
     kind: 'failover',
-    cause: { kind: 'operator', by: 'you', reason: '' },
+    cause: hypotheticalCause,
   },
   {
     when: 'a person asks for a switchover',
     kind: 'switchover',
-    cause: { kind: 'operator', by: 'you', reason: '' },
+    cause: hypotheticalCause,
   },
 ] as const;
 
-/** Runs the same decision function as the Assess state. */
-export const assessScenario = (
-  state: AssessState,
+/** A switchover is requested while the validator is healthy. */
+const assessScenario = (
+  state: PredictionState,
   { kind, cause }: (typeof scenarios)[number],
-): Assessment => {
-  const term = state.lease?.term ?? (1 as Term);
-  const execution = failoverName({ validator: state.config.id, term, episode: 'supposed' });
-  // A switchover is requested while the validator is healthy.
-  const verdict: VerdictState = kind === 'switchover' ? 'healthy' : 'failing';
-  return assessRequest({ ...state, verdict, request: { execution, kind, cause } });
-};
+): Assessment =>
+  simulateAssess(
+    { ...state, verdict: kind === 'switchover' ? 'healthy' : 'failing' },
+    { kind, cause },
+  );
 
-const describeOutcome = (state: AssessState, scenario: (typeof scenarios)[number]) => {
+const describeOutcome = (state: PredictionState, scenario: (typeof scenarios)[number]) => {
   const { when } = scenario;
   const assessment = assessScenario(state, scenario);
   return assessment.decision === 'proceed'
@@ -100,7 +102,7 @@ const formatRisk = ({
     : '  the client signs, and the guard stops it: an expired lease (lapsed) never proves that it has stopped',
 ];
 
-const describeNodes = (state: AssessState) =>
+const describeNodes = (state: PredictionState) =>
   state.config.nodes.map(({ id, name }) => ({
     name,
     id,
@@ -116,11 +118,12 @@ export const explainPolicy = async (
   context: Context,
   name: string,
 ): Promise<CommandResult<typeof explainJson>> => {
-  const { state, verdict } = await loadAssessState(context, name);
-  const { config, lease, paused, history, nowMs } = state;
+  const state = await observeNamedValidator(context, name);
+  const { config, lease, verdict, paused, history, nowMs } = state;
   const risk = describeRisk(config);
   const nodes = describeNodes(state);
   const outcomes = scenarios.map((scenario) => describeOutcome(state, scenario));
+  const failover = predictFailover(state, uncheckedFences);
   const recent = listCountedFailovers(history, nowMs).length;
   return {
     lines: [
@@ -141,6 +144,8 @@ export const explainPolicy = async (
           ...(next === null ? [] : [`  next: ${next}`]),
         ];
       }),
+      // The outcomes already show a refusal.
+      ...(failover.to === null ? [] : [failover.message]),
       'This does not check the chain, or the stack’s DryRun and ApprovalRequired.',
     ],
     json: {
@@ -155,6 +160,7 @@ export const explainPolicy = async (
       failoversWithinADay: recent,
       nodes,
       outcomes,
+      failover,
     },
   };
 };
@@ -167,7 +173,8 @@ const explainPreconditions = async (
   context: Context,
   name: string,
 ): Promise<CommandResult<typeof explainJson>> => {
-  const { state, verdict } = await loadAssessState(context, name);
+  const state = await observeNamedValidator(context, name);
+  const { verdict } = state;
   const assessments = scenarios.map((scenario) => assessScenario(state, scenario));
   // Only a switchover is refused by a drain in progress, and then skips that node's other checks.
   // `required` explains why a precondition was waived.

@@ -4,9 +4,7 @@ import { explainNotReady, moveKinds } from '../../../core/failover/readiness/sta
 import { hasSigningKey } from '../../../core/guard/member.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { readPlacement } from '../../../functions/queries/placement.ts';
 import { checkPrepared } from '../../operations/checks/check-prepared.ts';
-import { loadAssessState } from '../../operations/validator-state.ts';
 import { failover, followExecution } from '../../operations/move/failover.ts';
 import type { Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
@@ -22,6 +20,10 @@ import { requireAgent } from '../../operations/nodes/agents.ts';
 import { pollUntil, runStep } from '../../operations/nodes/step.ts';
 import type { ClientTarget } from './client.ts';
 import { type RollActions, upgradeStopped } from './roll.ts';
+import { requireValidatorState } from '../../../functions/queries/validator-state.ts';
+import { observeNamedValidator } from '../../operations/validator-state.ts';
+import { predictFailover } from '../../../core/failover/assess/predict.ts';
+import { uncheckedFences } from '../../../core/failover/fencing/proof-outlook.ts';
 
 /** Implements the steps of roll.ts in AWS. */
 
@@ -34,8 +36,8 @@ export const findHealthProblem = async (
   context: Context,
   validator: string,
 ): Promise<string | null> => {
-  const { state, verdict } = await loadAssessState(context, validator);
-  const { config, lease, reports, paused, frozen } = state;
+  const state = await observeNamedValidator(context, validator);
+  const { config, lease, reports, paused, frozen, verdict } = state;
   if (paused) return 'it is paused';
   if (frozen) return 'all failovers are stopped';
   if (config.custody === 'release' && lease?.phase !== 'HELD') {
@@ -53,7 +55,11 @@ export const findHealthProblem = async (
     if (mustSign) signers += 1;
   }
   if (config.custody === 'gate' && signers < 2) return 'fewer than two members sign';
-  return verdict === 'healthy' ? null : `the vantages show it as ${verdict}`;
+  if (verdict !== 'healthy') return `the vantages show it as ${verdict}`;
+  if (config.custody === 'gate' || config.nodes.length < 2) return null;
+  // Every node is ready. A drained or full machine matters only once a standby is chosen.
+  const { code, message } = predictFailover(state, uncheckedFences);
+  return code === null || code === 'CandidateNotReady' ? null : `it cannot move (${message})`;
 };
 
 /** A prepared validator signs without its guards, so they only have to be alive. */
@@ -77,7 +83,11 @@ const chooseStandby = async (
   holder: NodeId,
 ): Promise<NodeConfig | undefined> => {
   const lease = await context.lease.read(config.id);
-  const facts = await readPlacement(context, config, lease, context.clock.timeout(readMs));
+  const facts = await requireValidatorState(
+    context,
+    { config, only: ['drains', 'loads'], known: { lease } },
+    context.clock.timeout(readMs),
+  );
   const compare = compareNodes(config, { leaving: [holder], reports: {} });
   const standbys = config.nodes
     .filter(({ id }) => id !== holder)

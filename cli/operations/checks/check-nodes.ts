@@ -10,11 +10,13 @@ import { checkCompanions } from './check-companions.ts';
 import { checkKeyFiles } from './check-key-files.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
-import { checkValidatorReading, type ValidatorReading } from './check-validator.ts';
+import { checkValidatorReading, type ValidatorReading, toWatchedState } from './check-validator.ts';
 import { observedValue, type Observed } from '../../../core/observed.ts';
 import type { Finding } from './finding.ts';
 import { readValidator, watchReports, type Subject } from './read-validator.ts';
 import { observe, readClients } from './read.ts';
+import { getMachineFacts } from '../validator-state.ts';
+import { checkFailover } from './check-failover.ts';
 
 /** Validators read concurrently. */
 const maxConcurrency = 20;
@@ -36,19 +38,31 @@ export const checkValidators = async (
   const isHomeRegion = (region: string): boolean =>
     context.stackReader.at({ region }) === undefined;
   const machines = await mapConcurrently(readings, maxConcurrency, async (reading) => {
-    const { config, reports, machines: facts, isPrepared = false } = reading;
-    const loaded = observedValue(config);
-    if (!loaded || !facts) return [];
+    const { state, reports, machines: facts, isPrepared = false } = reading;
+    if (!state || !facts) return [];
+    const { config, lease } = state;
     const [clients, companions] = await Promise.all([
-      readClients(context, loaded),
+      readClients(context, config),
       readCompanions(context, observedValue(reports)?.after ?? {}, context.clock.timeout(readMs)),
     ]);
+    const fences = lease && {
+      ...getMachineFacts(facts, clients, lease.holder),
+      stack: context.stackReader.stack,
+      tests: observedValue(reading.fenceTest)?.results ?? [],
+      requester: null,
+    };
+    // The checks `lease` and `guards` report what is missing otherwise.
+    const failover =
+      fences && !isPrepared && 'value' in reports
+        ? checkFailover(toWatchedState(state, reading, context.clock.epochMs()), fences)
+        : [];
     return [
-      ...checkOutage(loaded, isHomeRegion),
-      ...checkMachines(facts, loaded),
-      ...checkClients(loaded, clients),
-      ...checkCompanions(loaded, companions),
-      ...(await checkKeyFiles(context, { config: loaded, isPrepared })),
+      ...checkOutage(config, isHomeRegion),
+      ...checkMachines(facts, config),
+      ...checkClients(config, clients),
+      ...checkCompanions(config, companions),
+      ...(await checkKeyFiles(context, { config, isPrepared })),
+      ...failover,
     ];
   });
   const singleOperator =

@@ -1,15 +1,10 @@
 import type { ChainTable } from '../../../core/config/chain-rules.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import {
-  unknownPlacement,
-  type PlacementFacts,
-} from '../../../core/failover/placement/placement.ts';
-import {
   estimateHead,
   explainNotReady,
   getReadiness,
   moveKinds,
-  type ValidatorState,
 } from '../../../core/failover/readiness/standby.ts';
 import {
   listFailedFences,
@@ -26,7 +21,6 @@ import { endClaim, type Lease } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import type { EpochMs } from '../../../core/safety/time.ts';
 import { formatWhoMaySign } from '../../../core/view/signing-status.ts';
-import type { Outage } from '../../../core/watch/outage.ts';
 import {
   fail,
   diagnose,
@@ -35,6 +29,7 @@ import {
   diagnoseUnobserved,
   type Finding,
   type Diagnosis,
+  observeFact,
 } from './finding.ts';
 import { observedValue, type Observed } from '../../../core/observed.ts';
 import {
@@ -44,6 +39,11 @@ import {
   checkTiming,
   checkVantages,
 } from './check-config.ts';
+import type { StoredState } from '../../../functions/queries/validator-state.ts';
+import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';
+import type { PredictionState } from '../../../core/failover/assess/predict.ts';
+import { toPredictionState } from '../validator-state.ts';
+import type { VerdictState } from '../../../core/watch/verdict.ts';
 
 /** Checks whether a failover could succeed now. Pure: read-validator.ts does the I/O. */
 
@@ -72,20 +72,16 @@ export interface ValidatorReading {
   readonly caller: Observed<string>;
   readonly config: Observed<ValidatorConfig | undefined>;
   readonly lease: Observed<Lease | undefined>;
-  readonly claimRunning: Observed<boolean>;
-  /** The pause that is in effect. */
-  readonly pause: Observed<{ readonly by: string; readonly reason: string } | undefined>;
-  readonly history: Observed<readonly { readonly atMs: number }[]>;
+  /** Undefined without a configuration. */
+  readonly state: StoredState | undefined;
+  /** Watch's last verdict. */
+  readonly verdict: VerdictState;
   /** The result of the last fence test. */
   readonly fenceTest: Observed<FenceTestRecord | undefined>;
   /** Whether the vault holds a sealed key. Null without `--vault`. */
   readonly vault: Observed<boolean> | null;
-  /** Nodes that were fenced and have not been readmitted. */
-  readonly quarantined: Observed<readonly NodeId[]>;
-  readonly placement: Observed<PlacementFacts>;
   /** The chain's head from before the last reports, or null if this machine cannot read it. */
   readonly head: number | null;
-  readonly outage: Outage | undefined;
   /** The nodes' reports, read twice, some seconds apart. */
   readonly reports: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
 }
@@ -153,11 +149,9 @@ export const checkFleet = (reading: FleetReading, nowMs: EpochMs): Finding[] => 
   }));
 };
 
-const checkLease = (
-  { validator, lease, claimRunning }: ValidatorReading,
-  config: ValidatorConfig,
-): Diagnosis =>
+const checkLease = ({ validator, lease }: ValidatorReading, state: StoredState): Diagnosis =>
   checkObserved(lease, `baton status ${validator}`, (found) => {
+    const { config } = state;
     const signer = formatWhoMaySign({ config, lease: found });
     if (config.custody === 'gate') return ok(signer);
     if (!found) return fail(signer, 'baton apply validators.yaml');
@@ -176,25 +170,25 @@ const checkLease = (
         `baton failover ${validator}`,
       );
     }
-    return checkObserved(claimRunning, `baton explain ${found.claim}`, (running) =>
-      running
-        ? diagnose(
-            'warn',
-            `${termPhase}; ${found.claim} is running.`,
-            `baton explain ${found.claim}`,
-          )
-        : fail(
-            `${termPhase} and ${found.claim} has ended. Watch starts an execution that finishes the move, unless the validator is paused or the breaker is open.`,
-            `baton status ${validator}`,
-          ),
+    return checkObserved(
+      observeFact(state, 'claimRunning'),
+      `baton explain ${found.claim}`,
+      (running) =>
+        running
+          ? diagnose(
+              'warn',
+              `${termPhase}; ${found.claim} is running.`,
+              `baton explain ${found.claim}`,
+            )
+          : fail(
+              `${termPhase} and ${found.claim} has ended. Watch starts an execution that finishes the move, unless the validator is paused or the breaker is open.`,
+              `baton status ${validator}`,
+            ),
     );
   });
 
-const checkDrill = (
-  { validator, history }: ValidatorReading,
-  { nodes, custody }: ValidatorConfig,
-  nowMs: EpochMs,
-): Diagnosis => {
+const checkDrill = (state: StoredState, nowMs: EpochMs): Diagnosis => {
+  const { id: validator, nodes, custody } = state.config;
   if (custody === 'gate')
     return ok('An active-active validator needs no drill: its key never moves.');
   const next = `baton switchover ${validator} --reason drill`;
@@ -205,7 +199,7 @@ const checkDrill = (
       'Add a node to validators.yaml, then: baton apply validators.yaml',
     );
   }
-  return checkObserved(history, next, (failovers) => {
+  return checkObserved(observeFact(state, 'history'), next, (failovers) => {
     if (failovers.length === 0)
       return diagnose(
         'warn',
@@ -334,7 +328,7 @@ const checkReady = (
   state: ValidatorState,
   { id, name }: NodeConfig,
   report: NodeReport,
-  { isPrepared = false, placement }: ValidatorReading,
+  { isPrepared = false }: ValidatorReading,
 ): Diagnosis => {
   const { config } = state;
   const status = `baton status ${config.id}`;
@@ -362,7 +356,7 @@ const checkReady = (
     );
   }
   return checkObserved(
-    placement,
+    observeFact(state, state.unknown.drains ? 'drains' : 'loads'),
     status,
     () => checkRoom(state, id) ?? ok(`Synced, at height ${String(report.height)}.`),
   );
@@ -383,8 +377,10 @@ const checkNode = (
       ['ready', name, diagnose('unknown', 'Its guard has sent no recent report.', next)],
     ];
   }
-  const ready = checkObserved(reading.quarantined, `baton status ${reading.validator}`, () =>
-    checkReady(state, node, report, reading),
+  const ready = checkObserved(
+    observeFact(state, 'quarantined'),
+    `baton status ${reading.validator}`,
+    () => checkReady(state, node, report, reading),
   );
   return [
     ['guard', name, ok('Its guard is alive.')],
@@ -392,25 +388,32 @@ const checkNode = (
   ];
 };
 
-const checkGuards = (
-  config: ValidatorConfig,
+/** The state after doctor has watched the reports. */
+export const toWatchedState = (
+  stored: StoredState,
   reading: ValidatorReading,
-  { before, after }: { before: ReportSnapshot; after: ReportSnapshot },
-): NamedDiagnosis[] => {
-  const lease = observedValue(reading.lease);
-  const ids = config.nodes.map(({ id }) => id);
-  const silent = findSilentNodes(ids, [before, after]);
-  const fresh: FreshReports = Object.fromEntries(
-    ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]),
+  nowMs: EpochMs,
+): PredictionState => {
+  const { before = {}, after = {} } = observedValue(reading.reports) ?? {};
+  const silent = findSilentNodes(
+    stored.config.nodes.map(({ id }) => id),
+    [before, after],
   );
-  const facts = { config, lease, reports: after, silent };
-  const state = {
-    ...facts,
-    ...(observedValue(reading.placement) ?? unknownPlacement),
-    quarantined: observedValue(reading.quarantined) ?? [],
-    head: reading.head ?? estimateHead({ ...facts, reports: before }, reading.outage),
-    obstacle: null,
-  };
+  const head = reading.head ?? estimateHead({ ...stored, reports: before, silent }, stored.outage);
+  return toPredictionState(stored, {
+    reports: after,
+    silent,
+    head,
+    verdict: reading.verdict,
+    nowMs,
+  });
+};
+
+const checkGuards = (state: ValidatorState, reading: ValidatorReading): NamedDiagnosis[] => {
+  const { config, lease, reports, silent } = state;
+  const fresh: FreshReports = Object.fromEntries(
+    Object.entries(reports).filter(([id]) => !silent.includes(id)),
+  );
   const holders = config.nodes.filter(({ id }) => id === lease?.holder);
   return [
     ...config.nodes.flatMap((node) => checkNode(state, node, reading)),
@@ -423,8 +426,8 @@ const checkGuards = (
   ];
 };
 
-const checkPause = ({ validator, pause }: ValidatorReading): Diagnosis =>
-  checkObserved(pause, `baton status ${validator}`, (found) =>
+const checkPause = ({ validator }: ValidatorReading, state: StoredState): Diagnosis =>
+  checkObserved(observeFact(state, 'paused'), `baton status ${validator}`, (found) =>
     found
       ? diagnose(
           'warn',
@@ -441,23 +444,24 @@ interface DoctorContext {
 
 const runValidatorChecks = (
   reading: ValidatorReading,
-  config: ValidatorConfig,
+  state: StoredState,
   { nowMs, chains }: DoctorContext,
 ): NamedDiagnosis[] => {
   const { reports } = reading;
+  const { config } = state;
   return [
     ['configuration', null, checkConfig(config, chains)],
-    ['lease', null, checkLease(reading, config)],
-    ['pause', null, checkPause(reading)],
+    ['lease', null, checkLease(reading, state)],
+    ['pause', null, checkPause(reading, state)],
     ['principals', null, checkPrincipals(config)],
     ['vantages', null, checkVantages(config)],
     ['approvers', null, checkApprovers(config, reading.caller, reading.singleOperator)],
     ['timing', null, checkTiming(config)],
     ['key', null, checkSealedKey(reading, config)],
-    ['drill', null, checkDrill(reading, config, nowMs)],
+    ['drill', null, checkDrill(state, nowMs)],
     ['fences', null, checkFences(reading, config, nowMs)],
     ...('value' in reports
-      ? checkGuards(config, reading, reports.value)
+      ? checkGuards(toWatchedState(state, reading, nowMs), reading)
       : [
           [
             'guards',
@@ -475,11 +479,10 @@ export const checkValidatorReading = (
   reading: ValidatorReading,
   context: DoctorContext,
 ): Finding[] => {
-  const { validator } = reading;
-  const config = observedValue(reading.config);
+  const { validator, state } = reading;
   const missing = (): Diagnosis => fail('It is not configured.', 'baton apply validators.yaml');
-  const diagnoses = config
-    ? runValidatorChecks(reading, config, context)
+  const diagnoses = state
+    ? runValidatorChecks(reading, state, context)
     : [
         [
           'configuration',

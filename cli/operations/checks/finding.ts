@@ -2,6 +2,9 @@ import { pluralize } from '../../../core/format.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { Observed } from '../../../core/observed.ts';
+import type { StoredState } from '../../../functions/queries/validator-state.ts';
+import type { StoredFact } from '../../../core/failover/readiness/validator-state.ts';
+import { BatonError } from '../../../core/errors.ts';
 
 /** The findings of `baton doctor`. Each concerns one precondition of a failover. */
 
@@ -36,6 +39,19 @@ export const diagnose = (state: HealthState, sentence: string, next: string): Di
 export const fail = (sentence: string, next: string): Diagnosis => diagnose('fail', sentence, next);
 
 type Unobserved = Exclude<Observed<never>, { readonly value: never }>;
+
+export const toUnobserved = (error: unknown): Unobserved => {
+  if (!(error instanceof BatonError)) throw error;
+  return error.code === 'LeaseInvalid'
+    ? { broken: error.message }
+    : { unknown: `Could not be read: ${error.message}.` };
+};
+
+export const observeFact = <Fact extends StoredFact>(
+  state: StoredState,
+  fact: Fact,
+): Observed<StoredState[Fact]> =>
+  fact in state.unknown ? toUnobserved(state.unknown[fact]) : { value: state[fact] };
 
 export const diagnoseUnobserved = (observed: Unobserved, next: string): Diagnosis =>
   'broken' in observed ? fail(observed.broken, next) : diagnose('unknown', observed.unknown, next);

@@ -1,19 +1,17 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { getActivePause } from '../../../core/failover/limits/pause.ts';
-import { unknownPlacement } from '../../../core/failover/placement/placement.ts';
 import { findSilentNodes, type ReportSnapshot } from '../../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { homeVantage } from '../../../core/watch/shard.ts';
-import { readPlacement, type LoadReader } from '../../../functions/queries/placement.ts';
-import { findQuarantined } from '../../../functions/queries/quarantine.ts';
+import type { LoadReader } from '../../../functions/queries/placement.ts';
 import { readReports, idleReportTimeoutMs } from '../../../functions/queries/reports.ts';
-import { isClaimActive } from '../../../functions/queries/validator.ts';
 import type { Context } from '../context.ts';
 import type { ValidatorReading } from './check-validator.ts';
 import { observedValue, type Observed } from '../../../core/observed.ts';
 import { observe, readMachines } from './read.ts';
 import type { ValidatorFacts } from '../stack/stack-reader.ts';
+import { readValidatorState } from '../../../functions/queries/validator-state.ts';
+import { readVerdict } from '../../../functions/queries/reading.ts';
+import { observeFact } from './finding.ts';
 
 /** Reads the facts that check-validator.ts checks. */
 
@@ -40,53 +38,40 @@ export const readValidator = async (
 ): Promise<FirstReading> => {
   const { records, clock } = context;
   const signal = clock.timeout(readMs);
-  const [config, lease, pause, history, fenceTest, vault] = await Promise.all([
+  const [config, lease, fenceTest, vault, verdict] = await Promise.all([
     prepared
       ? { value: prepared }
       : observe(records.readConfig(validator, signal).then((found) => found?.config)),
     observe(context.lease.read(validator, signal)),
-    observe(
-      records.readPause(validator, signal).then((found) => getActivePause(found, clock.epochMs())),
-    ),
-    observe(records.readHistory(validator, signal)),
     observe(context.fenceTests.read(validator, signal)),
     options.vault
       ? observe(records.readVault(validator, signal).then((found) => found !== undefined))
       : null,
+    observe(readVerdict(context, validator, signal)),
   ]);
-  const currentLease = observedValue(lease);
-  const claimRunning: Observed<boolean> = currentLease
-    ? await observe(isClaimActive(context, currentLease, signal))
-    : { value: true };
   const loaded = observedValue(config);
-  const nodes = loaded?.nodes.map(({ id }) => id) ?? [];
-  const [quarantined, placement, outage, machines] = await Promise.all([
-    observe(findQuarantined(context, validator, nodes, signal)),
-    loaded
-      ? observe(readPlacement(context, loaded, currentLease, signal, options.readLoads))
-      : { value: unknownPlacement },
-    observe(records.journal.readOutage(validator, homeVantage, signal)),
-    loaded && readMachines(context, loaded),
-  ]);
+  const machines = loaded && (await readMachines(context, loaded));
+  const query = {
+    readLoads: options.readLoads,
+    known: 'value' in lease ? { lease: lease.value } : {},
+  };
   // After the head, so that each later report is newer than it.
-  const first = await observe(readReports(context, validator, nodes, clock.timeout(readMs)));
+  const state =
+    loaded &&
+    (await readValidatorState(context, { ...query, config: loaded }, clock.timeout(readMs)));
   return {
     validator,
     isPrepared: prepared !== undefined,
     caller,
     config,
     lease,
-    pause,
-    history,
     fenceTest,
     vault,
-    claimRunning,
-    quarantined,
-    placement,
-    outage: observedValue(outage),
+    state,
+    verdict: observedValue(verdict) ?? 'unobservable',
     head: (machines && observedValue(machines.head)) ?? null,
     machines,
-    first,
+    first: state ? observeFact(state, 'reports') : { value: {} },
   };
 };
 

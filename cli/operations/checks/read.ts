@@ -2,7 +2,6 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { BatonError } from '../../../core/errors.ts';
 import type { ClientInfo } from '../../../core/guard/client.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -18,6 +17,7 @@ import type {
   ValidatorFacts,
   StackReader,
 } from '../stack/stack-reader.ts';
+import { toUnobserved } from './finding.ts';
 
 /** Reads the facts that check-stack.ts checks. */
 
@@ -33,10 +33,7 @@ export const observe = async <T>(read: Promise<T>): Promise<Observed<T>> => {
   try {
     return { value: await read };
   } catch (error) {
-    if (!(error instanceof BatonError)) throw error;
-    return error.code === 'LeaseInvalid'
-      ? { broken: error.message }
-      : { unknown: `Could not be read: ${error.message}.` };
+    return toUnobserved(error);
   }
 };
 

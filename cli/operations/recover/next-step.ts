@@ -17,6 +17,7 @@ import {
   hasQuorumWithout,
   type Prospect,
 } from '../../../core/failover/fencing/proof-outlook.ts';
+import type { FailoverPrediction } from '../../../core/failover/assess/predict.ts';
 
 /**
  * Decides what `baton recover` does next. Pure. Recovery starts an ordinary failover, and proves
@@ -56,6 +57,8 @@ export interface RecoveryState {
    */
   readonly running: { readonly execution: ExecutionName; readonly to: NodeId | null } | null;
   readonly paused: { readonly by: string; readonly reason: string } | null;
+  /** Set if the breaker or the table would make Assess refuse, whatever the node's state. */
+  readonly blocked: Pick<FailoverPrediction, 'message' | 'next'> | null;
   readonly prospects: readonly Prospect[];
   /** From `suggestPolicyChanges`. */
   readonly changes: readonly string[];
@@ -114,6 +117,9 @@ export const decideNextStep = (state: RecoveryState): NextStep => {
       `${validator} is paused by ${paused.by}: ${paused.reason}`,
       `baton resume ${validator}`,
     );
+  }
+  if (state.blocked) {
+    return refuse('RecoverRefused', state.blocked.message, state.blocked.next ?? 'baton status');
   }
   if (state.unavailable) {
     const { reason, next } = state.unavailable;

@@ -8,7 +8,6 @@ import { tryParseJson } from '../../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { loadAssessState } from '../validator-state.ts';
 import { rejectMonitored } from '../../../functions/queries/validator.ts';
 import type { Context } from '../context.ts';
 import { observedValue } from '../../../core/observed.ts';
@@ -16,8 +15,10 @@ import {
   suggestPolicyChanges,
   predictEvidence,
 } from '../../../core/failover/fencing/proof-outlook.ts';
-import { readMachines } from '../checks/read.ts';
+import { readMachines, readClients } from '../checks/read.ts';
 import { estimateWatermark, type RecoveryState } from './next-step.ts';
+import { observeNamedValidator, getMachineFacts } from '../validator-state.ts';
+import { predictFailover } from '../../../core/failover/assess/predict.ts';
 
 /**
  * Reads what a recovery depends on: what Assess reads, what AWS reports about the lost machine, and
@@ -93,34 +94,27 @@ export const readRecoveryState = async (
   options: { to: NodeConfig; caller: string; isAlone: boolean },
 ): Promise<RecoveryReading> => {
   const { to, caller, isAlone } = options;
-  const { state, verdict } = await loadAssessState(context, validator);
-  const { config, reports, silent, paused } = state;
+  const state = await observeNamedValidator(context, validator);
+  const { config, reports, paused, verdict } = state;
   const lease = state.lease ?? (await requireLease(context, validator));
   const node = requireHolderNode(config, lease);
-  const facts = await readMachines(context, config);
-  const { agents, machines } = facts.remoteNodes?.[node.id] ?? facts;
+  const [facts, clients] = await Promise.all([
+    readMachines(context, config),
+    readClients(context, config),
+  ]);
   const head = observedValue(facts.head) ?? null;
-  const instance = 'value' in machines ? { value: machines.value[node.id] } : machines;
-  const holder = {
-    report: reports[node.id],
-    silent: silent.includes(node.id),
-    agent: 'value' in agents ? { value: agents.value[node.id] } : agents,
-    machine: node.id.startsWith('i-') ? instance : null,
+  const fences = {
+    ...getMachineFacts(facts, clients, node.id),
+    stack: context.stackReader.stack,
+    // An old test must not keep an operator from trying the only fence that is left.
+    tests: [],
+    requester: { arn: caller, isAlone },
   };
   const chain = getChain(config);
-  const input = {
-    config,
-    lease,
-    node,
-    holder,
-    to: to.id,
-    caller,
-    isAlone,
-    stack: context.stackReader.stack,
-    guardSigns: chain.guardSigns(config.chain),
-  };
-  const report = reports[to.id];
-  const nodes = { heights: [report?.height, holder.report?.height], maxLag: config.policy.maxLag };
+  const input = { ...state, head: head ?? state.head, lease, to: to.id, fences };
+  const prediction = predictFailover(input, fences, to.id);
+  const heights = [reports[to.id]?.height, reports[node.id]?.height];
+  const nodes = { heights, maxLag: config.policy.maxLag };
   return {
     from: node.name,
     floor: estimateWatermark({
@@ -136,9 +130,10 @@ export const readRecoveryState = async (
       lease,
       running: await findRunningMove(context, lease, state.claimRunning),
       paused,
+      blocked: ['FleetFrozen', 'TableReplaced'].includes(prediction.code ?? '') ? prediction : null,
       prospects: predictEvidence(input),
-      changes: suggestPolicyChanges(input),
-      notReady: explainNotReady({ ...state, head: head ?? state.head }, to.id, moveKinds.manual),
+      changes: suggestPolicyChanges(input, chain.guardSigns(config.chain)),
+      notReady: explainNotReady(input, to.id, moveKinds.manual),
       unavailable: findUnavailability(state, lease, to.id, { isDown: verdict !== 'healthy' }),
     },
   };

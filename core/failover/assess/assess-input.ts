@@ -1,14 +1,11 @@
 import type { ExecutionName, NodeId, ValidatorId } from '../../safety/ids.ts';
 import type { RecordedVote } from '../../safety/recorded-votes.ts';
-import type { TableCheck } from '../../safety/table-identity.ts';
 import type { EpochMs } from '../../safety/time.ts';
 import type { DutyNumbering, Watermark } from '../../safety/watermark.ts';
 import type { WaitsFor } from '../../watch/halted-chain.ts';
 import type { VerdictState } from '../../watch/verdict.ts';
-import type { Attempt } from '../attempts.ts';
-import type { Frozen } from '../limits/breaker.ts';
 import type { Cause, Plan } from '../plan.ts';
-import type { ValidatorState } from '../readiness/standby.ts';
+import type { ValidatorState } from '../readiness/validator-state.ts';
 
 export interface OnwardMove {
   /** The holder when the execution began. It is the last choice. */
@@ -28,12 +25,6 @@ export interface AssessInput extends ValidatorState {
   readonly waitsFor?: WaitsFor;
   /** The holder reports that it signs again, and the verdict rests on earlier misses. */
   readonly awaitsDuty?: boolean;
-  readonly paused: { readonly by: string; readonly reason: string } | null;
-  /** Set while the circuit breaker freezes the fleet. */
-  readonly frozen: Frozen | null;
-  readonly history: readonly { readonly execution: string; readonly atMs: number }[];
-  /** Earlier executions, newest first. */
-  readonly attempts?: readonly Attempt[];
   readonly nowMs: EpochMs;
   readonly request: {
     readonly execution: ExecutionName;
@@ -61,10 +52,6 @@ export interface AssessInput extends ValidatorState {
    * a little early or late still passes every other check.
    */
   readonly window: { readonly notAfterMs: EpochMs; readonly cancelled: boolean } | null;
-  /** True if the execution in the lease's `claim` is still running. */
-  readonly claimRunning: boolean;
-  /** Whether all nodes use this table, or null if that does not matter. */
-  readonly here?: TableCheck | null;
   /** Only report what would be done. */
   readonly dryRun: boolean;
   /** Requires approval even under policy `auto`. */

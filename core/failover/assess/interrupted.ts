@@ -52,7 +52,7 @@ export interface Restriction {
 
 /** What only an operator may do about an unfinished term, or null if any node may get the key. */
 export const findRestriction = (input: AssessInput, lease: Lease): Restriction | null => {
-  const { config, request, attempts = [] } = input;
+  const { config, request, attempts } = input;
   if (request.cause.kind === 'operator') return null;
   if (isHeldByWatermark(input, lease)) {
     const message = `The starting watermark of term ${lease.term} keeps the holder from signing, and would stop the next holder too.`;
@@ -116,7 +116,7 @@ export const findRestriction = (input: AssessInput, lease: Lease): Restriction |
  * guard and yet prove nothing. That guard could relinquish the term if it ran.
  */
 export const isUnproven = (input: AssessInput, lease: Lease): boolean => {
-  const end = input.attempts?.find(({ execution }) => execution === lease.claim)?.end;
+  const end = input.attempts.find(({ execution }) => execution === lease.claim)?.end;
   return (
     lease.phase === 'FENCING' &&
     (end?.name === 'Unfenceable' || end?.name === 'AttestationExpired') &&

@@ -1,7 +1,4 @@
-import { nodeName, type ValidatorConfig } from '../../config/config.ts';
-import { getPowerConfig } from '../../config/power.ts';
 import { BatonError } from '../../errors.ts';
-import type { EvidenceKind } from '../../safety/evidence.ts';
 import type { Lease } from '../../safety/lease.ts';
 import type { NodeReport } from '../../safety/report.ts';
 import { isHolderDown, type WaitsFor } from '../../watch/halted-chain.ts';
@@ -9,6 +6,12 @@ import type { VerdictState } from '../../watch/verdict.ts';
 import { parseFailureMessage } from '../failure-cause.ts';
 import type { Plan } from '../plan.ts';
 import { explainNoDuties } from './preconditions.ts';
+import {
+  type OutlookInput,
+  predictEvidence,
+  canProve,
+  explainNoProof,
+} from '../fencing/proof-outlook.ts';
 
 /**
  * The rules of the last check before a term is taken. Taking the term stops the holder, so the
@@ -73,61 +76,14 @@ export const checkReleaseFailure = (
   return new BatonError('KeyServiceFailed', message, { fix });
 };
 
-export interface HolderProspects {
-  readonly config: ValidatorConfig;
-  readonly lease: Lease;
-  readonly report: NodeReport | undefined;
-  /** Its guard did not respond to the wake-up signal. */
-  readonly isSilent: boolean;
-  /** Why its guard expects that no stop of the validator can be verified, or null. */
-  readonly stopObstacle: string | null;
-  /** The results of the latest fence test. */
-  readonly fenceTests: readonly {
-    readonly node: string;
-    readonly kind: EvidenceKind;
-    readonly code: string;
-  }[];
-}
-
-/** Why this kind of evidence is known to be unavailable, or null. */
-const explainUnavailable = (kind: EvidenceKind, holder: HolderProspects): string | null => {
-  const { config, lease, report, stopObstacle } = holder;
-  const failedTest = holder.fenceTests.find(
-    (result) => result.node === lease.holder && result.kind === kind && result.code !== 'works',
-  );
-  const testFailure = failedTest ? `its last fence test failed with ${failedTest.code}` : null;
-  switch (kind) {
-    case 'relinquished':
-      return holder.isSilent ? 'its guard is silent' : stopObstacle;
-    case 'stopped':
-      return stopObstacle ?? testFailure;
-    case 'powered-off': {
-      const node = config.nodes.find(({ id }) => id === lease.holder);
-      return node && getPowerConfig(node) ? testFailure : 'it has no power switch';
-    }
-    case 'lapsed':
-      return report?.armed === true && report.armedTerm === lease.releasedTerm
-        ? null
-        : 'its guard is not armed';
-    case 'attested':
-      return null;
-  }
-};
-
 /** Refuses if every kind of evidence that the policy accepts is known to be unavailable. */
-export const checkProofPossible = (holder: HolderProspects): BatonError | null => {
-  const { config, lease } = holder;
-  const reasons: string[] = [];
-  for (const kind of config.policy.evidence) {
-    const reason = explainUnavailable(kind, holder);
-    if (reason === null) return null;
-    reasons.push(`${kind}: ${reason}`);
-  }
-  return new BatonError(
-    'EvidenceImpossible',
-    `nothing could prove that ${nodeName(config, lease.holder)} has stopped (${reasons.join('; ')})`,
-    { fix: `baton doctor ${config.id}` },
-  );
+export const checkProofPossible = (input: OutlookInput): BatonError | null => {
+  const { config, lease } = input;
+  const prospects = predictEvidence(input);
+  if (canProve(prospects)) return null;
+  return new BatonError('EvidenceImpossible', explainNoProof(config, lease, prospects), {
+    fix: `baton doctor ${config.id}`,
+  });
 };
 
 export interface HolderObservation {

@@ -17,7 +17,7 @@ export const findUnsettledMove = ({ phase, claim, evidence }: Lease): Move | und
 
 /** One entry for each execution, however many nodes it tried. */
 export const listUnsettledMoves = (
-  { history, attempts = [] }: Pick<AssessInput, 'history' | 'attempts'>,
+  { history, attempts }: Pick<AssessInput, 'history' | 'attempts'>,
   lease: Lease,
 ): Move[] =>
   [findUnsettledMove(lease), ...attempts.map(({ move }) => move?.unsettled)]
@@ -40,7 +40,7 @@ export const getVerifyLimitMs = ({ timing }: ValidatorConfig, duty?: DutyNumberi
  * Verify would have given it. The next execution then does what that one would have done.
  */
 export const isOnwardMoveDue = (
-  { config, duty, nowMs, attempts = [] }: AssessInput,
+  { config, duty, nowMs, attempts }: AssessInput,
   lease: Lease,
 ): boolean => {
   const move = findUnsettledMove(lease);

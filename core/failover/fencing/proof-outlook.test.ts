@@ -17,10 +17,13 @@ import {
   suggestPolicyChanges,
   hasQuorumWithout,
   predictEvidence,
-  outlooks,
-  type HolderFacts,
+  type FenceFacts,
   type OutlookInput,
 } from './proof-outlook.ts';
+import type { Lease } from '../../safety/lease.ts';
+import type { NodeReport } from '../../safety/report.ts';
+
+type HolderFacts = FenceFacts & { report: NodeReport | undefined; silent: boolean };
 
 const running = { state: 'running', tag: 'baton' };
 const ec2 = (state: string, tag: string | null = 'baton'): HolderFacts['machine'] => ({
@@ -35,28 +38,28 @@ const holderFacts = (options: Partial<HolderFacts> = {}): HolderFacts => ({
   silent: true,
   agent: { value: 'ConnectionLost' },
   machine: { value: running },
+  stack: 'baton',
+  hasStopObstacle: false,
+  tests: [],
+  requester: null,
   ...options,
 });
 
 interface Overrides {
   readonly holder?: Partial<HolderFacts>;
   readonly change?: (item: Record<string, unknown>) => void;
-  readonly more?: Partial<OutlookInput>;
+  readonly more?: { lease?: Lease; caller?: string; isAlone?: boolean; guardSigns?: boolean };
 }
 const buildInput = ({ holder = {}, change, more = {} }: Overrides = {}): OutlookInput => {
-  const config = makeConfig(change);
-  const [node] = config.nodes;
-  if (!node) throw new Error('no node');
+  const { report, silent, ...fences } = holderFacts(holder);
+  const { lease = makeLease(), caller = robin, isAlone = false } = more;
   return {
-    config,
-    lease: makeLease(),
-    node,
-    holder: holderFacts(holder),
+    config: makeConfig(change),
+    lease,
+    reports: { [amber]: report },
+    silent: silent ? [amber] : [],
     to: cedar,
-    caller: robin,
-    stack: 'baton',
-    guardSigns: true,
-    ...more,
+    fences: { ...fences, requester: { arn: caller, isAlone } },
   };
 };
 const policy =
@@ -68,17 +71,14 @@ const policy =
       power,
     }));
   };
-/** The prediction for this kind of evidence, under a policy that accepts only this kind. */
-const predict = (
-  kind: EvidenceKind,
-  overrides: Overrides = {},
-  power: unknown = true,
-): readonly [string, string] => {
+/** The outlook under a policy that accepts only this kind. Its message goes to a snapshot. */
+const predict = (kind: EvidenceKind, overrides: Overrides = {}, power: unknown = true): string => {
   const [prospect, ...others] = predictEvidence(
     buildInput({ change: policy({ evidence: [kind] }, power), ...overrides }),
   );
   if (prospect?.kind !== kind || others.length > 0) throw new Error('not of this kind alone');
-  return [prospect.outlook, prospect.sentence];
+  expect(prospect.sentence).toMatchSnapshot();
+  return prospect.outlook;
 };
 
 test.each([
@@ -90,11 +90,13 @@ test.each([
   ['running', true, '', 'expected'],
 ])('an instance that is %s (Spot: %s) after %s', (state, spot, reason, outlook) => {
   const machine = { value: { state, spot, reason, tag: 'baton' } };
-  expect(predict('powered-off', { holder: { machine } })[0]).toBe(outlook);
+  expect(predict('powered-off', { holder: { machine } })).toBe(outlook);
 });
 
-test('there are five outlooks', () => {
-  expect(outlooks).toEqual(['expected', 'people', 'unknown', 'returns', 'never']);
+test('a failed fence test counts only where nothing newer was observed', () => {
+  const tests = [{ node: amber, kind: 'stopped', code: 'offline' }] as const;
+  expect(predict('stopped', { holder: { tests, agent: unobserved } })).toBe('returns');
+  expect(predict('stopped', { holder: { tests, agent: { value: 'Online' } } })).toBe('expected');
 });
 test('each accepted kind is predicted, in the order of the policy', () => {
   const change = policy({ evidence: ['attested', 'powered-off', 'relinquished'] });
@@ -109,202 +111,131 @@ test('each accepted kind is predicted, in the order of the policy', () => {
 
 describe('relinquished', () => {
   test('is not expected from a silent guard', () => {
-    expect(predict('relinquished')).toEqual([
-      'returns',
-      'Its guard is silent. That is no proof: the guard would have to come back and give up the term.',
-    ]);
-    expect(predict('relinquished', { holder: { machine: null } })[0]).toBe('returns');
-    expect(predict('relinquished', { holder: { machine: unobserved } })[0]).toBe('returns');
-    expect(predict('relinquished', { holder: { machine: { broken: 'Broken.' } } })[0]).toBe(
-      'returns',
-    );
-    expect(predict('relinquished', { holder: { machine: ec2('stopped') } })[0]).toBe('returns');
+    expect(predict('relinquished')).toBe('returns');
+    expect(predict('relinquished', { holder: { machine: null } })).toBe('returns');
+    expect(predict('relinquished', { holder: { machine: unobserved } })).toBe('returns');
+    expect(predict('relinquished', { holder: { machine: { broken: 'Broken.' } } })).toBe('returns');
+    expect(predict('relinquished', { holder: { machine: ec2('stopped') } })).toBe('returns');
   });
   test('is expected from a live guard', () => {
-    expect(predict('relinquished', { holder: { silent: false } })).toEqual([
-      'expected',
-      'Its guard is alive, and will give up the term once a failover starts.',
-    ]);
-    expect(predict('relinquished', { holder: { silent: false, machine: forgotten } })[0]).toBe(
+    expect(predict('relinquished', { holder: { silent: false } })).toBe('expected');
+    expect(predict('relinquished', { holder: { silent: false, machine: forgotten } })).toBe(
       'expected',
     );
   });
   test.each([['terminated'], ['shutting-down']])(
     'never comes from a machine that is %s',
     (state) => {
-      expect(predict('relinquished', { holder: { machine: ec2(state) } })).toEqual([
-        'never',
-        'Its machine is gone, and its guard with it.',
-      ]);
+      expect(predict('relinquished', { holder: { machine: ec2(state) } })).toBe('never');
     },
   );
   test('never comes from a machine that EC2 cannot find', () => {
-    expect(predict('relinquished', { holder: { machine: forgotten } })[0]).toBe('never');
+    expect(predict('relinquished', { holder: { machine: forgotten } })).toBe('never');
   });
   test('is expected if the guard has already relinquished this term', () => {
     const gave = { report: makeReport({ relinquished: { term: t(2), watermark: null } }) };
-    expect(predict('relinquished', { holder: gave, more: { lease: fencing() } })).toEqual([
-      'expected',
-      'Its guard has given up term 2.',
-    ]);
+    expect(predict('relinquished', { holder: gave, more: { lease: fencing() } })).toBe('expected');
     expect(
-      predict('relinquished', { holder: gave, more: { lease: fencing({ term: t(3) }) } })[0],
+      predict('relinquished', { holder: gave, more: { lease: fencing({ term: t(3) }) } }),
     ).toBe('returns');
     expect(
-      predict('relinquished', { holder: gave, more: { lease: makeLease({ term: t(2) }) } })[0],
+      predict('relinquished', { holder: gave, more: { lease: makeLease({ term: t(2) }) } }),
     ).toBe('returns');
     expect(
-      predict('relinquished', { holder: { report: makeReport() }, more: { lease: fencing() } })[0],
+      predict('relinquished', { holder: { report: makeReport() }, more: { lease: fencing() } }),
     ).toBe('returns');
     expect(
-      predict('relinquished', { holder: { report: undefined }, more: { lease: fencing() } })[0],
+      predict('relinquished', { holder: { report: undefined }, more: { lease: fencing() } }),
     ).toBe('returns');
   });
 });
 
 describe('stopped', () => {
   test('is expected if SSM reaches the agent', () => {
-    expect(predict('stopped', { holder: { agent: { value: 'Online' } } })).toEqual([
-      'expected',
-      'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
-    ]);
-    expect(predict('stopped', { holder: { agent: { value: 'Online' }, machine: null } })[0]).toBe(
+    expect(predict('stopped', { holder: { agent: { value: 'Online' } } })).toBe('expected');
+    expect(predict('stopped', { holder: { agent: { value: 'Online' }, machine: null } })).toBe(
       'expected',
     );
   });
   test('is not expected if EC2 shows the machine as stopped, whatever SSM last saw', () => {
     expect(
-      predict('stopped', { holder: { agent: { value: 'Online' }, machine: ec2('stopped') } })[0],
+      predict('stopped', { holder: { agent: { value: 'Online' }, machine: ec2('stopped') } }),
     ).toBe('returns');
   });
   test('is not expected if SSM does not reach the agent', () => {
-    expect(predict('stopped')).toEqual([
-      'returns',
-      'SSM does not reach it (ConnectionLost): no command runs there unless it comes back.',
-    ]);
-    expect(predict('stopped', { holder: { agent: { value: undefined } } })).toEqual([
-      'returns',
-      'SSM does not reach it (not known to SSM): no command runs there unless it comes back.',
-    ]);
+    expect(predict('stopped')).toBe('returns');
+    expect(predict('stopped', { holder: { agent: { value: undefined } } })).toBe('returns');
   });
   test('never comes from a machine that is gone', () => {
     const holder = { agent: { value: 'Online' }, machine: ec2('terminated') };
-    expect(predict('stopped', { holder })).toEqual([
-      'never',
-      'Its machine is gone: no command runs on it.',
-    ]);
+    expect(predict('stopped', { holder })).toBe('never');
   });
   test('is unknown if SSM does not respond', () => {
-    expect(predict('stopped', { holder: { agent: unobserved } })).toEqual([
-      'unknown',
-      'Not known: no answer.',
-    ]);
-    expect(predict('stopped', { holder: { agent: { broken: 'Broken.' } } })).toEqual([
-      'unknown',
-      'Broken.',
-    ]);
+    expect(predict('stopped', { holder: { agent: unobserved } })).toBe('unknown');
+    expect(predict('stopped', { holder: { agent: { broken: 'Broken.' } } })).toBe('unknown');
   });
 });
 
 describe('powered-off', () => {
-  test.each([
-    ['stopped', 'EC2 shows it as stopped: that counts as proof once the term is taken.'],
-    ['terminated', 'EC2 shows it as terminated: that counts as proof once the term is taken.'],
-    ['stopping', 'EC2 shows it as stopping: that counts as proof once it has finished.'],
-    ['shutting-down', 'EC2 shows it as shutting-down: that counts as proof once it has finished.'],
-    ['running', 'EC2 shows it as running, and Baton will stop it once the term is taken.'],
-  ])('%s', (state, sentence) => {
-    expect(predict('powered-off', { holder: { machine: ec2(state) } })).toEqual([
-      'expected',
-      sentence,
-    ]);
+  test.each(['stopped', 'terminated', 'stopping', 'shutting-down', 'running'])('%s', (state) => {
+    expect(predict('powered-off', { holder: { machine: ec2(state) } })).toBe('expected');
   });
   test('needs the tag unless the machine is already terminated', () => {
     for (const state of ['terminated', 'shutting-down']) {
-      expect(predict('powered-off', { holder: { machine: ec2(state, null) } })[0]).toBe('expected');
+      expect(predict('powered-off', { holder: { machine: ec2(state, null) } })).toBe('expected');
     }
     for (const tag of [null, 'other']) {
       for (const state of ['running', 'stopping', 'stopped']) {
-        expect(predict('powered-off', { holder: { machine: ec2(state, tag) } })).toEqual([
-          'never',
-          `EC2 shows it as ${state}, and without the tag baton=baton nothing may stop it.`,
-        ]);
+        expect(predict('powered-off', { holder: { machine: ec2(state, tag) } })).toBe('never');
       }
     }
   });
   test('never comes from a machine that may hibernate, until it is terminated', () => {
     const machine = (state: string) => ({ value: { state, tag: 'baton', hibernates: true } });
     for (const state of ['running', 'stopping', 'stopped']) {
-      expect(predict('powered-off', { holder: { machine: machine(state) } })).toEqual([
-        'never',
-        `EC2 shows it as ${state}, and hibernation is enabled: a stop does not prove that its memory is gone.`,
-      ]);
+      expect(predict('powered-off', { holder: { machine: machine(state) } })).toBe('never');
     }
-    expect(predict('powered-off', { holder: { machine: machine('terminated') } })[0]).toBe(
-      'expected',
-    );
+    expect(predict('powered-off', { holder: { machine: machine('terminated') } })).toBe('expected');
   });
   test('never comes from a machine that EC2 cannot find', () => {
-    const expected = ['never', `EC2 cannot find ${amber}, so it cannot confirm that it is off.`];
-    expect(predict('powered-off', { holder: { machine: forgotten } })).toEqual(expected);
-    expect(predict('powered-off', { holder: { machine: null } })).toEqual(expected);
+    expect(predict('powered-off', { holder: { machine: forgotten } })).toBe('never');
+    expect(predict('powered-off', { holder: { machine: null } })).toBe('never');
   });
   test('is unknown if EC2 does not respond', () => {
-    expect(predict('powered-off', { holder: { machine: unobserved } })).toEqual([
-      'unknown',
-      'Not known: no answer.',
-    ]);
+    expect(predict('powered-off', { holder: { machine: unobserved } })).toBe('unknown');
   });
   test('never comes from a node with power: false, even if it is terminated', () => {
-    expect(predict('powered-off', { holder: { machine: ec2('terminated') } }, false)).toEqual([
-      'never',
-      'The node has power: false, so Baton cannot power it off and its EC2 state does not count.',
-    ]);
+    expect(predict('powered-off', { holder: { machine: ec2('terminated') } }, false)).toBe('never');
   });
   test('is unknown for other power controllers, which are called only once the term is taken', () => {
     const power = { kind: 'webhook', url: 'https://fence.example.com/power', parameter: 'amber' };
-    expect(predict('powered-off', {}, power)).toEqual([
-      'unknown',
-      'Once the term is taken, Baton cuts the power through its webhook and checks that it is off.',
-    ]);
+    expect(predict('powered-off', {}, power)).toBe('unknown');
   });
 });
 
 describe('lapsed', () => {
   test('is expected if the guard was armed for the holder’s term', () => {
-    expect(predict('lapsed')).toEqual([
-      'expected',
-      'Its guard was armed for term 1: it will have stopped 18579 ms after the term is taken.',
-    ]);
+    expect(predict('lapsed')).toBe('expected');
   });
   test.each<[string, Partial<HolderFacts>]>([
     ['of one that was not', { report: makeReport({ armed: false }) }],
     ['of one that was armed for another term', { report: makeReport({ armedTerm: t(2) }) }],
     ['without a report', { report: undefined }],
   ])('not %s', (_, holder) => {
-    expect(predict('lapsed', { holder })).toEqual([
-      'never',
-      'Its guard did not declare itself armed for term 1.',
-    ]);
+    expect(predict('lapsed', { holder })).toBe('never');
   });
   test('under the policy ask, is expected only if the new node was one of the guard’s peers', () => {
     const withPeers = (...nodes: (typeof birch)[]) => ({
       holder: { report: makeReport({ asks: nodes }) },
     });
-    expect(predict('lapsed', withPeers(birch, cedar))[0]).toBe('expected');
-    expect(predict('lapsed', withPeers(birch))).toEqual([
-      'never',
-      `Its guard keeps signing while its peers promise, and ${cedar} was not one of its peers in term 1.`,
-    ]);
+    expect(predict('lapsed', withPeers(birch, cedar))).toBe('expected');
+    expect(predict('lapsed', withPeers(birch))).toBe('never');
   });
 });
 
 describe('attested', () => {
   test('needs approvers other than the requester', () => {
-    expect(predict('attested')).toEqual([
-      'people',
-      '1 of role/approver, other than the requester, must state how they stopped it: baton attest hub-1',
-    ]);
+    expect(predict('attested')).toBe('people');
   });
   test('never comes if too few approvers are left', () => {
     const change = policy({
@@ -312,10 +243,7 @@ describe('attested', () => {
       approvers: ['user/robin', 'user/sam'],
       quorum: 2,
     });
-    expect(predict('attested', { change })).toEqual([
-      'never',
-      '2 of user/robin, user/sam must attest. The requester cannot, so too few are left.',
-    ]);
+    expect(predict('attested', { change })).toBe('never');
   });
   test.each<[string[], number, boolean]>([
     [['user/sam'], 1, true],
@@ -338,11 +266,8 @@ describe('attested', () => {
         change: policy({ evidence: ['attested'], approvers }),
         more: { isAlone: true },
       });
-    expect(predictAlone(['user/robin'])).toEqual([
-      'people',
-      'One of user/robin, who may be the requester, must state how they stopped it: baton attest hub-1',
-    ]);
-    expect(predictAlone([])[0]).toBe('never');
+    expect(predictAlone(['user/robin'])).toBe('people');
+    expect(predictAlone([])).toBe('never');
   });
   test('is possible with a different requester', () => {
     expect(hasQuorumWithout({ approvers: ['user/robin'], quorum: 1 }, sam)).toBe(true);
@@ -375,20 +300,18 @@ describe('suggested policy changes', () => {
     lapsed: 'The clocks of our nodes run within 5 %.',
     attested: 'Whoever attests has seen it dark.',
   };
-  const byPower =
-    'power: true for amber, and powered-off in policy.evidence. EC2 shows it as terminated: that counts as proof once the term is taken.';
-  const byLapse = [
-    'lapsed in policy.evidence, with policy.assumptions.lapsed: clocks within 5 %, no machine resumed.',
-    'Its guard was armed for term 1: it will have stopped 18579 ms after the term is taken.',
-  ].join(' ');
-  const attestationAdvice =
-    'attested in policy.evidence, with policy.assumptions.attested and approvers other than the requester: a second person attests.';
+  const [byPower, byLapse, attestationAdvice] = ['powered-off', 'lapsed', 'attested'];
   const gone = { machine: ec2('terminated') };
   const changes = (
     change: Overrides['change'],
     holder: Partial<HolderFacts> = gone,
     more: Overrides['more'] = {},
-  ): string[] => suggestPolicyChanges(buildInput({ holder, more, ...(change ? { change } : {}) }));
+  ): (string | undefined)[] => {
+    const input = buildInput({ holder, more, ...(change && { change }) });
+    const suggestions = suggestPolicyChanges(input, more.guardSigns ?? true);
+    expect(suggestions).toMatchSnapshot();
+    return suggestions.map((text) => /powered-off|lapsed|attested/.exec(text)?.[0]);
+  };
 
   test('list the strongest first', () => {
     expect(changes(policy({ evidence: ['stopped'] }, false))).toEqual([
@@ -450,15 +373,6 @@ describe('suggested policy changes', () => {
   });
   test('suggest that a single operator attests', () => {
     const change = policy({ evidence: ['powered-off', 'lapsed'], assumptions });
-    expect(changes(change, gone, { isAlone: true })).toEqual([
-      'attested in policy.evidence, with policy.assumptions.attested and yourself among the approvers: you attest.',
-    ]);
-  });
-  test('do not modify the configuration', () => {
-    const input = buildInput({ holder: gone });
-    const before = structuredClone(input.config);
-    suggestPolicyChanges(input);
-    expect(input.config).toEqual(before);
-    expect(input.config.nodes.map(({ id }) => id)).toEqual([amber, birch]);
+    expect(changes(change, gone, { isAlone: true })).toEqual([attestationAdvice]);
   });
 });

@@ -1,4 +1,4 @@
-import type { NodeConfig, Policy, ValidatorConfig } from '../../config/config.ts';
+import { type Policy, type ValidatorConfig, nodeName } from '../../config/config.ts';
 import { getPowerConfig } from '../../config/power.ts';
 import { getPrincipalName } from '../../safety/approval.ts';
 import type { EvidenceKind } from '../../safety/evidence.ts';
@@ -6,14 +6,14 @@ import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { checkMemoryLost } from '../../safety/power-proof.ts';
 import { acceptsEvidence } from '../../safety/proofs.ts';
-import type { NodeReport } from '../../safety/report.ts';
 import { durationMs } from '../../safety/time.ts';
 import { lapseMs } from '../../safety/timing.ts';
 import type { Observed } from '../../observed.ts';
+import type { ValidatorState } from '../readiness/validator-state.ts';
 
 /**
- * Predicts which kinds of evidence could prove that the holder cannot sign. This is only advice for
- * the operator: only the Fence state accepts proofs.
+ * Predicts which kinds of evidence could prove that the holder cannot sign. A prediction can only keep
+ * a move from starting: the Fence state alone accepts proofs.
  */
 
 /**
@@ -32,67 +32,97 @@ export interface Prospect {
   readonly sentence: string;
 }
 
-/** What can be observed of the holder from outside. */
-export interface HolderFacts {
-  readonly report: NodeReport | undefined;
-  /** Its guard wrote no new report while it was watched, or has never reported. */
-  readonly silent: boolean;
+export interface MachineFacts {
+  readonly state: string;
+  /** The value of its tag `baton`, which lets a fence reach it. */
+  readonly tag: string | null;
+  /** It was launched with hibernation enabled. */
+  readonly hibernates?: boolean;
+  readonly spot?: boolean;
+  /** The reason code of its last change of state. */
+  readonly reason?: string;
+}
+
+/** What is known about the ways to fence the holder, beyond its report. */
+export interface FenceFacts {
   /** The ping status of its SSM agent. Undefined if SSM does not know the node. */
   readonly agent: Observed<string | undefined>;
   /** Its state in EC2. Undefined if EC2 cannot find it, and null if it is not an EC2 instance. */
   readonly machine: Observed<MachineFacts | undefined> | null;
+  /** The stack's name. It may stop only machines whose tag `baton` has this value. */
+  readonly stack: string | null;
+  /** Its guard reports that it cannot verify a stop of the validator. */
+  readonly hasStopObstacle: boolean;
+  /** The results of the latest fence test. They count only where nothing newer was observed. */
+  readonly tests: readonly {
+    readonly node: string;
+    readonly kind: EvidenceKind;
+    readonly code: string;
+  }[];
+  /** `isAlone`: the requester may also attest. Null if it is not known who will request the move. */
+  readonly requester: { readonly arn: string; readonly isAlone: boolean } | null;
 }
 
-export interface OutlookInput {
-  readonly config: ValidatorConfig;
+const notChecked = { unknown: 'It was not checked.' };
+
+/** For a reader that does not call SSM or EC2. */
+export const uncheckedFences: FenceFacts = {
+  agent: notChecked,
+  machine: notChecked,
+  stack: null,
+  hasStopObstacle: false,
+  tests: [],
+  requester: null,
+};
+
+export interface OutlookInput extends Pick<ValidatorState, 'config' | 'reports' | 'silent'> {
   readonly lease: Lease;
-  /** The holder's entry in the configuration. */
-  readonly node: NodeConfig;
-  readonly holder: HolderFacts;
-  /** The new machine. */
+  /** The node that would take over. */
   readonly to: NodeId;
-  /** The ARN of the requester. */
-  readonly caller: string;
-  /** The requester may also attest: see `maySelfApprove`. */
-  readonly isAlone?: boolean;
-  /** The stack's name. It may stop only machines whose tag `baton` has this value. */
-  readonly stack: string;
-  /** The guard is the signer, so a lapsed lease could be a proof: see ChainRules. */
-  readonly guardSigns: boolean;
+  readonly fences: FenceFacts;
 }
 
 type ExplainedOutlook = readonly [outlook: Outlook, sentence: string];
 
 /** Null if the state is unknown, or the node is not an EC2 instance. */
-const getEc2State = ({ machine }: HolderFacts): string | null => {
+const getEc2State = ({ machine }: FenceFacts): string | null => {
   if (machine === null || !('value' in machine)) return null;
   return machine.value === undefined ? 'none' : machine.value.state;
 };
 
 const goneStates: readonly (string | null)[] = ['none', 'shutting-down', 'terminated'];
-const isGone = (holder: HolderFacts): boolean => goneStates.includes(getEc2State(holder));
+const isGone = (fences: FenceFacts): boolean => goneStates.includes(getEc2State(fences));
 const getFailureReason = (observed: Observed<unknown>): string =>
   'unknown' in observed ? observed.unknown : (observed as { readonly broken: string }).broken;
 
-const predictRelinquished = ({ lease, holder }: OutlookInput): ExplainedOutlook => {
-  if (lease.phase === 'FENCING' && holder.report?.relinquished?.term === lease.term) {
+const unverifiableStop: ExplainedOutlook = ['never', 'Its guard cannot verify a stop.'];
+
+const predictRelinquished = ({
+  lease,
+  reports,
+  silent,
+  fences,
+}: OutlookInput): ExplainedOutlook => {
+  if (lease.phase === 'FENCING' && reports[lease.holder]?.relinquished?.term === lease.term) {
     return ['expected', `Its guard has given up term ${lease.term}.`];
   }
-  if (!holder.silent) {
+  if (!silent.includes(lease.holder) && reports[lease.holder]) {
+    if (fences.hasStopObstacle) return unverifiableStop;
     return ['expected', 'Its guard is alive, and will give up the term once a failover starts.'];
   }
-  if (isGone(holder)) return ['never', 'Its machine is gone, and its guard with it.'];
+  if (isGone(fences)) return ['never', 'Its machine is gone, and its guard with it.'];
   return [
     'returns',
     'Its guard is silent. That is no proof: the guard would have to come back and give up the term.',
   ];
 };
 
-const predictStopped = ({ holder }: OutlookInput): ExplainedOutlook => {
-  const { agent } = holder;
-  if (isGone(holder)) return ['never', 'Its machine is gone: no command runs on it.'];
+const predictStopped = ({ fences }: OutlookInput): ExplainedOutlook => {
+  const { agent } = fences;
+  if (isGone(fences)) return ['never', 'Its machine is gone: no command runs on it.'];
+  if (fences.hasStopObstacle) return unverifiableStop;
   if (!('value' in agent)) return ['unknown', getFailureReason(agent)];
-  if (agent.value === 'Online' && getEc2State(holder) !== 'stopped') {
+  if (agent.value === 'Online' && getEc2State(fences) !== 'stopped') {
     return [
       'expected',
       'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
@@ -105,12 +135,12 @@ const predictStopped = ({ holder }: OutlookInput): ExplainedOutlook => {
 };
 
 /** Assumes that the configuration lets EC2 power the node off. */
-const predictEc2PowerOff = ({ holder, stack, node }: OutlookInput): ExplainedOutlook => {
-  const state = getEc2State(holder);
-  const { machine } = holder;
+const predictEc2PowerOff = ({ lease, fences }: OutlookInput): ExplainedOutlook => {
+  const state = getEc2State(fences);
+  const { machine, stack } = fences;
   if (machine !== null && !('value' in machine)) return ['unknown', getFailureReason(machine)];
   if (machine === null || !machine.value) {
-    return ['never', `EC2 cannot find ${node.id}, so it cannot confirm that it is off.`];
+    return ['never', `EC2 cannot find ${lease.holder}, so it cannot confirm that it is off.`];
   }
   if (state === 'terminated') {
     return ['expected', 'EC2 shows it as terminated: that counts as proof once the term is taken.'];
@@ -152,8 +182,13 @@ const predictEc2PowerOff = ({ holder, stack, node }: OutlookInput): ExplainedOut
   return ['expected', `EC2 shows it as ${state}, and Baton will stop it once the term is taken.`];
 };
 
+const findPowerSwitch = ({ config, lease }: OutlookInput): ReturnType<typeof getPowerConfig> => {
+  const node = config.nodes.find(({ id }) => id === lease.holder);
+  return node ? getPowerConfig(node) : null;
+};
+
 const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
-  const power = getPowerConfig(input.node);
+  const power = findPowerSwitch(input);
   if (power === null) {
     return [
       'never',
@@ -167,8 +202,8 @@ const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
   ];
 };
 
-const predictLapsed = ({ lease, holder, config, to }: OutlookInput): ExplainedOutlook => {
-  const { report } = holder;
+const predictLapsed = ({ lease, reports, config, to }: OutlookInput): ExplainedOutlook => {
+  const report = reports[lease.holder];
   if (!report?.armed || report.armedTerm !== lease.releasedTerm) {
     return ['never', `Its guard did not declare itself armed for term ${lease.releasedTerm}.`];
   }
@@ -201,17 +236,16 @@ export const hasQuorumWithout = (
 
 const predictAttested = ({
   config: { id, policy },
-  caller,
-  isAlone,
+  fences: { requester },
 }: OutlookInput): ExplainedOutlook => {
   const approvers = policy.approvers.join(', ');
-  if (isAlone && policy.approvers.length > 0) {
+  if (requester?.isAlone && policy.approvers.length > 0) {
     return [
       'people',
       `One of ${approvers}, who may be the requester, must state how they stopped it: baton attest ${id}`,
     ];
   }
-  if (!hasQuorumWithout(policy, caller)) {
+  if (requester && !hasQuorumWithout(policy, requester.arn)) {
     return [
       'never',
       `${policy.quorum} of ${approvers} must attest. The requester cannot, so too few are left.`,
@@ -235,7 +269,12 @@ const predictors: Readonly<Record<EvidenceKind, (input: OutlookInput) => Explain
 export const predictEvidence = (input: OutlookInput): Prospect[] =>
   input.config.policy.evidence.map((kind) => {
     const [outlook, sentence] = predictors[kind](input);
-    return { kind, outlook, sentence };
+    const failed = input.fences.tests.find(
+      (test) => test.node === input.lease.holder && test.kind === kind && test.code !== 'works',
+    );
+    return outlook === 'unknown' && failed
+      ? { kind, outlook: 'returns', sentence: `Its last fence test failed with ${failed.code}.` }
+      : { kind, outlook, sentence };
   });
 
 /**
@@ -247,26 +286,38 @@ export const canProve = (prospects: readonly Prospect[]): boolean =>
     ({ outlook }) => outlook === 'expected' || outlook === 'people' || outlook === 'unknown',
   );
 
+export const explainNoProof = (
+  config: ValidatorConfig,
+  { holder }: Lease,
+  prospects: readonly Prospect[],
+): string => {
+  const reasons = prospects.map(({ kind, sentence }) => `${kind}: ${sentence}`);
+  return `nothing could prove that ${nodeName(config, holder)} has stopped (${reasons.join(' ')})`;
+};
+
 /**
  * Changes to validators.yaml that would make a proof possible, strongest first. Each is the
  * operators' decision, because it changes what they trust and not what is true.
+ * @param guardSigns the guard is the signer, so a lapsed lease could be a proof: see ChainRules.
  */
-export const suggestPolicyChanges = (input: OutlookInput): string[] => {
-  const { config, node } = input;
+export const suggestPolicyChanges = (input: OutlookInput, guardSigns: boolean): string[] => {
+  const { config, lease, fences } = input;
   const { policy } = config;
   const power =
-    node.power === false || !acceptsEvidence(policy, 'powered-off')
+    findPowerSwitch(input) === null || !acceptsEvidence(policy, 'powered-off')
       ? predictEc2PowerOff(input)
       : null;
   const lapse =
-    !acceptsEvidence(policy, 'lapsed') && input.guardSigns && policy.onControlPlaneLoss !== 'hold'
+    !acceptsEvidence(policy, 'lapsed') && guardSigns && policy.onControlPlaneLoss !== 'hold'
       ? predictLapsed(input)
       : null;
   const needsAttestation =
     !acceptsEvidence(policy, 'attested') || predictAttested(input)[0] === 'never';
   return [
     ...(power?.[0] === 'expected'
-      ? [`power: true for ${node.name}, and powered-off in policy.evidence. ${power[1]}`]
+      ? [
+          `power: true for ${nodeName(config, lease.holder)}, and powered-off in policy.evidence. ${power[1]}`,
+        ]
       : []),
     ...(lapse?.[0] === 'expected'
       ? [
@@ -275,19 +326,8 @@ export const suggestPolicyChanges = (input: OutlookInput): string[] => {
       : []),
     ...(needsAttestation
       ? [
-          `attested in policy.evidence, with policy.assumptions.attested and ${input.isAlone ? 'yourself among the approvers: you attest' : 'approvers other than the requester: a second person attests'}.`,
+          `attested in policy.evidence, with policy.assumptions.attested and ${fences.requester?.isAlone ? 'yourself among the approvers: you attest' : 'approvers other than the requester: a second person attests'}.`,
         ]
       : []),
   ];
 };
-
-export interface MachineFacts {
-  readonly state: string;
-  /** The value of its tag `baton`, which lets a fence reach it. */
-  readonly tag: string | null;
-  /** It was launched with hibernation enabled. */
-  readonly hibernates?: boolean;
-  readonly spot?: boolean;
-  /** The reason code of its last change of state. */
-  readonly reason?: string;
-}

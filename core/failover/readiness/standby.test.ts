@@ -4,9 +4,9 @@ import { amber, birch, makeConfig, makeReport } from '../../../test/support/core
 import { appendProtocols } from '../../guard/builds.ts';
 import { digestSettings } from '../../guard/settings-digest.ts';
 import type { NodeReport } from '../../safety/report.ts';
-import { estimateHead, getReadiness, moveKinds, type ValidatorState } from './standby.ts';
+import { estimateHead, getReadiness, moveKinds, type StandbyFacts } from './standby.ts';
 
-type Change = Partial<ValidatorState>;
+type Change = Partial<StandbyFacts>;
 
 const reporting = (change: Partial<NodeReport>): Change => ({
   reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, ...change }) },

@@ -1,40 +1,30 @@
-import type { ValidatorConfig } from '../../config/config.ts';
 import { areBuildsCompatible, formatBuild } from '../../guard/builds.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../../guard/settings-digest.ts';
 import { reportsDistress } from '../../compat/legacy-text.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
-import type { NodeReport } from '../../safety/report.ts';
 import type { Outage } from '../../watch/outage.ts';
 import {
   findUnavailability,
   type PlacementFacts,
   type Unavailability,
 } from '../placement/placement.ts';
-import { explainStuck, type Obstacle } from './stuck-standby.ts';
+import { explainStuck } from './stuck-standby.ts';
+import type { ValidatorState } from './validator-state.ts';
 
 /**
  * Whether a node is ready to take over. Callers pass the validator's whole state and the kind of
  * move, so that none of them can leave a check out.
  */
 
-export interface NodeFacts {
-  readonly config: ValidatorConfig;
+export interface NodeFacts extends Pick<
+  ValidatorState,
+  'config' | 'reports' | 'silent' | 'quarantined' | 'head' | 'obstacle'
+> {
   readonly lease: Pick<Lease, 'holder'> | undefined;
-  readonly reports: Readonly<Record<string, NodeReport | undefined>>;
-  /** Nodes whose guards were not seen reporting. A stored report alone does not show that. */
-  readonly silent: readonly string[];
-  /** Nodes that were fenced and have not been readmitted. */
-  readonly quarantined: readonly NodeId[];
-  /** Null if it is unknown. No node then counts as behind. */
-  readonly head: number | null;
-  /** The height that a standby must have passed to do better than the holder, if there is one. */
-  readonly obstacle: Obstacle | null;
 }
 
-export interface ValidatorState extends NodeFacts, PlacementFacts {
-  readonly lease: Lease | undefined;
-}
+export type StandbyFacts = Pick<ValidatorState, keyof NodeFacts | keyof PlacementFacts>;
 
 export interface MoveKind {
   /** The validator does not sign, so a machine that is being drained is better than none. */
@@ -193,7 +183,7 @@ export interface Readiness {
   readonly unavailable: Unavailability | null;
 }
 
-export const getReadiness = (state: ValidatorState, node: NodeId, move: MoveKind): Readiness => {
+export const getReadiness = (state: StandbyFacts, node: NodeId, move: MoveKind): Readiness => {
   const unavailable = findUnavailability(state, state.lease, node, move);
   const preconditions = unavailable ? [checkMachine(unavailable)] : checkNode(state, node, move);
   return { preconditions, reason: findNotReadyReason(preconditions), unavailable };

@@ -14,6 +14,7 @@ import { robin } from '../operators.ts';
 import { Prng } from '../prng.ts';
 import { advance } from '../unattended.ts';
 import type { World } from '../world.ts';
+import type { FailoverPrediction } from '../../../../core/failover/assess/predict.ts';
 
 const machines = ['amber', 'birch', 'cedar', 'daisy'];
 const faults = ['crash', 'cutAws', 'cutChain', 'killNode'] as const;
@@ -25,11 +26,16 @@ const startRandomFleet = async (seed: number): Promise<World> => {
   const all = machines.map((name) => ({ name, capacity: random.pick([1, 3, 3]) }));
   const nodes = (index: number) =>
     [...all.slice(index), ...all.slice(0, index)].slice(0, 2 + random.int(2));
-  const world = await startFleet({ seed, validators: 3, nodes, policy: { mode: 'watch' } });
+  const policy = { mode: 'watch', ...(seed % 2 === 0 && { evidence: ['relinquished'] }) };
+  const world = await startFleet({ seed, validators: 3, nodes, policy });
   if (random.chance(0.3)) startDrain(world, ['daisy']);
   await advance(world, 10_000);
   for (const name of machines) {
     if (random.chance(0.3)) world.injectFault(getMachineId(name), random.pick(faults), foreverMs);
+  }
+  const { records } = world.operators.createContext(robin);
+  for (const { id } of world.validators) {
+    if (random.chance(0.1)) void records.pause(id, { by: robin, reason: 'Upgrade', atMs: 1 });
   }
   for (let survey = 0; survey < 3; survey += 1) {
     void world.lambda.invoke('Survey', {}, undefined);
@@ -70,7 +76,19 @@ test('doctor, status, explain and Assess agree on random fleets', async () => {
     for (const { status, doctor, explain, assess } of await answers) {
       const subject = `seed ${seed}: ${assess.sentence}`;
       const canMove = assess.decision === 'proceed';
-      expect(status.couldMove.answer, subject).toBe(canMove ? 'yes' : 'no');
+      const { answer, code, to, message } = explain.failover as FailoverPrediction;
+      expect(to, subject).toBe(canMove ? assess.plan.candidate : null);
+      // Assess lets a failover wait for a holder that may come back.
+      expect(canMove ? [null, 'EvidenceImpossible'] : [assess.code], subject).toContain(code);
+      expect(status.couldMove.answer, subject).toBe(answer);
+      const verdict = doctor.find(({ check }) => check === 'failover');
+      // Only doctor asks SSM and EC2, which settles an answer that depends on a fence.
+      expect(verdict?.state === 'ok', subject).toBe(answer !== 'no');
+      if (answer === 'no') {
+        expect(withoutNumbers(status.couldMove.reason)).toBe(withoutNumbers(message));
+        expect(withoutNumbers(verdict?.sentence)).toBe(withoutNumbers(message));
+      }
+      obstacles.add(code ?? answer);
       expect(explain.outcomes[1]?.code, subject).toBe(canMove ? null : assess.code);
       for (const { id, name, notReady } of status.nodes.filter(({ holder }) => !holder)) {
         const failed = assess.gates.filter(
@@ -84,14 +102,25 @@ test('doctor, status, explain and Assess agree on random fleets', async () => {
         expect(withoutNumbers(explained), subject).toBe(withoutNumbers(notReady));
         expect(failed.length > 0, subject).toBe(notReady !== null);
         expect(findings.length > 0, subject).toBe(notReady !== null);
-        if (!canMove) {
+        if (code === 'CandidateNotReady') {
           expect(withoutNumbers(assess.sentence)).toContain(`${name}: ${withoutNumbers(notReady)}`);
         }
         for (const { gate } of failed) obstacles.add(gate);
       }
     }
   }
-  expect([...obstacles]).toEqual(expect.arrayContaining(['alive', 'capacity', 'drain', 'synced']));
+  expect([...obstacles]).toEqual(
+    expect.arrayContaining([
+      'alive',
+      'capacity',
+      'drain',
+      'synced',
+      'Paused',
+      'EvidenceImpossible',
+      'unknown',
+      'yes',
+    ]),
+  );
 }, 300_000);
 
 test.each(['dead', 'full', 'drained'])(

@@ -1,0 +1,38 @@
+import {
+  type FailoverPrediction,
+  type PredictionState,
+  predictFailover,
+} from '../../../core/failover/assess/predict.ts';
+import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';
+import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
+import type { FenceFacts } from '../../../core/failover/fencing/proof-outlook.ts';
+
+/** An operator has caused the obstacle on purpose, or it ends by itself. */
+const isIntended = (
+  { config, lease, drains }: ValidatorState,
+  { code }: FailoverPrediction,
+): boolean =>
+  code === 'Paused' ||
+  code === 'ClaimRunning' ||
+  (code === 'CandidateNotReady' &&
+    config.nodes.every(({ id }) => id === lease?.holder || drains?.[id] !== undefined));
+
+const diagnosePrediction = (state: ValidatorState, prediction: FailoverPrediction): Diagnosis => {
+  const { answer, message, code } = prediction;
+  if (answer === 'yes') return ok(message);
+  const { id } = state.config;
+  const details =
+    code === 'CandidateNotReady' ? `baton explain gates ${id}` : `baton fence-test ${id}`;
+  const next =
+    prediction.next === `baton doctor ${id}` ? details : (prediction.next ?? `baton status ${id}`);
+  if (answer === 'unknown') return diagnose('unknown', message, next);
+  return diagnose(isIntended(state, prediction) ? 'warn' : 'fail', message, next);
+};
+
+/** The answer of Assess, for a validator whose key can move. The other checks give the details. */
+export const checkFailover = (state: PredictionState, fences: FenceFacts): Finding[] => {
+  const { id: validator, custody, nodes } = state.config;
+  if (custody === 'gate' || nodes.length < 2) return [];
+  const diagnosis = diagnosePrediction(state, predictFailover(state, fences));
+  return [{ check: 'failover', validator, node: null, ...diagnosis }];
+};
