@@ -266,6 +266,12 @@ export const fullParts: readonly CiPart[] = [
     ],
   },
   {
+    name: 'reworded',
+    description: 'the unit and integration tests with reworded messages',
+    needs: ['systemd'],
+    jobs: [{ ...alone(npm('test:reworded')), vitest: true }],
+  },
+  {
     name: 'planted',
     description: 'every planted bug',
     needs: [],

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import type { Finding } from '../../../cli/operations/checks/finding.ts';
 import { exitCodes } from '../../../cli/io/exit-codes.ts';
 import { enrol } from '../../../core/safety/lease.ts';
-import * as cli from '../../support/cli/cli-harness.ts';
 import {
   amber,
   attempt,
@@ -11,8 +10,14 @@ import {
   makeKeyFromSeed,
   makeReport,
   proof,
+  robin,
 } from '../../support/core.ts';
 import { formatNodes, makePlaced } from '../../support/placement.ts';
+import { BatonError } from '../../../core/errors.ts';
+import type { Records } from '../../../adapters/aws/stores/records.ts';
+import { checkValidators } from '../../../cli/operations/checks/check-nodes.ts';
+import { createOutput } from '../../../cli/io/output.ts';
+import * as cli from '../../support/cli/cli-harness.ts';
 
 cli.useCli();
 
@@ -53,5 +58,37 @@ test.each([5_000, null])(
     expect(ready?.state).toBe('fail');
     expect(reason).toContain('4900');
     expect(ready?.sentence).toContain(reason);
+  },
+);
+
+const checkFailover = async () => {
+  const exitCode = await cli.baton('doctor', 'hub-1');
+  const findings = cli.printedJson['findings'] as Finding[];
+  return { exitCode, state: findings.find(({ check }) => check === 'failover')?.state };
+};
+
+test('doctor fails a validator whose standby is ready, but whose silent holder cannot be fenced', async () => {
+  const nodes = formatNodes({ amber: { power: false }, birch: { power: true } });
+  await cli.enrolled({ nodes, policy: { evidence: ['relinquished', 'powered-off'] } });
+  cli.alive([amber, birch]);
+  expect(await checkFailover()).toEqual({ exitCode: exitCodes.done, state: 'ok' });
+  cli.alive([birch]);
+  expect(await checkFailover()).toEqual({ exitCode: exitCodes.notFit, state: 'fail' });
+  await cli.baton('explain', 'policy', 'hub-1');
+  expect(cli.printedJson['failover']).toMatchObject({ code: 'EvidenceImpossible', to: birch });
+});
+
+test.each(['readPause', 'readQuarantine', 'readHistory', 'readPlaced'] as const)(
+  'the answer is unknown if %s fails',
+  async (read) => {
+    await cli.enrolled();
+    cli.alive([amber, birch]);
+    const context = cli.createTestContext(createOutput({ json: true, verbose: false }));
+    const fail = () => Promise.reject(new BatonError('LeaseUnreachable', 'throttled', { fix: '' }));
+    const records = Object.assign(Object.create(context.records) as Records, { [read]: fail });
+    const { findings } = await checkValidators({ ...context, records }, [{ validator: cli.hub }], {
+      caller: { value: robin },
+    });
+    expect(findings.find(({ check }) => check === 'failover')?.state).toBe('unknown');
   },
 );

@@ -84,6 +84,7 @@ describe('scripts that the documents name', () => {
     cost: 'test/repo/docs/cost.test.ts',
     // CI runs this script's projects as separate parts.
     'test:slow': 'test/repo/ci/parts.test.ts',
+    snapshots: 'vitest.config.ts',
     baton: 'test/repo/docs/run.slow.test.ts',
     'bench:chain': 'test/repo/bench/chain.test.ts',
     'bench:console': 'bench/console.ts',

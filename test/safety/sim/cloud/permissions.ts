@@ -10,8 +10,8 @@ export const denied = ({ actor }: { actor: string }, action: string): ServiceErr
   new ServiceError('AccessDeniedException', `${actor} may not ${action}`);
 
 /**
- * Operators may only read, except to end a quarantine, start or end a freeze, lift a limit, and
- * adopt a restored table. Of a pending request they may read only named fields, never the task
+ * Operators may only read, except to pause, end a quarantine, start or end a freeze, lift a limit,
+ * and adopt a restored table. Of a pending request they may read only named fields, never the task
  * token.
  */
 export const isAllowedForOperator = (action: string, input: Input): boolean => {
@@ -22,7 +22,7 @@ export const isAllowedForOperator = (action: string, input: Input): boolean => {
   const isWholeItem = input['ProjectionExpression'] === undefined;
   if (action === 'PutItem') {
     const items = ['breaker#clearance', 'breaker#suspicions', 'table'];
-    return items.includes(pk) || pk.startsWith('quarantine#') || pk.startsWith('breaker#lifted#');
+    return items.includes(pk) || /^(pause|quarantine|breaker#lifted)#/.test(pk);
   }
   if (action === 'DescribeTable') return true;
   if (action === 'Scan') return !isWholeItem && !names.includes('token');

@@ -77,7 +77,11 @@ test('doctor, status, explain and Assess agree on random fleets', async () => {
       const subject = `seed ${seed}: ${assess.sentence}`;
       const canMove = assess.decision === 'proceed';
       const { answer, code, to, message } = explain.failover as FailoverPrediction;
-      expect(to, subject).toBe(canMove ? assess.plan.candidate : null);
+      // Heights decide between equal standbys, and change between two questions.
+      const ofTarget = assess.gates.filter(({ node }) => to !== null && node === to);
+      expect([...new Set(ofTarget.map(({ verdict }) => verdict))], subject).toEqual(
+        canMove ? ['open'] : [],
+      );
       // Assess lets a failover wait for a holder that may come back.
       expect(canMove ? [null, 'EvidenceImpossible'] : [assess.code], subject).toContain(code);
       expect(status.couldMove.answer, subject).toBe(answer);
