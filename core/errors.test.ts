@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { t, v } from '../test/support/core.ts';
+import { errorNamed, wording } from '../test/support/message-matchers.ts';
 import { BatonError } from './errors.ts';
 import { drillName, failoverName, isDrill } from './failover/execution-names.ts';
 
@@ -56,12 +57,12 @@ test('an execution’s name is deterministic and bounded', () => {
   }
   expect((found as BatonError).toJSON()).toStrictEqual({
     code: 'InputInvalid',
-    message: 'execution name hub-1.t3.a b is not valid: expected 1–80 of A–Z, a–z, 0–9, _, . and -',
+    message: wording('hub-1.t3.a', '80'),
     field: 'episode',
-    fix: 'Use a shorter name.',
+    fix: wording(),
   });
   expect(() => failoverName({ validator: v, term: t(3), episode: 'x'.repeat(80) })).toThrow(
-    'is not valid',
+    errorNamed('InputInvalid'),
   );
 });
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { errorNamed, wording } from '../test/support/message-matchers.ts';
 import { formatListenAddress, parseListenAddress } from './listen-address.ts';
 
 test.each([
@@ -14,7 +15,7 @@ test.each(['', ':9750', '65536', '-1', 'localhost', '::1:9750', 'http://localhos
   'rejects %j',
   (text) => {
     expect(() => parseListenAddress(text, '--listen')).toThrow(
-      `--listen is "${text}": expected PORT or HOST:PORT`,
+      errorNamed('InputInvalid', '--listen', text),
     );
   },
 );
@@ -24,7 +25,7 @@ test('the error names the field, and has the code for an option or a file', () =
     expect.objectContaining({
       code: 'InputInvalid',
       field: '--listen',
-      fix: 'Write a port alone for this machine only, or 0.0.0.0:PORT for every interface.',
+      fix: wording(),
     }),
   );
   expect(() => parseListenAddress('x', 'metrics', 'ConfigInvalid')).toThrow(

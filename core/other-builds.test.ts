@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
+import { errorNamed, wording } from '../test/support/message-matchers.ts';
 import { parseCompatible, listUnknownFields, restoreUnknownFields } from './other-builds.ts';
 
 const entry = z.strictObject({ by: z.string() });
@@ -43,32 +44,24 @@ describe('an item from another build', () => {
   });
 
   test.each<[string, unknown, string]>([
-    [
-      'a wrong value',
-      { term: 'two' },
-      'lease#v: term is "two": Invalid input: expected number, received string',
-    ],
-    [
-      'a wrong value beside an unknown field',
-      { term: 'two', colour: 'red' },
-      'lease#v: term is "two": Invalid input: expected number, received string',
-    ],
+    ['a wrong value', { term: 'two' }, wording('"two"')],
+    ['a wrong value beside an unknown field', { term: 'two', colour: 'red' }, wording('"two"')],
     [
       'an unknown enum value',
       { term: 2, phase: 'PARKED' },
-      'lease#v: phase is "PARKED": Invalid option: expected one of "HELD"|"FENCED"',
+      wording('"PARKED"', '"HELD"', '"FENCED"'),
     ],
     [
       'a shape that is not known',
       { term: 2, mark: { kind: 'era', era: 1 } },
-      'lease#v: mark.kind is "era": Invalid discriminator value',
+      wording('mark.kind', '"era"'),
     ],
-    ['nothing', null, 'lease#v: is null: Invalid input: expected object, received null'],
+    ['nothing', null, wording()],
   ])('is refused with %s', (_, written, message) => {
     expect(() => read(written)).toThrow(
       expect.objectContaining({
         code: 'LeaseInvalid',
-        message: expect.stringContaining(message) as string,
+        message,
         fix: 'By hand.',
       }),
     );
@@ -106,16 +99,16 @@ describe('an item from another build', () => {
     ['more than fits into a message', { term: 2, needs: ['x'.repeat(400)] }, 'x'.repeat(300)],
     ['a list index', { term: 2, entries: [{ by: 'a' }], needs: ['0'] }, '0'],
     ['a name that occurs nowhere', { term: 2, needs: ['quorum of regions'] }, 'quorum of regions'],
-    ['something that is not a list', { term: 2, needs: 'term' }, 'more than it can say'],
-    ['something that is not a name', { term: 2, needs: ['term', 1] }, 'more than it can say'],
+    ['something that is not a list', { term: 2, needs: 'term' }, wording()],
+    ['something that is not a name', { term: 2, needs: ['term', 1] }, wording()],
   ])('is refused with a request to upgrade when it needs %s', (_, written, names) => {
     expect(() => read(written)).toThrow(
       expect.objectContaining({
         code: 'LeaseInvalid',
         reason: 'UpgradeRequired',
         field: 'needs',
-        message: `lease#v: upgrade this program: a newer one wrote it, for readers that know ${names}`,
-        fix: 'Upgrade this program, and try it again: docs/operations/upgrade.md.',
+        message: wording(names),
+        fix: wording(),
       }),
     );
   });
@@ -231,7 +224,7 @@ test('a schema for part of an item passes the rest through, even fields listed i
     ),
   ).toMatchObject({ kind: 'slot' });
   expect(() => parseCompatible(part, { term: 2, needs: ['colour'] }, parseOptions)).toThrow(
-    'for readers that know colour',
+    errorNamed('LeaseInvalid', 'colour'),
   );
 });
 
@@ -245,7 +238,7 @@ test('a recursive schema works too', () => {
   const parseOptions = { what: 'config', code: 'LeaseInvalid' } as const;
   expect(parseCompatible(tree, { by: 'a', needs: ['inner'] }, parseOptions).by).toBe('a');
   expect(() => parseCompatible(tree, { by: 'a', needs: ['colour'] }, parseOptions)).toThrow(
-    'for readers that know colour',
+    errorNamed('LeaseInvalid', 'colour'),
   );
 });
 
@@ -284,8 +277,8 @@ test('an unknown field may be nested as deeply as DynamoDB allows, and no deeper
   for (const levels of [32, 50_000]) {
     expect(() => read({ term: 2, deep: nested(levels) })).toThrow(
       expect.objectContaining({
-        message: 'lease#v is nested deeper than 32 levels',
-        fix: 'Find out who wrote it: no build of Baton does.',
+        message: wording('32'),
+        fix: wording(),
       }),
     );
   }

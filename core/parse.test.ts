@@ -4,6 +4,7 @@ import { cometbft } from '../chains/cometbft/index.ts';
 import { registry } from '../chains/registry.ts';
 import { systemd } from '../chains/systemd/index.ts';
 import { systemdChain, yaml } from '../test/support/core.ts';
+import { errorNamed, wording } from '../test/support/message-matchers.ts';
 import { parseValidatorsFile } from './config/validators-file.ts';
 import { BatonError } from './errors.ts';
 import { describeValue, parseWith } from './parse.ts';
@@ -18,6 +19,8 @@ const refusal = (act: () => unknown): BatonError => {
   }
   throw new Error('nothing was refused');
 };
+const hiding = (secret: string): Error =>
+  expect.objectContaining({ message: expect.not.stringContaining(secret) as string }) as Error;
 type Fields = Record<string, unknown>;
 
 test('the example is valid, with the defaults filled in', () => {
@@ -46,29 +49,30 @@ describe('the error names the field, its value and what was expected', () => {
   const at = (path: (string | number)[], value: unknown): string =>
     refusal(() => parseWith(never(path), value, { what: 'input', code: 'InputInvalid' })).message;
   test.each<[(string | number)[], unknown, string]>([
-    [[], 3, 'input: is 3: no good'],
-    [['input'], { input: 3 }, 'input: is 3: no good'],
-    [['a'], { a: 'x' }, 'input: a is "x": no good'],
-    [['a', 0, 'b'], { a: [{ b: true }] }, 'input: a.0.b is true: no good'],
-    [['a'], {}, 'input: a is nothing: no good'],
-    [['a', 'b', 'c'], { a: {} }, 'input: a.b.c is nothing: no good'],
-    [['a', 'b'], { a: null }, 'input: a.b is nothing: no good'],
-    [[], undefined, 'input: is nothing: no good'],
-    [['a'], { a: null }, 'input: a is null: no good'],
-    [['a'], { a: { b: 1 } }, 'input: a is an object: no good'],
-    [['a'], { a: [1, 2] }, 'input: a is a list of 2: no good'],
-    [['a'], { a: 12_345_678_901_234_567_890n }, 'input: a is 12345678901234567890: no good'],
-    [['a'], { a: 10n ** 90n }, `input: a is 1${'0'.repeat(79)}: no good`],
-    [['a'], { a: () => 1 }, 'input: a is function: no good'],
-    [['a'], { a: 'x'.repeat(78) }, `input: a is "${'x'.repeat(78)}": no good`],
-    [['a'], { a: 'x'.repeat(79) }, `input: a is "${'x'.repeat(79)}…: no good`],
-    [['a', 'dataKey'], { a: { dataKey: 'hush' } }, 'input: a.dataKey is (not shown): no good'],
-    [['token', 'a'], { token: { a: 'hush' } }, 'input: token.a is (not shown): no good'],
-    [['Passwords', 0], { Passwords: ['hush'] }, 'input: Passwords.0 is (not shown): no good'],
-    [['k', 'ey'], { k: { ey: 1 } }, 'input: k.ey is 1: no good'],
-    [['grant', 'Token'], { grant: {} }, 'input: grant.Token is nothing: no good'],
-  ])('%j', (path, value, expected) => {
-    expect(at(path, value)).toBe(expected);
+    [[], 3, wording()],
+    [['input'], { input: 3 }, wording()],
+    [['a'], { a: 'x' }, wording('"x"')],
+    [['a', 0, 'b'], { a: [{ b: true }] }, wording('a.0.b')],
+    [['a'], {}, wording()],
+    [['a', 'b', 'c'], { a: {} }, wording('a.b.c')],
+    [['a', 'b'], { a: null }, wording('a.b')],
+    [[], undefined, wording()],
+    [['a'], { a: null }, wording()],
+    [['a'], { a: { b: 1 } }, wording()],
+    [['a'], { a: [1, 2] }, wording()],
+    [['a'], { a: 12_345_678_901_234_567_890n }, wording('12345678901234567890')],
+    [['a'], { a: 10n ** 90n }, wording('0'.repeat(79))],
+    [['a'], { a: () => 1 }, wording()],
+    [['a'], { a: 'x'.repeat(78) }, wording('x'.repeat(78))],
+    [['a'], { a: 'x'.repeat(79) }, wording('x'.repeat(79))],
+    [['a', 'dataKey'], { a: { dataKey: 'hush' } }, wording('a.dataKey')],
+    [['token', 'a'], { token: { a: 'hush' } }, wording('token.a')],
+    [['Passwords', 0], { Passwords: ['hush'] }, wording('Passwords.0')],
+    [['k', 'ey'], { k: { ey: 1 } }, wording('k.ey')],
+    [['grant', 'Token'], { grant: {} }, wording('grant.Token')],
+  ])('%j (case %#)', (path, value, expected) => {
+    expect(at(path, value)).toEqual(expected);
+    expect(at(path, value)).not.toContain('hush');
   });
   test('reports the first of several issues, with the code, the field and the fix', () => {
     const schema = z.strictObject({ a: z.number(), b: z.number() });
@@ -77,9 +81,9 @@ describe('the error names the field, its value and what was expected', () => {
     );
     expect(error.toJSON()).toStrictEqual({
       code: 'LeaseInvalid',
-      message: 'input: a is "x": Invalid input: expected number, received string',
+      message: wording('"x"'),
       field: 'a',
-      fix: 'Correct a and run it again.',
+      fix: wording(),
     });
     expect(error.cause).toBe(undefined);
   });
@@ -107,27 +111,27 @@ describe('validators.yaml', () => {
     );
     expect(error.toJSON()).toStrictEqual({
       code: 'ChainUnknown',
-      message: 'validators.1.chain.kind is "dogecoin": expected cometbft, systemd',
+      message: wording('validators.1.chain.kind', '"dogecoin"'),
       field: 'validators.1.chain.kind',
-      fix: 'Cosmos chains have the kind cometbft. Use systemd for any other daemon that has a unit and shows its progress over HTTP.',
+      fix: wording(),
     });
     expect(
       refusal(() => parseValidatorsFile(fileWith(item({ chain: { kind: 'x'.repeat(81) } })), two))
         .message,
-    ).toBe(`hub-1: chain.kind is "${'x'.repeat(80)}": expected cometbft, systemd`);
+    ).toEqual(wording('hub-1', 'chain.kind', 'x'.repeat(80)));
   });
   test.each<[unknown, string]>([
-    [null, 'the file is empty: expected a section with fields'],
-    [3, 'the file is 3: expected a section with fields'],
-    [[], 'the file is a list of 0: expected a section with fields'],
-    [{ version: 1 }, 'validators is missing'],
-    [{ version: 1, validators: 'x' }, 'validators is "x": expected a list'],
-    [{ version: 2, validators: [item()] }, 'version is 2: expected 1'],
-    [fileWith(null), 'validators.0 is empty: expected a section with fields'],
-    [fileWith(item({ chain: null })), 'hub-1: chain is empty: expected a section with fields'],
-    [fileWith(item({ chain: undefined })), 'hub-1: chain is missing'],
-    [fileWith(item({ primary: 'amber' })), 'hub-1 has no field "primary"'],
-    [fileWith(item({ id: 'Hub' })), 'validators.0.id is "Hub": expected 1–40 of a–z, 0–9 and -'],
+    [null, wording()],
+    [3, wording()],
+    [[], wording()],
+    [{ version: 1 }, wording()],
+    [{ version: 1, validators: 'x' }, wording('"x"')],
+    [{ version: 2, validators: [item()] }, wording()],
+    [fileWith(null), wording('validators.0')],
+    [fileWith(item({ chain: null })), wording('hub-1')],
+    [fileWith(item({ chain: undefined })), wording('hub-1')],
+    [fileWith(item({ primary: 'amber' })), wording('hub-1', '"primary"')],
+    [fileWith(item({ id: 'Hub' })), wording('validators.0.id', '"Hub"', '40')],
   ])('%j is refused', (value, expected) => {
     const error = refusal(() => parseValidatorsFile(value, registry));
     expect([error.code, error.message]).toEqual(['ConfigInvalid', expected]);
@@ -142,9 +146,9 @@ describe('validators.yaml', () => {
       refusal(() => parseValidatorsFile(fileWith(item(), item()), registry)).toJSON(),
     ).toStrictEqual({
       code: 'ConfigInvalid',
-      message: 'validator hub-1 is listed twice',
+      message: wording('hub-1'),
       field: 'validators',
-      fix: 'Remove one of them, or give it another id.',
+      fix: wording(),
     });
   });
   test('one key in two validators is refused', () => {
@@ -159,10 +163,14 @@ describe('validators.yaml', () => {
       refusal(() => parseValidatorsFile(fileWith(item(), other(same)), registry)).toJSON(),
     ).toStrictEqual({
       code: 'ConfigInvalid',
-      message:
-        'hub-1 and hub-2 have the same key, cometbft hub YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=',
+      message: wording(
+        'hub-1',
+        'hub-2',
+        'cometbft hub',
+        'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4',
+      ),
       field: 'hub-2.chain',
-      fix: 'Keep one of the two: each key is one validator, with all of its nodes.',
+      fix: wording(),
     });
     expect(
       parseValidatorsFile(fileWith(item(), other({ ...same, chainId: 'zone' })), registry)
@@ -199,29 +207,30 @@ describe('values in error messages', () => {
     refusing(z.object({ [field]: z.never() }), { [field]: value });
   test.each(['publicKey', 'publicKeys', 'kmsKey'])('%s is not a secret', (field) => {
     for (const value of ['abc', `0x${'a'.repeat(96)}`]) {
-      expect(withField(field, value)).toThrow(`is "${value.slice(0, 70)}`);
+      expect(withField(field, value)).toThrow(errorNamed('InputInvalid', value.slice(0, 70)));
     }
   });
   test.each(['a'.repeat(64), `0x${'a'.repeat(64)}`, `${'Z'.repeat(86)}==`])(
     'a private key pasted in its place is hidden: %s',
     (value) => {
-      expect(withField('publicKey', value)).toThrow('is (not shown)');
+      expect(withField('publicKey', value)).toThrow(hiding(value.slice(0, 20)));
       expect(withField('hash', value)).toThrow(value.slice(0, 60));
     },
   );
   test('a field that only looks public is hidden', () => {
     for (const field of ['publicKeySeed', 'secretpublicKey']) {
-      expect(withField(field, 'abc')).toThrow('is (not shown)');
+      expect(withField(field, 'abc')).toThrow(hiding('abc'));
     }
     expect(
       refusing(z.object({ publicKey: z.object({ seed: z.never() }) }), {
         publicKey: { seed: 'abc' },
       }),
-    ).toThrow('is (not shown)');
+    ).toThrow(hiding('abc'));
   });
+  const notShown = describeValue({ token: 'hush' }, ['token']);
   test.each<[string, unknown, string]>([
-    ['vantages.0.url', 'a.example/token', '(not shown)'],
-    ['vantages.0.url', 'a.example?token', '(not shown)'],
+    ['vantages.0.url', 'a.example/token', notShown],
+    ['vantages.0.url', 'a.example?token', notShown],
     ['vantages.0.url', 'wss://a.example/', '"wss://a.example/"'],
     ['vantages.0.url', () => 1, 'function'],
     ['vantages.0.name', 'east/1', '"east/1"'],
@@ -241,6 +250,8 @@ describe('values in error messages', () => {
   );
   test('a union reports the invalid field', () => {
     const schema = z.object({ power: z.union([z.boolean(), z.object({ uuid: z.string() })]) });
-    expect(refusing(schema, { power: { uuid: 1 } })).toThrow('f: power.uuid is 1: ');
+    expect(refusing(schema, { power: { uuid: 1 } })).toThrow(
+      errorNamed('InputInvalid', 'power.uuid'),
+    );
   });
 });

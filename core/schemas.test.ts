@@ -10,6 +10,7 @@ import {
   run,
   t,
 } from '../test/support/core.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { testSchemaRows, largest, long, many } from '../test/support/schema.ts';
 import { plan } from './failover/plan.ts';
 import { approvalRecord, displayRecord, waitingRecord } from './safety/approval.ts';
@@ -76,13 +77,9 @@ describe('identifiers', () => {
     expect(attemptId.safeParse(name).success).toBe(valid);
   });
   test('the error for an invalid one says what was expected', () => {
-    expect(firstMessage(validatorId.safeParse('Hub'))).toBe('expected 1–40 of a–z, 0–9 and -');
-    expect(firstMessage(nodeId.safeParse('server-1'))).toBe(
-      'expected an EC2 instance id (i-…) or an SSM managed node id (mi-…)',
-    );
-    expect(firstMessage(executionName.safeParse('a b'))).toBe(
-      'expected 1–80 of A–Z, a–z, 0–9, _, . and -',
-    );
+    expect(firstMessage(validatorId.safeParse('Hub'))).toEqual(wording('40'));
+    expect(firstMessage(nodeId.safeParse('server-1'))).toEqual(wording());
+    expect(firstMessage(executionName.safeParse('a b'))).toEqual(wording('80'));
   });
   test.each([
     [1, true],

@@ -1,20 +1,21 @@
 import { expect, test } from 'vitest';
 import { alex, makeApproval } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { findDecisionRefusal } from './count-decision.ts';
 import { isWithdrawn } from './decision.ts';
 
 const approval = { by: alex, answer: 'approve', atMs: 5 } as const;
 
-test.each([
-  ['approval', 'Baton withdrew the request, because the validator no longer needs this move'],
-  ['attestation', 'Baton withdrew the request, because the holder has given up its term'],
-] as const)('a decision on a withdrawn %s is refused with the reason', (purpose, reason) => {
-  expect(findDecisionRefusal(makeApproval({ purpose, expiresAtMs: 0 }), approval)).toEqual({
-    outcome: 'refused',
-    code: 'ApprovalExpired',
-    reason,
-  });
-});
+test.each(['approval', 'attestation'] as const)(
+  'a decision on a withdrawn %s is refused with the reason',
+  (purpose) => {
+    expect(findDecisionRefusal(makeApproval({ purpose, expiresAtMs: 0 }), approval)).toEqual({
+      outcome: 'refused',
+      code: 'ApprovalExpired',
+      reason: wording(),
+    });
+  },
+);
 
 test.each([
   ['pending', 0, true],
@@ -26,10 +27,9 @@ test.each([
 
 test('the requester may approve only as a single operator with a quorum of one', () => {
   const own = makeApproval({ requester: alex });
-  const reason = 'the requester may not approve their own request';
-  expect(findDecisionRefusal(own, approval)?.reason).toBe(reason);
+  expect(findDecisionRefusal(own, approval)?.reason).toEqual(wording());
   expect(findDecisionRefusal(own, approval, true)).toBeNull();
-  expect(findDecisionRefusal({ ...own, quorum: 2 }, approval, true)?.reason).toBe(
-    `${reason}, because policy.quorum is 2`,
+  expect(findDecisionRefusal({ ...own, quorum: 2 }, approval, true)?.reason).toEqual(
+    wording('policy.quorum'),
   );
 });

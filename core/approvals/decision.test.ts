@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { run, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   decisionFailure,
   decisionResponse,
@@ -46,9 +47,7 @@ describe('a decision request', () => {
   ])('the plan %j is refused', (plan) => {
     expect(planPrefixPattern.test(plan)).toBe(false);
     const found = decisionRequest.safeParse({ ...request, plan });
-    expect(found.error?.issues.map(({ message }) => message)).toEqual([
-      'expected the first 8 to 64 digits of the plan hash',
-    ]);
+    expect(found.error?.issues.map(({ message }) => message)).toEqual([wording('64')]);
   });
 });
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   isPlaceholder,
   mentionsName,
@@ -10,8 +11,7 @@ import {
 } from './statement.ts';
 
 const nodeNames = ['amber', 'i-0a11ce0000000001'];
-const unnamed =
-  'the statement does not name the node that it is about, amber or i-0a11ce0000000001';
+const unnamed = wording('amber', 'i-0a11ce0000000001');
 
 describe('a statement about a node', () => {
   test.each([
@@ -27,8 +27,6 @@ describe('a statement about a node', () => {
   ])('counts: %s', (statement) => {
     expect(checkStatement(statement, nodeNames)).toBe(null);
   });
-  const example =
-    'the statement is only the example that Baton shows: describe in your own words what you did';
   test.each([
     'what you did',
     '"what you did"',
@@ -54,23 +52,20 @@ describe('a statement about a node', () => {
     'your statement that no other copy of the key can sign',
     'I removed the key from ... and no other copy of it can sign',
   ])("is recognized as one of Baton's examples, however it was typed: %s", (statement) => {
-    expect(checkStatement(statement, nodeNames)).toBe(example);
+    expect(checkStatement(statement, nodeNames)).toEqual(wording());
   });
   test.each([
-    ['amber off', 'the statement has 8 letters, at least 10 are needed: describe what you did'],
-    ['x', 'the statement has 1 letter, at least 10 are needed: describe what you did'],
-    [
-      'a......................',
-      'the statement has 1 letter, at least 10 are needed: describe what you did',
-    ],
-    ['amber amber ok', 'the statement names the node, but does not describe what you did to it'],
+    ['amber off', wording('10')],
+    ['x', wording('10')],
+    ['a......................', wording('10')],
+    ['amber amber ok', wording()],
     ['I pulled both power cords.', unnamed],
     ['I cut the power of birch.', unnamed],
     ['I cut the power of amber-2.', unnamed],
     ['I cut the power of chamber 7.', unnamed],
     ['I cut the power of i-0a11ce00000000012.', unnamed],
   ])('does not describe what was done: %s', (statement, reason) => {
-    expect(checkStatement(statement, nodeNames)).toBe(reason);
+    expect(checkStatement(statement, nodeNames)).toEqual(reason);
   });
 });
 

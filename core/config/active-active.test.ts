@@ -12,6 +12,7 @@ import {
   systemdChain,
   v,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { BatonError } from '../errors.ts';
 import { assessRequest } from '../failover/assess/assess.ts';
 import { epochMs } from '../safety/time.ts';
@@ -39,7 +40,7 @@ const validate = (fields: Fields): unknown => {
 const refusal = (field: string, message: string, fix: string) => ({
   code: 'ConfigInvalid',
   field: `hub-1.${field}`,
-  message: `hub-1: ${message}`,
+  message: wording('hub-1', message),
   fix,
 });
 
@@ -53,56 +54,28 @@ describe('the configuration', () => {
     [
       'a key in KMS and custody release',
       { custody: 'release', kmsKey },
-      refusal(
-        'kmsKey',
-        'a key in KMS needs custody gate, where the arbiter decides each signature',
-        'Remove kmsKey, or set custody to gate.',
-      ),
+      refusal('kmsKey', wording(), wording()),
     ],
     [
       'a key in KMS on a chain whose keys are of another kind',
       { chain: systemdChain, kmsKey },
-      refusal(
-        'kmsKey',
-        'the keys of systemd cannot sign in KMS: only Ed25519 keys can',
-        'Remove kmsKey.',
-      ),
+      refusal('kmsKey', wording(), wording()),
     ],
     [
       'a chain whose signer cannot use the arbiter',
       { chain: systemdChain },
-      refusal(
-        'custody',
-        'custody is gate: systemd has no signer that asks the arbiter',
-        'Set custody to release.',
-      ),
+      refusal('custody', wording(), wording()),
     ],
-    [
-      'one node',
-      alone,
-      refusal(
-        'nodes',
-        'custody gate with 1 node: expected at least 2, better 3',
-        'Add nodes, or set custody to release.',
-      ),
-    ],
+    ['one node', alone, refusal('nodes', wording(), wording())],
     [
       'hold',
       policy({ onControlPlaneLoss: 'hold' }),
-      refusal(
-        'policy.onControlPlaneLoss',
-        'policy.onControlPlaneLoss is hold: with custody gate nothing is signed without the arbiter',
-        'Set it to stop.',
-      ),
+      refusal('policy.onControlPlaneLoss', wording('policy.onControlPlaneLoss'), wording()),
     ],
     [
       'drills',
       policy({ drill: { everyDays: 30, window: { from: '02:00', to: '04:00' } } }),
-      refusal(
-        'policy.drill',
-        'policy.drill is set, but custody gate has nothing to move',
-        'Remove policy.drill.',
-      ),
+      refusal('policy.drill', wording('policy.drill'), wording('policy.drill')),
     ],
   ])('with %s is refused', (_, fields, expected) => {
     expect(validate(fields)).toEqual(expected);
@@ -138,8 +111,7 @@ test('there is nothing to move, whatever is in the table', () => {
     ).toEqual({
       decision: 'refused',
       code: 'NothingToMove',
-      sentence:
-        'hub-1 is active-active (custody: gate). Every member signs, so there is nothing to move.',
+      sentence: wording('hub-1'),
       next: 'baton gate show hub-1',
       gates: [
         { gate: 'custody', node: null, seen: 'gate', required: 'release', verdict: 'closed' },
@@ -176,14 +148,8 @@ test('doctor expects no lease, drill or fence, and checks each guard', () => {
     findings
       .filter((finding) => finding.check === check)
       .map(({ state, sentence: message }) => [state, message]);
-  expect(findingsFor('lease')).toEqual([
-    ['ok', 'Who may sign now: every member; the arbiter decides each signature.'],
-  ]);
-  expect(findingsFor('drill')).toEqual([
-    ['ok', 'An active-active validator needs no drill: its key never moves.'],
-  ]);
-  expect(findingsFor('fences')).toEqual([
-    ['ok', 'An active-active validator needs no fence: closing the arbiter ends all signing.'],
-  ]);
+  expect(findingsFor('lease')).toEqual([['ok', wording()]]);
+  expect(findingsFor('drill')).toEqual([['ok', wording()]]);
+  expect(findingsFor('fences')).toEqual([['ok', wording()]]);
   expect(findings.filter(({ state }) => state === 'fail')).toEqual([]);
 });

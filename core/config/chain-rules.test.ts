@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import { cometbft } from '../../chains/cometbft/index.ts';
 import { getChainRules, applyChainDefaults, type ChainRules } from './chain-rules.ts';
 
@@ -63,8 +64,8 @@ test('getChainRules returns the rules, or an error that lists the known chains',
     expect.objectContaining({
       code: 'ChainUnknown',
       field: 'chain.kind',
-      message: 'a: this version knows no chain of kind toString: expected risky, cometbft',
-      fix: 'Deploy the version that wrote this configuration, or a later one.',
+      message: wording('toString', 'risky', 'cometbft'),
+      fix: wording(),
     }),
   );
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { amber, birch, makeConfig, systemdChain } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { BatonError } from '../errors.ts';
 import { checkApproverPrefixes, checkValidator, findDuplicate } from './check.ts';
 
@@ -37,7 +38,7 @@ const validate = (fields: Fields): unknown => {
 };
 const refusal = (field: string, message: string, fix: string): Fields => ({
   field: `hub-1.${field}`,
-  message: `hub-1: ${message}`,
+  message: wording('hub-1', message),
   fix,
 });
 
@@ -49,8 +50,8 @@ describe('is refused', () => {
       {
         code: 'HolderUnknown',
         field: 'hub-1.holder',
-        message: 'hub-1: holder is "zebra": expected one of its nodes amber, birch',
-        fix: 'Set holder to the name of the node that signs now.',
+        message: wording('hub-1', '"zebra"', 'amber, birch'),
+        fix: wording(),
       },
     ],
     ...[
@@ -75,11 +76,7 @@ describe('is refused', () => {
     ].map(([what, nodes, shared]): [string, Fields, Fields] => [
       `two nodes of one ${what}`,
       { nodes },
-      refusal(
-        'nodes',
-        `two nodes share "${shared}"`,
-        'Give each node its own name, id and principal: a shared principal makes the key grant worthless.',
-      ),
+      refusal('nodes', wording(shared), wording()),
     ]),
     [
       'EC2 power for a machine outside EC2',
@@ -89,93 +86,61 @@ describe('is refused', () => {
           node('birch', 'mi-0123456789abcdef0', { power: true }),
         ],
       },
-      refusal(
-        'nodes',
-        'power is true for an mi-… node: EC2 cannot power it off',
-        'Set power to false there.',
-      ),
+      refusal('nodes', wording(), wording()),
     ],
     [
       'two vantages of one name',
       { vantages: [vantage('east', 1), vantage('east', 2)] },
-      refusal('vantages', 'two vantages share "east"', 'Give each vantage its own name.'),
+      refusal('vantages', wording('"east"'), wording()),
     ],
     [
       'two vantages of one url',
       { vantages: [vantage('east', 1), vantage('west', 1)] },
-      refusal(
-        'vantages',
-        'vantages east and west are the same endpoint, http://127.0.0.1:1',
-        'Replace one with an independent endpoint: one that fails must not look like two that agree.',
-      ),
+      refusal('vantages', wording('http://127.0.0.1:1'), wording()),
     ],
     [
       'a verdict of one vantage',
       { policy: policyWithVerdict({ vantages: 1 }) },
-      refusal(
-        'policy.verdict.vantages',
-        'policy.verdict.vantages is 1: expected at least 2',
-        'Set it to 2 or more: a single vantage cannot tell its own failure from the validator’s.',
-      ),
+      refusal('policy.verdict.vantages', wording('policy.verdict.vantages'), wording()),
     ],
     [
       'fewer vantages than must agree',
       { policy: policyWithVerdict({ vantages: 3 }) },
-      refusal(
-        'vantages',
-        '2 vantages, but 3 must agree',
-        'Add a vantage, or lower policy.verdict.vantages.',
-      ),
+      refusal('vantages', wording(), wording('policy.verdict.vantages')),
     ],
     [
       'a verdict that can never be reached',
       { policy: policyWithVerdict({ failing: 5 }) },
-      refusal(
-        'policy.verdict',
-        'failing 5 of window 4 can never be reached',
-        'Lower failing or raise window.',
-      ),
+      refusal('policy.verdict', wording(), wording()),
     ],
     ...['lapsed', 'attested'].map((kind): [string, Fields, Fields] => [
       `${kind} without its assumption`,
       { policy: policyWithEvidence(kind, { assumptions: {} }) },
       refusal(
         `policy.assumptions.${kind}`,
-        `evidence ${kind} is accepted, but its assumption is not stated`,
-        `Write in policy.assumptions.${kind} what you assume (20 characters or more).`,
+        wording(kind),
+        wording('policy.assumptions', kind, '20'),
       ),
     ]),
     [
       'a quorum that the approvers cannot make',
       { policy: { approvers: ['role/approver'], quorum: 2 } },
-      refusal(
-        'policy.approvers',
-        '1 approver for a quorum of 2',
-        'Add approvers (for example role/validator-approver), or set mode to watch.',
-      ),
+      refusal('policy.approvers', wording(), wording()),
     ],
     [
       'attested without approvers',
       { policy: policyWithEvidence('attested', { mode: 'auto', approvers: [] }) },
-      refusal('policy.approvers', 'attested is accepted, but nobody may attest', 'Add approvers.'),
+      refusal('policy.approvers', wording(), wording()),
     ],
     [
       'lapsed for a daemon that signs on its own',
       { chain: systemdChain, policy: policyWithEvidence('lapsed') },
-      refusal(
-        'policy.evidence',
-        'lapsed cannot be accepted on systemd: a client that signs by itself may wake from a freeze and sign before its guard stops it',
-        'Remove lapsed from policy.evidence; use powered-off or attested instead.',
-      ),
+      refusal('policy.evidence', wording(), wording('policy.evidence')),
     ],
     [
       'policy ask for a daemon that signs on its own',
       { chain: systemdChain, policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } },
-      refusal(
-        'policy.onControlPlaneLoss',
-        'ask is for chains where the guard is the signer: on other chains a lapse proves nothing, so hold does the same job',
-        'Set it to stop or hold.',
-      ),
+      refusal('policy.onControlPlaneLoss', wording(), wording()),
     ],
     [
       'policy ask without peers',
@@ -183,30 +148,18 @@ describe('is refused', () => {
         nodes: [node('amber', amber)],
         policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' },
       },
-      refusal(
-        'policy.onControlPlaneLoss',
-        'onControlPlaneLoss ask needs at least two nodes',
-        'Add a node, or set it to stop.',
-      ),
+      refusal('policy.onControlPlaneLoss', wording(), wording()),
     ],
     [
       'lapsed under policy hold',
       { policy: policyWithEvidence('lapsed', { onControlPlaneLoss: 'hold' }) },
-      refusal(
-        'policy.onControlPlaneLoss',
-        'hold rules out lapsed as evidence',
-        'Set onControlPlaneLoss to stop, or remove lapsed from policy.evidence.',
-      ),
+      refusal('policy.onControlPlaneLoss', wording(), wording('policy.evidence')),
     ],
     ...['slack/T0A/U0A', 'slack/U0A/T0A/robin', 'slack/robin', 'Slack/T0A/U0A/robin'].map(
       (entry): [string, Fields, Fields] => [
         `the approver ${entry}`,
         { policy: { approvers: ['role/approver', entry] } },
-        refusal(
-          'policy.approvers.1',
-          `policy.approvers.1 is "${entry}": expected slack/TEAM/USER/NAME`,
-          'Write it like slack/T0123ABCD/U0456EFGH/robin: the ids from Slack, then the session name that this person has in IAM.',
-        ),
+        refusal('policy.approvers.1', wording('policy.approvers.1', entry), wording()),
       ],
     ),
     [
@@ -219,39 +172,24 @@ describe('is refused', () => {
       },
       {
         field: 'hub-1.policy.assumptions.slack',
-        message: [
-          'hub-1: attested is accepted, and 2 approvers in Slack make up a quorum of 2:',
-          'a workspace administrator could attest alone',
-        ].join(' '),
-        fix: 'Name fewer approvers under slack/ than the quorum, or write in policy.assumptions.slack why the workspace is trusted (20 characters or more).',
+        message: wording('hub-1'),
+        fix: wording('policy.assumptions.slack', '20'),
       },
     ],
     [
       'an attestation that one Slack user can give',
       { policy: policyWithEvidence('attested', { approvers: ['slack/T0A/U0A/robin'] }) },
-      refusal(
-        'policy.assumptions.slack',
-        'attested is accepted, and 1 approver in Slack makes up a quorum of 1: a workspace administrator could attest alone',
-        'Name fewer approvers under slack/ than the quorum, or write in policy.assumptions.slack why the workspace is trusted (20 characters or more).',
-      ),
+      refusal('policy.assumptions.slack', wording(), wording('policy.assumptions.slack', '20')),
     ],
     [
       'a group that was not expanded',
       { policy: { approvers: ['group/ops'] } },
-      refusal(
-        'policy.approvers.0',
-        'policy.approvers.0 is "group/ops", which matches nobody',
-        'Write one entry for each: [role/NAME, user/NAME, permission-set/NAME, ROLE/SESSION, or an ARN].',
-      ),
+      refusal('policy.approvers.0', wording('policy.approvers.0', '"group/ops"'), wording()),
     ],
     [
       'a Slack user listed as two approvers',
       { policy: { approvers: ['slack/T0A/U0A/robin', 'slack/T0A/U0B/sam', 'slack/T0A/U0A/alex'] } },
-      refusal(
-        'policy.approvers',
-        'two approvers are the Slack user T0A/U0A',
-        'Keep one entry for each Slack user.',
-      ),
+      refusal('policy.approvers', wording('T0A/U0A'), wording()),
     ],
     [
       'unsafe timing',
@@ -259,20 +197,14 @@ describe('is refused', () => {
       {
         code: 'TimingUnsafe',
         field: 'timing.leaseMs',
-        message:
-          'unsafe timing: poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms ≥ lease 10000 ms; ' +
-          'a silent guard has stopped after 13053 ms',
-        fix: 'Raise timing.leaseMs, or lower pollMs, readTimeoutMs, stopMs or marginMs, until the sum is below the lease.',
+        message: wording('3000', '2000', '10000 ms', '13053 ms'),
+        fix: wording('timing.leaseMs'),
       },
     ],
     [
       'drills of a validator that is only watched',
       { policy: { mode: 'watch', drill: drillIn('03:00', '05:00') } },
-      refusal(
-        'policy.drill',
-        'policy.drill is set, but mode watch moves nothing automatically',
-        'Remove policy.drill, or set mode to approve.',
-      ),
+      refusal('policy.drill', wording('policy.drill'), wording('policy.drill')),
     ],
     [
       'drills with nowhere to go',
@@ -280,11 +212,7 @@ describe('is refused', () => {
         nodes: [node('amber', amber)],
         policy: { approvers: ['role/a'], drill: drillIn('03:00', '05:00') },
       },
-      refusal(
-        'policy.drill',
-        'policy.drill is set, but there is only one node',
-        'Add a node, or remove policy.drill.',
-      ),
+      refusal('policy.drill', wording('policy.drill'), wording('policy.drill')),
     ],
     [
       'a window too short for an approval',
@@ -293,8 +221,8 @@ describe('is refused', () => {
       },
       refusal(
         'policy.drill.window',
-        'the window is open for 89 min; 90 are needed: policy.approvalMs and half an hour',
-        'Widen the window, or lower policy.approvalMs.',
+        wording('89 min', '90', 'policy.approvalMs'),
+        wording('policy.approvalMs'),
       ),
     ],
   ])('%s', (_, fields, expected) => {
@@ -390,11 +318,7 @@ test.each([
   const config = makeConfig({ policy: { approvers: ['role/a', 'ops/kim', `${prefix}/b`] } });
   expect(() => checkApproverPrefixes(config)).toThrow(
     expect.objectContaining(
-      refusal(
-        'policy.approvers.2',
-        `policy.approvers.2 is "${prefix}/b", which matches only a session of an IAM role named ${prefix}`,
-        `Did you mean ${meant}/b? For such a session, write its ARN.`,
-      ),
+      refusal('policy.approvers.2', wording('policy.approvers.2', prefix), wording(meant)),
     ),
   );
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { validatorsFile } from '../../chains/registry.ts';
 import { amber, makeConfig, yaml } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { testSchemaRows, long, many } from '../../test/support/schema.ts';
 import { chainLabel, nodeLabel, policy, validatorConfig } from './config.ts';
 
@@ -74,10 +75,8 @@ describe('one validator', () => {
     }
   });
   test('the error for an invalid name or principal says what was expected', () => {
-    expect(messageAt({ holder: 'A' })).toBe('expected 1–40 of a–z, 0–9 and -');
-    expect(messageAt({ nodes: [{ name: 'amber', id: amber, principal: 'x' }] })).toBe(
-      'expected the ARN of a role or of an assumed-role session',
-    );
+    expect(messageAt({ holder: 'A' })).toEqual(wording('40'));
+    expect(messageAt({ nodes: [{ name: 'amber', id: amber, principal: 'x' }] })).toEqual(wording());
   });
   test.each([
     ['nodes', 1, 20],

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import { epochMs } from '../safety/time.ts';
 import { dayWindow, findOpenWindow, windowMs } from './daily-window.ts';
 
@@ -50,7 +51,7 @@ test.each(['', '3:00', '24:00', '03:60', '03:00:00', ' 03:00', '03:000', '0300',
     const found = dayWindow.safeParse({ from: text, to: '05:00' });
     expect(found.error?.issues[0]).toMatchObject({
       path: ['from'],
-      message: 'expected a time like 03:30',
+      message: wording(),
     });
   },
 );

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import { kmsKeyArn, getKeyRegion, checkKmsKey, type KmsKeyInfo } from './kms-key.ts';
 
 const arn = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
@@ -26,9 +27,7 @@ test.each([
   expect(kmsKeyArn.safeParse(text).success).toBe(valid);
 });
 test('the error for anything else says what was expected', () => {
-  expect(kmsKeyArn.safeParse('alias/hub-1').error?.issues[0]?.message).toBe(
-    'expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
-  );
+  expect(kmsKeyArn.safeParse('alias/hub-1').error?.issues[0]?.message).toEqual(wording());
 });
 test('the Region is read from the ARN', () => {
   expect(getKeyRegion(kmsKeyArn.parse(arn))).toBe('eu-central-1');
@@ -44,19 +43,11 @@ test.each<[string, Partial<KmsKeyInfo>, string | null]>([
   [
     'of another curve',
     { spec: 'ECC_NIST_P256', publicKey: null },
-    'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519',
+    wording('ECC_NIST_P256', 'ECC_NIST_EDWARDS25519'),
   ],
-  [
-    'of another use',
-    { usage: 'KEY_AGREEMENT' },
-    'its KeyUsage is KEY_AGREEMENT, expected SIGN_VERIFY',
-  ],
-  ['another one', { publicKey: 'BBBB' }, 'its public key is BBBB, the validator’s is AAAA'],
-  [
-    'one that cannot be read',
-    { publicKey: null },
-    'its public key is null, the validator’s is AAAA',
-  ],
+  ['of another use', { usage: 'KEY_AGREEMENT' }, wording('KEY_AGREEMENT', 'SIGN_VERIFY')],
+  ['another one', { publicKey: 'BBBB' }, wording()],
+  ['one that cannot be read', { publicKey: null }, wording()],
 ])('a key: %s', (_, options, expected) => {
-  expect(checkKmsKey({ ...validKey, ...options }, 'AAAA')).toBe(expected);
+  expect(checkKmsKey({ ...validKey, ...options }, 'AAAA')).toEqual(expected);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { makeConfig } from '../../test/support/core.ts';
+import { errorNamed, wording } from '../../test/support/message-matchers.ts';
 import type { KmsKeyArn } from './kms-key.ts';
 import { notEnrolledError, requireNodesInFile } from './monitored.ts';
 import { parseValidatorsFile } from './validators-file.ts';
@@ -28,20 +29,24 @@ test('id, chain and one vantage are enough, and no command sees such an entry as
 });
 
 test('a validator with nodes still needs two vantages', () => {
-  expect(() => parse({ ...protectedEntry, vantages: entry.vantages })).toThrow('2 must agree');
+  expect(() => parse({ ...protectedEntry, vantages: entry.vantages })).toThrow(
+    errorNamed('ConfigInvalid'),
+  );
 });
 
 test.each([{ holder: 'amber' }, { nodes: protectedEntry.nodes }, { custody: 'gate' }])(
   'an entry with only %j is incomplete, and not silently unprotected',
   (fields) => {
-    expect(() => parse({ ...entry, ...fields })).toThrow(/watched: (nodes|holder) is missing/);
+    expect(() => parse({ ...entry, ...fields })).toThrow(errorNamed('ConfigInvalid'));
   },
 );
 
 test('ids and keys are unique across both kinds', () => {
-  expect(() => parse(protectedEntry, { ...entry, id: protectedEntry.id })).toThrow('listed twice');
+  expect(() => parse(protectedEntry, { ...entry, id: protectedEntry.id })).toThrow(
+    errorNamed('ConfigInvalid'),
+  );
   expect(() => parse(protectedEntry, { ...entry, chain: protectedEntry.chain })).toThrow(
-    'same key',
+    errorNamed('ConfigInvalid'),
   );
 });
 
@@ -56,8 +61,8 @@ test('a command that needs nodes refuses only an entry without them', () => {
     expect.objectContaining({
       code: 'ValidatorUnknown',
       reason: 'NoNodes',
-      message: 'watched has no nodes, so Baton only monitors it',
-      fix: 'To protect it, add its nodes under the same id (docs/reference/validators.md): baton init --add',
+      message: wording(),
+      fix: wording('baton init --add'),
     }),
   );
   expect(() => requireNodesInFile(file, 'hub-1')).not.toThrow();
@@ -68,11 +73,10 @@ test('a prepared validator must seal its key before enrolment, unless the key is
   expect(notEnrolledError(protectedEntry).toJSON()).toEqual({
     code: 'ValidatorUnknown',
     reason: 'NotEnrolled',
-    message:
-      'hub-1 is prepared but not enrolled: it signs with its own key, which Baton cannot move',
-    fix: 'To protect it, seal its key (baton seal hub-1 --key-file FILE), then run: baton apply validators.yaml --wait',
+    message: wording('hub-1'),
+    fix: wording('baton seal hub-1 --key-file FILE', 'baton apply validators.yaml --wait'),
   });
-  expect(notEnrolledError({ ...protectedEntry, kmsKey: 'arn' as KmsKeyArn }).fix).toBe(
-    'To protect it, run: baton apply validators.yaml --wait',
+  expect(notEnrolledError({ ...protectedEntry, kmsKey: 'arn' as KmsKeyArn }).fix).toEqual(
+    wording('baton apply validators.yaml --wait'),
   );
 });

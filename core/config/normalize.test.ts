@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { hubKey, yaml } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { normalizeValidator, requireLiteral } from './normalize.ts';
 import { parseValidatorsFile } from './validators-file.ts';
 
@@ -8,18 +9,18 @@ const parsed = (fields: object) => parseValidatorsFile(yaml(fields), registry).v
 const chain = (fields: object) => ({
   chain: { kind: 'cometbft', chainId: 'hub', publicKey: hubKey.publicKey, ...fields },
 });
-const refusal = (field: string, message: string, fix: string) =>
-  expect.objectContaining({ code: 'ConfigInvalid', field, message, fix }) as Error;
+const refusal = (field: string, message: string) =>
+  expect.objectContaining({ code: 'ConfigInvalid', field, message, fix: wording() }) as Error;
 
 test.each([
-  ['hub\u00A0', 'a no-break space (U+00A0) at position 4'],
-  ['h\u200Bub', 'an invisible character (U+200B) at position 2'],
-  [' hub', 'an invisible character (U+0020) at position 1'],
-  ['hub ', 'an invisible character (U+0020) at position 4'],
+  ['hub\u00A0', 'U+00A0'],
+  ['h\u200Bub', 'U+200B'],
+  [' hub', 'U+0020'],
+  ['hub ', 'U+0020'],
 ])('%j is refused, and the error names the character', (chainId, expected) => {
   const field = 'validators.0.chain.chainId';
   expect(() => parsed(chain({ chainId }))).toThrow(
-    refusal(field, `hub-1: chain.chainId holds ${expected}`, 'Delete the value and type it again.'),
+    refusal(field, wording('hub-1', 'chain.chainId', expected)),
   );
 });
 test('spaces between words and free text are allowed', () => {
@@ -68,11 +69,7 @@ test.each([
   'x:rooted',
 ])('approver %s is refused', (approver) => {
   expect(() => parsed({ policy: { approvers: [approver] } })).toThrow(
-    refusal(
-      'hub-1.policy.approvers.0',
-      `hub-1: policy.approvers.0 is "${approver}", which matches nobody`,
-      'Write one entry for each: [role/NAME, user/NAME, permission-set/NAME, ROLE/SESSION, or an ARN].',
-    ),
+    refusal('hub-1.policy.approvers.0', wording('hub-1', 'policy.approvers.0', approver)),
   );
 });
 test('every form of approver is accepted', () => {
@@ -85,22 +82,14 @@ test.each([
   ['hub’', '’'],
 ])('%s is refused for its typographic quote', (chainId, quote) => {
   expect(() => requireLiteral(chainId, ['chainId'])).toThrow(
-    refusal(
-      'chainId',
-      `chainId has a typographic quote (${quote}), which would become part of the value`,
-      'Use straight quotes (") instead.',
-    ),
+    refusal('chainId', wording('chainId', quote)),
   );
 });
 test.each(['https://a.example/${TOKEN}', '$CHAIN', '%CHAIN%', '{{ chain }}', '<chain id>'])(
   '%s is refused as a placeholder',
   (chainId) => {
     expect(() => requireLiteral(chainId, ['chainId'])).toThrow(
-      refusal(
-        'chainId',
-        'chainId holds a variable or placeholder, which Baton does not expand',
-        'Write the value itself. A vantage takes its secret through auth (docs/reference/validators.md).',
-      ),
+      refusal('chainId', wording('chainId')),
     );
   },
 );

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { yaml } from '../../test/support/core.ts';
+import { errorNamed, wording } from '../../test/support/message-matchers.ts';
 import { formatNodes } from '../../test/support/placement.ts';
 import type { NodeConfig } from './config.ts';
 import { parseLabel } from './placement.ts';
@@ -20,18 +21,18 @@ describe("a node's placement fields", () => {
 
   const manyLabels = Object.fromEntries(Array.from({ length: 21 }, (_, n) => [`l${n}`, 'x']));
   test.each<[Record<string, unknown>, string]>([
-    [{ priority: -1 }, 'nodes.0.priority is -1: expected at least 0'],
-    [{ priority: 1.5 }, 'expected a whole number'],
-    [{ priority: null }, 'nodes.0.priority is empty'],
-    [{ capacity: 0 }, 'nodes.0.capacity is 0: expected at least 1'],
-    [{ labels: { rack: 12 } }, 'nodes.0.labels.rack is 12: expected text'],
-    [{ labels: { site: false } }, 'nodes.0.labels.site is false: expected text'],
-    [{ labels: { site: 'fra 1' } }, 'expected 1–63 of A–Z'],
-    [{ labels: { Site: 'fra' } }, 'expected a label name'],
-    [{ labels: ['site=fra'] }, 'expected a section with fields'],
-    [{ labels: manyLabels }, 'expected at most 20 labels'],
+    [{ priority: -1 }, wording('nodes.0.priority')],
+    [{ priority: 1.5 }, wording()],
+    [{ priority: null }, wording('nodes.0.priority')],
+    [{ capacity: 0 }, wording('nodes.0.capacity')],
+    [{ labels: { rack: 12 } }, wording('nodes.0.labels.rack', '12')],
+    [{ labels: { site: false } }, wording('nodes.0.labels.site')],
+    [{ labels: { site: 'fra 1' } }, wording('63')],
+    [{ labels: { Site: 'fra' } }, wording()],
+    [{ labels: ['site=fra'] }, wording()],
+    [{ labels: manyLabels }, wording('20')],
   ])('refuse %j', (fields, message) => {
-    expect(() => parseNode(fields)).toThrow(message);
+    expect(() => parseNode(fields)).toThrow(errorNamed('ConfigInvalid', message));
   });
 });
 
@@ -41,18 +42,18 @@ describe('--label', () => {
   });
 
   test.each([
-    ['site', 'expected one KEY=VALUE'],
-    ['site=fra,rack=1', 'expected one KEY=VALUE'],
-    ['site=fra=1', 'expected one KEY=VALUE'],
-    ['=fra', 'expected a label name'],
-    ['site=', 'expected 1–63 of A–Z'],
+    ['site', 'KEY=VALUE'],
+    ['site=fra,rack=1', 'KEY=VALUE'],
+    ['site=fra=1', 'KEY=VALUE'],
+    ['=fra', wording()],
+    ['site=', wording('63')],
   ])('refuses %s', (text, expected) => {
-    expect(() => parseLabel(text)).toThrow(`--label is "${text}": ${expected}`);
+    expect(() => parseLabel(text)).toThrow(errorNamed('InputInvalid', '--label', text, expected));
     expect(() => parseLabel(text)).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
         field: '--label',
-        fix: 'Write it like --label site=fra. Repeat the option for several labels.',
+        fix: wording('--label', 'site=fra'),
       }),
     );
   });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { makeConfig } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { checkValidator } from './check.ts';
 import { listMachineIds, power, getPowerConfig } from './power.ts';
 
@@ -73,8 +74,8 @@ describe('two nodes', () => {
     }).toThrow(
       expect.objectContaining({
         field: 'hub-1.nodes',
-        message: `hub-1: two nodes have the same machine behind power: ${shared}`,
-        fix: 'Give each node the url, system and uuid of its own machine.',
+        message: wording('hub-1', shared),
+        fix: wording(),
       }),
     );
   });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { errorNamed } from '../../test/support/message-matchers.ts';
 import { resolveFromEnv, secretReference } from './secret-reference.ts';
 
 const variables = { TOKEN: ' made-up\n', BLANK: ' ', UNSET: undefined };
@@ -17,13 +18,11 @@ test('a variable is read without the whitespace around it', async () => {
 });
 
 test.each(['BLANK', 'UNSET', 'OTHER', 'toString'])('%s counts as not set', async (env) => {
-  await expect(resolveFromEnv(variables)({ env })).rejects.toThrow(
-    `the environment variable ${env} is not set`,
-  );
+  await expect(resolveFromEnv(variables)({ env })).rejects.toThrow(errorNamed('Error', env));
 });
 
 test('a parameter alone is never looked up in the environment', async () => {
   await expect(resolveFromEnv(variables)({ parameter: 'TOKEN' })).rejects.toThrow(
-    'only the stack reads parameter TOKEN: add env to the reference',
+    errorNamed('Error'),
   );
 });

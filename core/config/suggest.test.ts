@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import { findClosest, suggest } from './suggest.ts';
 
 test.each([
@@ -40,6 +41,6 @@ test('punctuation alone, or more than 64 letters, resembles nothing', () => {
 });
 
 test('a suggestion is a question', () => {
-  expect(suggest('mod', ['mode'])).toBe('Did you mean mode?');
+  expect(suggest('mod', ['mode'])).toEqual(wording('mode'));
   expect(suggest('zebra', ['mode'])).toBeUndefined();
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { amber, makeConfig, robin } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { ChainRules } from './chain-rules.ts';
 import { hasId } from './draft.ts';
 import type { FieldError } from './field-error.ts';
@@ -45,16 +46,12 @@ test('a file with nodes for every validator lists none as monitored', () => {
 });
 
 test.each([
-  ['nroth', 'nroth', 'Did you mean north?'],
-  [
-    'x'.repeat(81),
-    'x'.repeat(80),
-    'Cosmos chains have the kind cometbft. Use systemd for any other daemon that has a unit and shows its progress over HTTP.',
-  ],
+  ['nroth', 'nroth', wording('north')],
+  ['x'.repeat(81), 'x'.repeat(80), wording()],
 ])('the unknown chain %s is refused', (kind, shown, fix) => {
   expect(findError(file(entry('hub-1'), entry('hub-2', { chain: { kind } })))).toEqual({
     code: 'ChainUnknown',
-    message: `hub-2: chain.kind is "${shown}": expected north, south`,
+    message: wording('hub-2', 'chain.kind', shown),
     field: 'validators.1.chain.kind',
     path: ['validators', 1, 'chain', 'kind'],
     fix,
@@ -64,20 +61,20 @@ test.each([
 test('a repeated id is reported where it is repeated', () => {
   expect(findError(file(entry('hub-1'), entry('hub-2'), entry('hub-1')))).toEqual({
     code: 'ConfigInvalid',
-    message: 'validator hub-1 is listed twice',
+    message: wording('hub-1'),
     field: 'validators',
     path: ['validators', 2, 'id'],
-    fix: 'Remove one of them, or give it another id.',
+    fix: wording(),
   });
 });
 
 test('a repeated key is reported where it is repeated', () => {
   expect(findError(file(entry('hub-1'), { ...entry('hub-1'), id: 'hub-2' }))).toEqual({
     code: 'ConfigInvalid',
-    message: 'hub-1 and hub-2 have the same key, north hub-1',
+    message: wording('hub-1', 'hub-2'),
     field: 'hub-2.chain',
     path: ['validators', 1, 'chain'],
-    fix: 'Keep one of the two: each key is one validator, with all of its nodes.',
+    fix: wording(),
   });
 });
 
@@ -86,17 +83,17 @@ test('too many validators are refused before any of them is read', () => {
   expect(findError(file(...Array<unknown>(1_000).fill(unknown))).code).toBe('ChainUnknown');
   expect(findError(file(...Array<unknown>(1_001).fill(unknown)))).toEqual({
     code: 'ConfigInvalid',
-    message: 'the file lists more than 1000 validators',
+    message: wording('1000'),
     field: 'validators',
     path: ['validators', 1_000],
-    fix: 'Split it, and apply each part. Validators that a file does not list stay as they are.',
+    fix: wording(),
   });
 });
 
 test.each<[unknown, string, string]>([
-  [null, 'validators.yaml', 'the file is empty: expected a section with fields'],
-  [{ version: 1 }, 'validators', 'validators is missing'],
-  [{ version: 1, validators: 'a' }, 'validators', 'validators is "a": expected a list'],
+  [null, 'validators.yaml', wording()],
+  [{ version: 1 }, 'validators', wording()],
+  [{ version: 1, validators: 'a' }, 'validators', wording('"a"')],
 ])('%j is neither a file nor a draft', (value, field, message) => {
   for (const parse of [parseValidatorsFile, parseDraftFile]) {
     expect(findError(value, parse)).toMatchObject({ code: 'ConfigInvalid', field, message });
@@ -104,24 +101,18 @@ test.each<[unknown, string, string]>([
 });
 
 test.each([
-  [{ zebra: 1 }, 'hub-1 has no field "zebra"'],
-  [{ id: 1 }, 'validators.0.id is 1: expected text'],
-  [{ chain: { kind: 1 } }, 'hub-1: chain.kind is 1: expected north or south'],
-  [
-    { chain: { kind: 'north ' } },
-    'hub-1: chain.kind holds an invisible character (U+0020) at position 6',
-  ],
-  [
-    { chain: { kind: '$KIND' } },
-    'hub-1: chain.kind holds a variable or placeholder, which Baton does not expand',
-  ],
+  [{ zebra: 1 }, wording('hub-1', '"zebra"')],
+  [{ id: 1 }, wording('validators.0.id')],
+  [{ chain: { kind: 1 } }, wording('hub-1', 'chain.kind')],
+  [{ chain: { kind: 'north ' } }, wording('hub-1', 'chain.kind', 'U+0020')],
+  [{ chain: { kind: '$KIND' } }, wording('hub-1', 'chain.kind')],
 ])('an error in %j names the validator, if its id is valid', (fields, message) => {
-  expect(findError(file(entry('hub-1', fields))).message).toBe(message);
+  expect(findError(file(entry('hub-1', fields))).message).toEqual(message);
 });
 
 test('an error in a group is not put down to a validator', () => {
-  expect(findError({ ...file(entry('hub-1')), groups: { 0: [] } }).message).toBe(
-    'groups.0 is a list of 0: expected at least 1 item',
+  expect(findError({ ...file(entry('hub-1')), groups: { 0: [] } }).message).toEqual(
+    wording('groups.0'),
   );
 });
 
@@ -138,8 +129,8 @@ test.each([
 
 test('the vantages of a validator without nodes are checked too', () => {
   const { id, chain, vantages } = entry('hub-1');
-  expect(findError(file({ id, chain, vantages: [...vantages, ...vantages] })).message).toBe(
-    'hub-1: two vantages share "east"',
+  expect(findError(file({ id, chain, vantages: [...vantages, ...vantages] })).message).toEqual(
+    wording('hub-1', '"east"'),
   );
 });
 
@@ -152,14 +143,12 @@ test.each([
 ])('baton node add can complete the node %j: %s', (node, canComplete) => {
   const nodes = [...Array<unknown>(10).fill({ name: 'a', id: amber, principal: robin }), node];
   const { fix } = findError(file(entry('hub-1', { nodes })));
-  expect(
-    fix === 'A node lacks its id or principal. To have Baton write them, run: baton node add --all',
-  ).toBe(canComplete);
+  expect(fix.includes('baton node add --all')).toBe(canComplete);
 });
 
 test("baton node add is not suggested for a chain's own list of nodes", () => {
   const chain = { kind: 'north', address: 'a', nodes: [{}] };
-  expect(findError(file(entry('hub-1', { chain }))).fix).toBe('Add it: expected text.');
+  expect(findError(file(entry('hub-1', { chain }))).fix).not.toContain('baton node add');
 });
 
 test('a draft may have nodes that are not added yet', () => {

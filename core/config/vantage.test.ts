@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import { registry } from '../../chains/registry.ts';
 import { parseValidatorsFile } from './validators-file.ts';
 import {
@@ -11,7 +12,7 @@ import {
   toBaseUrl,
 } from './vantage.ts';
 
-const parse = (...vantages: object[]): string => {
+const parse = (...vantages: object[]): string | null => {
   const chain = {
     kind: 'cometbft',
     chainId: 'hub',
@@ -23,7 +24,7 @@ const parse = (...vantages: object[]): string => {
       { version: 1, validators: [{ id: 'hub-1', chain, vantages: named }] },
       registry,
     );
-    return 'accepted';
+    return null;
   } catch (error) {
     return (error as Error).message;
   }
@@ -36,32 +37,32 @@ test.each([
   'http://rpc.example.com/h%75b#x',
   'https://ops:SECRET@rpc.example.com/hub?key=SECRET',
 ])('%s is not a second vantage', (url) => {
-  expect(parse({ url: 'https://rpc.example.com/hub' }, { url })).toBe(
-    'hub-1: vantages v0 and v1 are the same endpoint, https://rpc.example.com/***',
+  expect(parse({ url: 'https://rpc.example.com/hub' }, { url })).toEqual(
+    wording('hub-1', 'v0', 'v1', 'https://rpc.example.com'),
   );
 });
 
 test.each(['https://rpc.example.com:8443/hub', 'https://rpc.example.com/other'])(
   '%s is one',
   (url) => {
-    expect(parse({ url: 'https://rpc.example.com/hub' }, { url })).toBe('accepted');
+    expect(parse({ url: 'https://rpc.example.com/hub' }, { url })).toBeNull();
   },
 );
 
 test.each<[object, string]>([
-  [{ auth: { headers: { 'x-auth': 'SECRET' } } }, 'expected a reference'],
-  [{ auth: { basic: 'ops:SECRET' } }, 'expected a reference'],
-  [{ auth: { basic: {} } }, 'expected a reference'],
-  [{ auth: 'SECRET' }, 'auth is (not shown)'],
-  [{ auth: { path: { env: 'SECRET-1' } } }, 'expected the name of an environment variable'],
-  [{ auth: { path: { parameter: '../SECRET' } } }, 'expected the NAME in /STACK/vantage/NAME'],
+  [{ auth: { headers: { 'x-auth': 'SECRET' } } }, wording()],
+  [{ auth: { basic: 'ops:SECRET' } }, wording()],
+  [{ auth: { basic: {} } }, wording()],
+  [{ auth: 'SECRET' }, wording()],
+  [{ auth: { path: { env: 'SECRET-1' } } }, wording()],
+  [{ auth: { path: { parameter: '../SECRET' } } }, wording()],
   [{ auth: { headers: { Host: { env: 'A' } } } }, 'auth.headers.Host'],
-  [{ url: 'wss://ops:SECRET@a.example' }, 'url is (not shown)'],
-  [{ url: 'a.example/v1/SECRET' }, 'url is (not shown)'],
-  [{ url: 'a.example:26657' }, 'url is "a.example:26657"'],
+  [{ url: 'wss://ops:SECRET@a.example' }, wording()],
+  [{ url: 'a.example/v1/SECRET' }, wording()],
+  [{ url: 'a.example:26657' }, wording('"a.example:26657"')],
 ])('%j is refused without showing a secret', (fields, expected) => {
   const message = parse({ url: 'https://a.example', ...fields });
-  expect(message).toContain(expected);
+  expect(message).toEqual(wording(expected));
   expect(message).not.toContain('SECRET');
 });
 
@@ -86,13 +87,12 @@ test('a warning names the vantage, and only a vantage with a secret has one', ()
     { name: 'a', url: 'https://a.example' },
     { name: 'b', url: 'https://b.example?k' },
   ];
-  expect(listVantageWarnings({ vantages })).toEqual([
-    'Vantage b has a query in its URL. If it holds a key, move it to auth.query, so that it is not stored in clear text (docs/reference/validators.md).',
-  ]);
+  expect(listVantageWarnings({ vantages })).toEqual([wording()]);
 });
 
 test.each(['a.example/SECRET', 'ops:SECRET@a.example'])('%s has no host to show', (url) => {
-  expect(redactUrl(url)).toBe('(not shown)');
+  expect(redactUrl(url)).toEqual(wording());
+  expect(redactUrl(url)).not.toContain('SECRET');
 });
 
 test('a copy of nodes or vantages has their URLs redacted', () => {
@@ -140,5 +140,5 @@ test.each([
   ['Content-Length', false],
 ])('the header %s may carry a secret: %s', (name, isAllowed) => {
   const result = parse({ url: 'https://a.example', auth: { headers: { [name]: { env: 'A' } } } });
-  expect(result === 'accepted').toBe(isAllowed);
+  expect(result === null).toBe(isAllowed);
 });

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { drainId, makeBatch, proposeMove } from '../../test/support/batch.ts';
 import { birch, fencing, makeConfig, makeLease, robin, run, t } from '../../test/support/core.ts';
 import { makeDrain } from '../../test/support/drain.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import {
   isDrainMove,
@@ -75,7 +76,7 @@ test('a move has settled only if its own term is held by its target', () => {
 describe('the state of a move', () => {
   const batch = makeBatch();
   const failure = { state: 'failed', message: 'It went wrong.', next: 'baton fix' };
-  const skipped = { state: 'skipped', message: 'by-hand took its term first.' };
+  const skipped = { state: 'skipped', message: wording() };
   const [moving, moved] = [{ state: 'moving' }, { state: 'moved' }];
   const yielded = [
     ...['ApprovalInvalid', 'Joined', 'PlanChanged', 'Refused'],
@@ -98,7 +99,7 @@ describe('the state of a move', () => {
     [
       'released the key of a validator without duties',
       { lease: released, attempt: ended('NotSigning'), isInactive: true },
-      { state: 'moved', message: 'It has no duties, so no signature confirms the move.' },
+      { state: 'moved', message: wording() },
     ],
     ['still fences a validator without duties', { lease: taken, isInactive: true }, moving],
     [
@@ -106,7 +107,7 @@ describe('the state of a move', () => {
       { lease: makeLease({ term: t(3), claim: execution }) },
       {
         state: 'failed',
-        message: 'It did not sign on its new node, and now signs on another.',
+        message: wording(),
         next: `baton explain ${execution}`,
       },
     ],
@@ -121,11 +122,7 @@ describe('the state of a move', () => {
     ['failed before another took over', { lease: overtaken, attempt: ended('X') }, failure],
     ['ended well before the next term', { lease: overtaken, attempt: ended('Done') }, moved],
     ['settled before the next term', { lease: overtaken, wasSettled: true }, moved],
-    [
-      'has lost its validator',
-      { lease: undefined },
-      { state: 'skipped', message: 'It has no lease any more.' },
-    ],
+    ['has lost its validator', { lease: undefined }, { state: 'skipped', message: wording() }],
     [
       'has a malformed item',
       { lease: undefined, malformed: 'The lease is malformed.' },

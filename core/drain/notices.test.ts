@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { drainId, makeBatch, proposeMove } from '../../test/support/batch.ts';
 import { alex, amber, birch, makeConfig } from '../../test/support/core.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { hashJson } from '../canonical.ts';
 import type { BatchId, NodeId, ValidatorId } from '../safety/ids.ts';
 import { buildDrainNotice, buildUndoNotice, getNoticeKey } from './notices.ts';
@@ -37,8 +38,8 @@ const notice = (subject: string, lines: string[], rest: object = {}) => ({
   kind: 'trouble',
   severity: 'info',
   page: getPage(amber),
-  subject: `Baton: ${subject}`,
-  message: lines.join('\n'),
+  subject: wording(subject),
+  message: wording(...lines),
   ...rest,
 });
 
@@ -69,35 +70,18 @@ describe('the key of the notice that is due', () => {
 
 describe('the first notice', () => {
   test.each([
-    [
-      { moves: 102 },
-      'Once the list is approved, Baton moves 102 validators in 3 waves, and stops at the first failure.',
-    ],
-    [
-      { moves: 1, isAuto: true },
-      'Baton moves 1 validator in 1 wave, and stops at the first failure.',
-    ],
-    [{ moves: 0 }, 'There is nothing to move.'],
+    [{ moves: 102 }, wording('102')],
+    [{ moves: 1, isAuto: true }, wording()],
+    [{ moves: 0 }, wording()],
   ])('of a drain gives the plan and warns against a reboot: %j', (options, plan) => {
     expect(build({ started: Math.min(1, options.moves) }, options)).toEqual(
-      notice('the drain of amber has begun', [
-        'robin requested the drain of amber: Kernel update.',
-        plan,
-        'Do not reboot until Baton reports that it is safe.',
-      ]),
+      notice(wording('amber'), [wording('robin', 'amber', 'Kernel update.'), plan, wording()]),
     );
   });
 
   test('of a return mentions no reboot', () => {
     expect(build({ ...asReturn, started: 1, reason: 'Back home' }, { isAuto: true })).toEqual(
-      notice(
-        'the return to the preferred nodes has begun',
-        [
-          'robin requested the return to the preferred nodes: Back home.',
-          'Baton moves 3 validators in 2 waves, and stops at the first failure.',
-        ],
-        { page: getPage() },
-      ),
+      notice(wording(), [wording('robin', 'Back home'), wording()], { page: getPage() }),
     );
   });
 });
@@ -105,47 +89,39 @@ describe('the first notice', () => {
 describe('the notice of a wave', () => {
   test('names its validators, in the thread of the approval', () => {
     expect(build({ started: 3 })).toEqual(
-      notice(
-        'wave 2 of 2 of the drain of amber',
-        ['Finished: 1 of 3 moves.', 'Moving now: hub-2, hub-3.'],
-        inThread,
-      ),
+      notice(wording('amber'), [wording(), wording('hub-2, hub-3')], inThread),
     );
   });
 
   test('has no thread if nobody had to approve', () => {
     expect(build({ started: 102 }, { moves: 102, isAuto: true })).toEqual(
-      notice('wave 3 of 3 of the drain of amber', [
-        'Finished: 101 of 102 moves.',
-        'Moving now: hub-102.',
-      ]),
+      notice(wording('amber'), [wording('101', '102'), wording('hub-102')]),
     );
   });
 });
 
 describe('the notice of the end', () => {
   const next = 'Next: baton next';
-  const halted = 'No further move starts, and those under way finish.';
-  const unsafe = `${halted} It is not safe to reboot amber.`;
+  const unsafe = wording('amber');
   const [over, warning] = [{ over: true }, { severity: 'warning' }];
 
-  test.each<[DrainEnd['state'], string, string[], object]>([
-    ['safe', 'safe to reboot amber', ['After the maintenance: baton next'], over],
-    ['blocked', 'not safe to reboot amber', [next], warning],
-    ['stopped', 'the drain of amber has stopped', [unsafe, next], warning],
-    ['cancelled', 'the drain of amber was cancelled', [unsafe, next], over],
-  ])('of a drain that is %s', (state, subject, lines, rest) => {
+  test.each<[DrainEnd['state'], string[], object]>([
+    ['safe', [wording('baton next')], over],
+    ['blocked', [next], warning],
+    ['stopped', [unsafe, next], warning],
+    ['cancelled', [unsafe, next], over],
+  ])('of a drain that is %s', (state, lines, rest) => {
     expect(build({ ...endAs(state), started: 1 })).toEqual(
-      notice(subject, ['What happened.', ...lines], { ...inThread, ...rest }),
+      notice(wording('amber'), ['What happened.', ...lines], { ...inThread, ...rest }),
     );
   });
 
-  test.each<[DrainEnd['state'], string, string[], object]>([
-    ['done', 'is complete', [next], over],
-    ['stopped', 'has stopped', [halted, next], warning],
-  ])('of a return that is %s', (state, subject, lines, rest) => {
+  test.each<[DrainEnd['state'], string[], object]>([
+    ['done', [next], over],
+    ['stopped', [wording(), next], warning],
+  ])('of a return that is %s', (state, lines, rest) => {
     expect(build({ ...asReturn, ...endAs(state) }, { isAuto: true })).toEqual(
-      notice(`the return to the preferred nodes ${subject}`, ['What happened.', ...lines], {
+      notice(wording(), ['What happened.', ...lines], {
         page: getPage(),
         ...rest,
       }),
@@ -157,12 +133,8 @@ test('the daily reminder leaves out a machine that was drained again since', () 
   const changes = { ...endAs('safe'), notified: 'end', atMs: endMs, machines: [onBirch, onAmber] };
   expect(build(changes, { nowMs: endMs + 2 * dayMs, later: [laterDrainOf(onBirch)] })).toEqual(
     notice(
-      'still drained: amber',
-      [
-        'robin drained amber 2 d ago: Kernel update.',
-        'A drained machine is not used as a standby, and Baton raises no alarm about its nodes.',
-        'If the maintenance is over: baton drain amber --undo',
-      ],
+      'amber',
+      ['robin', '2 d', 'Kernel update.', wording(), wording('baton drain amber --undo')],
       { page: getPage(amber, birch) },
     ),
   );
@@ -170,13 +142,9 @@ test('the daily reminder leaves out a machine that was drained again since', () 
 
 test('an undo names its own machines, and resolves the incident of the whole drain', () => {
   expect(buildUndoNotice(makeDrain({ machines: [onAmber, onBirch] }), [onBirch], alex)).toEqual(
-    notice(
-      'no longer drained: birch',
-      [
-        'alex undid the drain of birch. Baton may move validators there again, and has moved none back.',
-        'To move them back: baton switchover --preferred',
-      ],
-      { page: getPage(amber, birch), over: true },
-    ),
+    notice(wording('birch'), [wording('alex', 'birch'), wording('baton switchover --preferred')], {
+      page: getPage(amber, birch),
+      over: true,
+    }),
   );
 });

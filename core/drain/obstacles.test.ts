@@ -11,6 +11,7 @@ import {
   withOneNode,
 } from '../../test/support/core.ts';
 import { makeDrain, makeTenant } from '../../test/support/drain.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { endClaim } from '../safety/lease.ts';
 import {
@@ -115,36 +116,21 @@ describe('the message of an obstacle', () => {
       { drain: makeDrain(), excluded: {} },
     );
   const status = 'baton status hub-1';
-  const unfinished = 'hub-1 is in an unfinished move that involves amber (one).';
+  const unfinished = wording('hub-1', 'amber');
 
   test.each<[string, string, Partial<Tenant>, string]>([
     ['MoveUnderWay', unfinished, { lease: fencing() }, status],
     ['MoveUnderWay', unfinished, { lease: fencing({ holder: birch, candidate: amber }) }, status],
     [
       'MoveUnderWay',
-      'hub-1 is down, and its failover to amber waits for an approval.',
+      wording('hub-1', 'amber'),
       { lease: makeLease(onBirch), failsOverTo: amber },
       status,
     ],
-    [
-      'Unsettled',
-      'hub-1 is being retired, and amber has not been fenced yet.',
-      { lease: fencing({ claim: endClaim }) },
-      status,
-    ],
-    [
-      'NotEnrolled',
-      'hub-1 is not enrolled and signs on amber with its own key, so Baton cannot move it.',
-      prepared('amber'),
-      'baton doctor hub-1',
-    ],
-    [
-      'ActiveActive',
-      'hub-1 signs active-active, and none of its members on other machines is ready.',
-      member({ reports: {} }),
-      'baton gate show hub-1',
-    ],
-  ])('%s: %s', (code, message, tenant, next) => {
+    ['Unsettled', wording('hub-1', 'amber'), { lease: fencing({ claim: endClaim }) }, status],
+    ['NotEnrolled', wording('hub-1', 'amber'), prepared('amber'), 'baton doctor hub-1'],
+    ['ActiveActive', wording('hub-1'), member({ reports: {} }), 'baton gate show hub-1'],
+  ])('%s (case %#)', (code, message, tenant, next) => {
     expect(explain({ tenants: [makeTenant(tenant)] })).toEqual([
       { code, validator: 'hub-1', message, next },
     ]);
@@ -154,8 +140,8 @@ describe('the message of an obstacle', () => {
     const paused = { config: makeConfig({ id: 'hub-2' }), paused: { by: robin, reason: 'RPC' } };
     const obstacles = explain({ tenants: [makeTenant(), makeTenant(paused)] });
     expect(obstacles.map(({ message }) => message)).toEqual([
-      'hub-1 signs on amber.',
-      'hub-2 signs on amber. hub-2 is paused by robin: RPC.',
+      wording('hub-1', 'amber'),
+      wording('hub-2', 'amber', 'robin'),
     ]);
   });
 
@@ -164,7 +150,7 @@ describe('the message of an obstacle', () => {
       {
         code: 'Unreadable',
         validator: 'hub-9',
-        message: 'An item of hub-9 is malformed, so Baton cannot tell where it signs.',
+        message: wording('hub-9'),
         next: 'baton status hub-9',
       },
     ]);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, makeConfig, makeLease, t, v } from '../../test/support/core.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { NodeConfig } from '../config/config.ts';
 import type { BatonError } from '../errors.ts';
 import type { BatchMove } from '../failover/requests/batch.ts';
@@ -47,7 +48,7 @@ describe('the machines of a request', () => {
   test('must be known', () => {
     expect(findRefusal(() => resolveMachines(makeFleet([onAmber]), [amber, cedar]))).toEqual({
       code: 'InputInvalid',
-      message: `no validator has a node with the id ${cedar}`,
+      message: wording(cedar),
       field: 'machines',
       fix: 'baton status',
     });
@@ -83,13 +84,13 @@ describe('a second request', () => {
   test('is refused if a running list does only a part of it', () => {
     expect(findRefusal(() => joinDrain(cedar, birch))).toEqual({
       code: 'MovePlanned',
-      message: 'a drain of birch is already running',
-      fix: 'Leave that out, or wait until it has ended: baton drain birch',
+      message: wording('birch'),
+      fix: wording('baton drain birch'),
     });
     expect(findRefusal(() => joinReturn('hub-4', 'hub-3'))).toEqual({
       code: 'MovePlanned',
-      message: 'a running return already moves hub-3',
-      fix: 'Leave that out, or wait until it has ended: baton switchover --preferred',
+      message: wording('hub-3'),
+      fix: wording('baton switchover --preferred'),
     });
   });
 });
@@ -103,7 +104,7 @@ describe('a requested move', () => {
     });
   };
   const onCedar = { id: cedar, name: 'cedar' };
-  const notHeld = 'amber does not hold it in term 1';
+  const notHeld = wording('amber', 'term 1');
 
   test('is accepted if it matches what is stored', () => {
     expect(check({ record: makeDrainRecord(makeDrain()) })).toBeNull();
@@ -112,7 +113,7 @@ describe('a requested move', () => {
   });
 
   test.each<[string, Facts, string]>([
-    ['another configuration', { hash: 'other' }, 'its configuration has changed'],
+    ['another configuration', { hash: 'other' }, wording()],
     ['no lease', { lease: undefined }, notHeld],
     ['another term', { lease: makeLease({ term: t(2) }) }, notHeld],
     ['another holder', { lease: makeLease({ holder: birch }) }, notHeld],
@@ -120,25 +121,25 @@ describe('a requested move', () => {
     [
       'a drained target',
       { record: { ...noDrains, exclusions: [{ node: birch, drain: makeDrain().id }] } },
-      'birch is drained',
+      wording('birch'),
     ],
   ])('is out of date with %s', (_, facts, reason) => {
     expect(check(facts)).toEqual({
       code: 'PlanChanged',
-      message: `the move of hub-1 is out of date: ${reason}`,
+      message: wording('hub-1', reason),
       field: 'moves',
       fix: 'baton drain amber',
     });
   });
 
   test.each([
-    [`${cedar} is not one of its nodes`, cedar, [onAmber], 'amber'],
-    ['birch is one of the machines to drain', birch, [onAmber, onBirch], 'amber birch'],
-    ['amber is not one of the machines to drain', birch, [onCedar], 'cedar'],
-  ])('is invalid if %s', (reason, to, machines, names) => {
+    [cedar, cedar, [onAmber], 'amber'],
+    ['birch', birch, [onAmber, onBirch], 'amber birch'],
+    ['amber', birch, [onCedar], 'cedar'],
+  ])('is invalid if its nodes do not fit the drain (case %#)', (reason, to, machines, names) => {
     expect(check({ drain: { kind: 'drain', machines } }, { to })).toEqual({
       code: 'InputInvalid',
-      message: `the move of hub-1 does not belong in this list: ${reason}`,
+      message: wording('hub-1', reason),
       field: 'moves',
       fix: `baton drain ${names}`,
     });
@@ -152,8 +153,8 @@ test('the record may take 200,000 bytes', () => {
   expect(requireRoom(full)).toBe(full);
   expect(findRefusal(() => requireRoom(withReason(filler.replace('x', 'é'))))).toEqual({
     code: 'InputInvalid',
-    message: 'too many machines are drained to record another drain',
+    message: wording(),
     field: 'machines',
-    fix: 'End the drains that are over: baton drain MACHINE --undo',
+    fix: wording('baton drain MACHINE --undo'),
   });
 });

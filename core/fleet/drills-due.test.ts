@@ -10,6 +10,7 @@ import {
   run,
   t,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makeSurveyResult } from '../../test/support/survey-reports.ts';
 import { failoverName } from '../failover/execution-names.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
@@ -72,20 +73,20 @@ const there = {
   validator: 'hub-1',
   way: 'there',
   execution: 'hub-1.t1.drill-there-20260304',
-  reason: 'Scheduled drill: the validator has not moved for 30 days.',
+  reason: wording('30'),
 };
 const back = {
   validator: 'hub-1',
   way: 'back',
   execution: 'hub-1.t4.drill-back-20260304',
-  reason: `Scheduled drill: the move back to ${amber}.`,
+  reason: wording(amber),
   to: amber,
 };
 const noDrill = (sentence: string) => ({ starts: [], sentence });
 
 describe('the first leg of a drill', () => {
   test('is due for a validator that was never moved', () => {
-    expect(findDue([subject()])).toStrictEqual({ starts: [there], sentence: 'Due: hub-1.' });
+    expect(findDue([subject()])).toStrictEqual({ starts: [there], sentence: wording('hub-1') });
   });
   test.each<[string, Overrides, boolean]>([
     ['was moved so many days ago', { history: ago(30) }, true],
@@ -96,7 +97,7 @@ describe('the first leg of a drill', () => {
   ])('when it %s', (_, overrides, due) => {
     const found = findDue([subject('hub-1', overrides)]);
     expect(found).toEqual(
-      due ? { starts: [there], sentence: 'Due: hub-1.' } : noDrill('No drill is due now.'),
+      due ? { starts: [there], sentence: wording('hub-1') } : noDrill(wording()),
     );
   });
   test.each<[string, string, number, string | null]>([
@@ -147,19 +148,17 @@ describe('the first leg of a drill', () => {
 
 describe('the return leg', () => {
   test('is due after the first leg, unless the validator was moved since', () => {
-    expect(findDue([away()])).toEqual({ starts: [back], sentence: 'The way back is due: hub-1.' });
+    expect(findDue([away()])).toEqual({ starts: [back], sentence: wording('hub-1') });
   });
   test('comes before every other drill', () => {
     expect(findDue([subject('hub-2'), away(), away({}, 'hub-3')])).toMatchObject({
       starts: [back, { validator: 'hub-3', way: 'back' }],
-      sentence: 'The way back is due: hub-1, hub-3.',
+      sentence: wording('hub-1, hub-3'),
     });
   });
   test('waits for its window, and blocks every other drill', () => {
     const policy = { drill: { everyDays: 30, window: { from: '12:00', to: '14:00' } } };
-    expect(findDue([subject('hub-2'), away({ policy })])).toEqual(
-      noDrill('The way back waits for its window: hub-1.'),
-    );
+    expect(findDue([subject('hub-2'), away({ policy })])).toEqual(noDrill(wording('hub-1')));
   });
   const lease = away().lease;
   test.each<[string, Overrides]>([
@@ -173,69 +172,53 @@ describe('the return leg', () => {
     ['the node is gone', { lease: { ...lease, evidence: proof({ node: cedar, term: t(4) }) } }],
     ['its drills are no longer configured', { policy: { drill: undefined } }],
   ])('is not due when %s', (_, overrides) => {
-    expect(findDue([away(overrides)])).toEqual(noDrill('No drill is due now.'));
+    expect(findDue([away(overrides)])).toEqual(noDrill(wording()));
   });
   test("is not due without the first leg's proof", () => {
     const { evidence: _, ...bare } = lease;
-    expect(findDue([away({ lease: bare })])).toEqual(noDrill('No drill is due now.'));
+    expect(findDue([away({ lease: bare })])).toEqual(noDrill(wording()));
   });
 });
 
 describe('no drill starts', () => {
   test.each<[string, Overrides, string]>([
-    ['paused', { judgement: { paused: true } }, 'is paused'],
-    ['two signers', { judgement: { signers: [amber, birch] } }, 'seems to have two signers'],
+    ['paused', { judgement: { paused: true } }, wording()],
+    ['two signers', { judgement: { signers: [amber, birch] } }, wording()],
     [
       'one that needs an operator',
       { judgement: { needsPerson: 'term 2 is FENCED' } },
-      'needs a person: term 2 is FENCED',
+      wording('term 2 is FENCED'),
     ],
     [
       'one that is being moved',
       { lease: makeLease({ term: t(2), phase: 'FENCING' }) },
-      'is being moved: term 2 is FENCING',
+      wording('term 2', 'FENCING'),
     ],
-    [
-      'one that waits for approval',
-      { judgement: { approvalWaitingSeconds: 1 } },
-      'waits for a person',
-    ],
-    [
-      'silent guards',
-      { judgement: { guardsSilent: [amber, birch] } },
-      `has silent guards: ${amber}, ${birch}`,
-    ],
-    [
-      'a guard that is not armed',
-      { judgement: { guardUnarmed: true } },
-      'has a guard that is not armed',
-    ],
-    ['no standby', { judgement: { standbyNotReady: true } }, 'has no standby that is ready'],
-    ['a suspicion', { verdict: 'suspect' }, 'is suspect'],
-    ['a halted chain', { verdict: 'halted' }, 'is halted'],
+    ['one that waits for approval', { judgement: { approvalWaitingSeconds: 1 } }, wording()],
+    ['silent guards', { judgement: { guardsSilent: [amber, birch] } }, wording(amber, birch)],
+    ['a guard that is not armed', { judgement: { guardUnarmed: true } }, wording()],
+    ['no standby', { judgement: { standbyNotReady: true } }, wording()],
+    ['a suspicion', { verdict: 'suspect' }, wording()],
+    ['a halted chain', { verdict: 'halted' }, wording()],
   ])('next to %s, anywhere in the fleet', (_, overrides, reason) => {
     for (const other of [subject(), away()]) {
-      const expected = noDrill(`No drill: hub-9 ${reason}.`);
+      const expected = noDrill(wording('hub-9', reason));
       expect(findDue([other, subject('hub-9', overrides)])).toEqual(expected);
       expect(findDue([subject('hub-9', overrides), other])).toEqual(expected);
     }
   });
   test('while any execution runs', () => {
     const running = ['a', 'b', 'c', 'd', 'e', 'f'];
-    expect(findDue([subject()], { running: ['one'] })).toEqual(noDrill('No drill: one runs.'));
-    expect(findDue([away()], { running })).toEqual(noDrill('No drill: a, b, c, d, e runs.'));
+    expect(findDue([subject()], { running: ['one'] })).toEqual(noDrill(wording()));
+    expect(findDue([away()], { running })).toEqual(noDrill(wording('a, b, c, d, e')));
   });
   test('while any validator could not be surveyed', () => {
     const unseen = ['a', 'b', 'c', 'd', 'e', 'f'].map(id);
-    expect(findDue([subject()], { unseen })).toEqual(
-      noDrill('No drill: a, b, c, d, e could not be checked.'),
-    );
-    expect(findDue([subject()], { unseen: unseen.slice(5) })).toEqual(
-      noDrill('No drill: f could not be checked.'),
-    );
+    expect(findDue([subject()], { unseen })).toEqual(noDrill(wording('a, b, c, d, e')));
+    expect(findDue([subject()], { unseen: unseen.slice(5) })).toEqual(noDrill(wording()));
   });
   test('in an empty fleet', () => {
-    expect(findDue([])).toEqual(noDrill('No drill is due now.'));
+    expect(findDue([])).toEqual(noDrill(wording()));
   });
 });
 

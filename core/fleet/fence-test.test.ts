@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeConfig, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makeInspectOutput } from '../../test/support/power/remote-power.ts';
 import {
   listFailedFences,
@@ -139,23 +140,18 @@ describe('the age of the last success', () => {
 });
 
 test.each<[string, FenceTestRecord | undefined, number, boolean]>([
-  ['All 4 fences worked when they were tested, the oldest 3 h ago.', recordAt(0), 3, true],
-  ['All 4 fences worked when they were tested, the oldest 26 h ago.', recordAt(0), 26, false],
-  [
-    '1 of 4 fences failed the last test: birch powered-off (PowerUnreachable).',
-    recordAt(0, bad),
-    3,
-    false,
-  ],
-  ['At least one of its 4 fences has never passed a test.', undefined, 3, false],
-])('%s', (message, record, hour, ok) => {
+  [wording('3 h'), recordAt(0), 3, true],
+  [wording('26 h'), recordAt(0), 26, false],
+  [wording('birch', 'PowerUnreachable'), recordAt(0, bad), 3, false],
+  [wording(), undefined, 3, false],
+])('the summary of the last test (case %#)', (message, record, hour, ok) => {
   expect(describeFences({ config, record }, hour * hourMs)).toEqual({ ok, sentence: message });
 });
 test('a policy that relies only on guards and attestation has nothing to test', () => {
   const none = { ...config, policy: { ...config.policy, evidence: ['relinquished' as const] } };
   expect(describeFences({ config: none, record: undefined }, 0)).toEqual({
     ok: true,
-    sentence: 'None of its fences acts on a machine, so there is nothing to test.',
+    sentence: wording(),
   });
   expect(fenceTotals([{ config: none, record: undefined }], 0)).toEqual({ failed: 0, ageHours: 0 });
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { birch, makeLease } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makePlaced, type Nodes } from '../../test/support/placement.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { listPlacementWarnings } from './placement-warnings.ts';
@@ -19,20 +20,18 @@ test('a spare that can take over from any one machine gets no warning', () => {
 
 test('warns if a lost machine would leave validators without a place', () => {
   expect(warn([spare(2), spare(2), spare(2)])).toEqual([
-    'SpareTooSmall: If amber is lost, 1 of its 3 validators cannot fail over, because there is too little room on birch (capacity 2).',
+    wording('SpareTooSmall', 'amber', 'birch'),
   ]);
   expect(warn([{ ...spare(2), cedar: {} }, spare(2), spare(2)])).toEqual([]);
 });
 
 test('counts where the leases show the validators', () => {
-  expect(warn([spare(1), spare(1)], ['v1', 'v2'])).toEqual([
-    'OverCapacity: birch holds 2 validators, but its capacity is 1. They stay, and no other moves there.',
-  ]);
+  expect(warn([spare(1), spare(1)], ['v1', 'v2'])).toEqual([wording('OverCapacity', 'birch')]);
 });
 
 test('warns of different and missing capacities', () => {
   expect(warn([spare(8), spare(4), { amber: {}, birch: {} }])).toEqual([
-    'CapacityConflict: The validators on birch disagree about its capacity: 8 (v1); 4 (v2); none (v3). The lowest, 4, applies, but a validator that states none can fail over there even when it is full.',
+    wording('CapacityConflict', 'birch', 'v1', 'v2', 'v3'),
   ]);
 });
 
@@ -40,7 +39,7 @@ test('warns of different values of a label, and of a missing site', () => {
   const labelled = (labels: object): Nodes => ({ amber: { labels } });
   expect(warn([labelled({ rack: '1' }), labelled({})])).toEqual([]);
   expect(warn([labelled({ rack: '1', site: 'fra' }), labelled({ rack: '2' })])).toEqual([
-    expect.stringContaining('its label rack: rack=1 (v1); rack=2 (v2).'),
-    expect.stringContaining('its label site: site=fra (v1); none (v2).'),
+    wording('rack=1', 'v1', 'rack=2', 'v2'),
+    wording('site=fra', 'v1', 'v2'),
   ]);
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeConfig } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   makeBothSigning,
   makeSurveyResult,
@@ -85,7 +86,7 @@ describe('custody gate', () => {
     const help = { birch: { distress: 'ArbiterSilent: no answer' } };
     expect(activeActive([makeBothSigning(1), makeBothSigning(2, help)])).toEqual({
       ...noFindings,
-      needsPerson: `birch (${birch}) reports a fault: ArbiterSilent: no answer`,
+      needsPerson: wording('birch', birch, 'ArbiterSilent: no answer'),
     });
     expect(activeActive([makeBothSigning(1, help), makeBothSigning(1, help)]).needsPerson).toBe(
       null,

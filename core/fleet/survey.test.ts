@@ -12,6 +12,7 @@ import {
   v,
   withCedar,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   makeBothSigning,
   makeSurveyResult,
@@ -368,8 +369,8 @@ describe('a standby', () => {
 
 describe('an operator', () => {
   test('is needed if a term is unfinished and its execution has ended', () => {
-    expect(evaluate({ lease: fencing(), claimRunning: false }).needsPerson).toBe(
-      'term 2 is FENCING and one has ended',
+    expect(evaluate({ lease: fencing(), claimRunning: false }).needsPerson).toEqual(
+      wording('term 2', 'FENCING'),
     );
     expect(evaluate({ lease: fencing() }).needsPerson).toBe(null);
     expect(
@@ -384,7 +385,7 @@ describe('an operator', () => {
     const distress = 'DiskFull: no space.';
     expect(
       evaluate({ polls: [makeReports(1), makeReports(2, { amber: { distress } })] }).needsPerson,
-    ).toBe(`${amber} reports a fault: DiskFull: no space.`);
+    ).toEqual(wording(amber, 'DiskFull: no space.'));
     expect(
       evaluate({ polls: [makeReports(1, { amber: { distress } }), makeReports(2)] }).needsPerson,
     ).toBe(null);

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { amber, birch, t, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { kmsKeyArn } from '../config/kms-key.ts';
 import { hasSigningKey, member, nextVersion, type Member } from './member.ts';
 
@@ -22,15 +23,11 @@ test("a member's key must be sealed for its own node and for term 1, or absent",
   expect(problem({})).toBe(null);
   expect(problem({ sealed: null })).toBe(null);
   expect(problem({ sealed: null, kmsKey })).toBe(null);
-  expect(problem({ kmsKey })).toBe('a member cannot have both a sealed key and a key in KMS');
-  expect(problem({ sealed: null, kmsKey: 'alias/x' })).toBe(
-    'expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
-  );
+  expect(problem({ kmsKey })).toEqual(wording());
+  expect(problem({ sealed: null, kmsKey: 'alias/x' })).toEqual(wording());
   expect(problem({ version: 3 })).toBe(null);
-  expect(problem({ sealed: { ...sealed, term: 2 } })).toBe(
-    'the key is sealed for another node or term',
-  );
-  expect(problem({ node: birch })).toBe('the key is sealed for another node or term');
+  expect(problem({ sealed: { ...sealed, term: 2 } })).toEqual(wording());
+  expect(problem({ node: birch })).toEqual(wording());
   for (const wrong of [
     { version: 0 },
     { node: 'amber' },

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { birch, makeConfig, makeReport } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { ChainConfig, ValidatorConfig } from '../config/config.ts';
 import { appendProtocols, areBuildsCompatible, formatBuild } from './builds.ts';
 import {
@@ -123,8 +124,8 @@ test.each([
 
 test('every setting that differs is named', () => {
   const build = buildOf(base.chain, { custody: 'gate', onControlPlaneLoss: 'hold' });
-  expect(describeDifferentSettings('hub-1', listDifferentSettings(base, build))).toContain(
-    'differs from the stack in custody, onControlPlaneLoss (',
+  expect(describeDifferentSettings('hub-1', listDifferentSettings(base, build))).toEqual(
+    wording('custody', 'onControlPlaneLoss'),
   );
 });
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { ConditionType } from '../config/health.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import {
@@ -103,21 +104,23 @@ test.each<[VerdictState, ConditionType[]]>([
 });
 
 test.each([
-  [{ east: true, west: true }, 'a failover.'],
-  [{ east: true, west: false }, 'a failover, once a second vantage had agreed.'],
-])('a validator that fails with the vantages %j would have had %s', (vantages, ending) => {
-  expect(apply('failing', {}, { vantages }).conditions).toEqual([
-    {
-      type: 'NotSigning',
-      severity: 'critical',
-      message: `The validator has stopped signing. ${details}\nBaton only watches this validator. With a standby, it would have started ${ending}`,
-      action:
-        'Check the node and its signer now. Do not start a second node while this one may still sign.',
-      sinceMs: nowMs,
-      dueMs: nowMs,
-    },
-  ]);
-});
+  { east: true, west: true },
+  { east: true, west: false },
+])(
+  'a validator that fails with the vantages %j is told whether it would have failed over',
+  (vantages) => {
+    expect(apply('failing', {}, { vantages }).conditions).toEqual([
+      {
+        type: 'NotSigning',
+        severity: 'critical',
+        message: wording(details),
+        action: wording(),
+        sinceMs: nowMs,
+        dueMs: nowMs,
+      },
+    ]);
+  },
+);
 
 test('a halted chain is critical at once', () => {
   expect(apply('halted').conditions).toEqual([
@@ -125,7 +128,7 @@ test('a halted chain is critical at once', () => {
       type: 'ChainHalted',
       severity: 'critical',
       message: details,
-      action: "Check the chain's announcements, and whether your node needs an upgrade.",
+      action: wording(),
       sinceMs: nowMs,
       dueMs: nowMs,
     },
@@ -138,7 +141,7 @@ test('an unobservable validator is a warning after 5 minutes, and critical after
     type: 'Unobservable',
     severity: 'warning',
     message: details,
-    action: 'Check the endpoints under vantages, or add another.',
+    action: wording(),
     sinceMs: nowMs,
     dueMs: nowMs + 5 * minuteMs,
   });

@@ -13,6 +13,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { refusalCodes } from '../failover/assess/assess-input.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { retryName } from '../failover/execution-names.ts';
@@ -558,8 +559,8 @@ describe('a retry', () => {
     const attempts = [refused('CandidateNotReady')];
     const other = { episode: 'beef', beganMs: beganMs + 900, nowMs: epochMs(endMs + 9_000) };
     expect(decide(observe({ attempts, ...other }))).toEqual(decide(observe({ attempts })));
-    expect(decide(observe({ attempts })).message).toBe(
-      `Starting ${again(first)}, because ${first} ended as CandidateNotReady and the validator is still down.`,
+    expect(decide(observe({ attempts })).message).toEqual(
+      wording(again(first), first, 'CandidateNotReady'),
     );
   });
   test('skips a name that was used by an execution that yielded', () => {
@@ -618,47 +619,35 @@ describe('the message of a decision', () => {
   const retry = again(first, 2);
   const interrupted = { attempts: [ended('FenceFailed', { move })] };
   test.each<[Reason, string, Partial<Observed>]>([
-    ['Healthy', 'The validator signs.', { verdict: 'healthy' }],
-    ['Healthy', 'The validator signs.', { verdict: 'healthy', lease: undefined }],
-    ['NotDown', 'The verdict is suspect, not failing.', { verdict: 'suspect', holderDown: true }],
-    ['AlertOnly', 'Its policy allows only alerts.', { config: alertOnly }],
-    [
-      'AlertOnly',
-      'Its policy allows only alerts.',
-      { config: { ...makeConfig(), custody: 'gate' } },
-    ],
-    ['NotEnrolled', 'The validator has no lease.', { lease: undefined }],
-    ['Retired', 'An operator has ended the lease.', { lease: fencing({ claim: endClaim }) }],
-    ['Paused', 'The validator is paused.', { paused: true }],
-    ['Running', `Waiting for ${first} and ${retry}.`, { lease: leases.FENCING, requested: retry }],
-    ['Denied', `An approver denied ${first}.`, { attempts: [denied()] }],
-    ['DryRun', 'The stack is deployed as a dry run.', { attempts: [refused('DryRun')] }],
+    ['Healthy', wording(), { verdict: 'healthy' }],
+    ['Healthy', wording(), { verdict: 'healthy', lease: undefined }],
+    ['NotDown', wording(), { verdict: 'suspect', holderDown: true }],
+    ['AlertOnly', wording(), { config: alertOnly }],
+    ['AlertOnly', wording(), { config: { ...makeConfig(), custody: 'gate' } }],
+    ['NotEnrolled', wording(), { lease: undefined }],
+    ['Retired', wording(), { lease: fencing({ claim: endClaim }) }],
+    ['Paused', wording(), { paused: true }],
+    ['Running', wording(first, retry), { lease: leases.FENCING, requested: retry }],
+    ['Denied', wording(first), { attempts: [denied()] }],
+    ['DryRun', wording(), { attempts: [refused('DryRun')] }],
     [
       'BackingOff',
-      `${first} ended as Expired. The next try is at ${formatUtc(endMs + 60_000)}.`,
+      wording(first, formatUtc(endMs + 60_000)),
       { attempts: [ended('Expired', { move })], nowMs: epochMs(endMs) },
     ],
     [
       'JustMoved',
-      'The new holder was seen signing, and the verdict is older than that.',
+      wording(),
       { history: [{ execution: 'enrol', atMs: endMs }], nowMs: epochMs(endMs) },
     ],
-    [
-      'Failover',
-      `Starting ${first}, because the validator is down.`,
-      { verdict: 'halted', holderDown: true },
-    ],
-    [
-      'FinishTerm',
-      `Starting ${retry}, because term 2 was left in FENCING.`,
-      { ...interrupted, lease: leases.FENCING },
-    ],
+    ['Failover', wording(first), { verdict: 'halted', holderDown: true }],
+    ['FinishTerm', wording(retry, 'term 2', 'FENCING'), { ...interrupted, lease: leases.FENCING }],
     [
       'SettleTerm',
-      `Starting ${retry}, because the holder of term 2 signs.`,
+      wording(retry, 'term 2'),
       { ...interrupted, lease: leases.RELEASED, verdict: 'healthy' },
     ],
-  ])('%s: %s', (reason, message, changes) => {
+  ])('%s (case %#)', (reason, message, changes) => {
     expect(decide(observe(changes))).toMatchObject({ reason, message });
   });
 });

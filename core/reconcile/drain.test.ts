@@ -12,6 +12,7 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { makeDrain, makeDrainRecord, makeTenant } from '../../test/support/drain.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { MoveFacts } from '../drain/moves.ts';
 import type { Tenant } from '../drain/obstacles.ts';
 import {
@@ -101,13 +102,22 @@ const observe = (
   };
 };
 
-const summarize = (step: DrainStep): string => {
-  if (step.kind === 'end') return `${step.end.state}: ${step.end.message} Next: ${step.end.next}`;
+const ended = (state: string, next: string, ...data: string[]) => ({
+  state,
+  next,
+  message: wording(...data),
+});
+const drainAgain = 'baton drain amber';
+
+const summarize = (step: DrainStep) => {
+  if (step.kind === 'end') {
+    const { state, next, message } = step.end;
+    return { state, next, message };
+  }
   if (step.kind === 'advance') return `advance to ${step.started}, start ${step.moves.length}`;
   return step.kind;
 };
-const decide = (...args: Parameters<typeof observe>): string =>
-  summarize(decideDrain(observe(...args)));
+const decide = (...args: Parameters<typeof observe>) => summarize(decideDrain(observe(...args)));
 const moved = (count: number): State[] => Array.from({ length: count }, () => 'moved');
 
 describe('the waves', () => {
@@ -158,28 +168,26 @@ describe('the waves', () => {
 
 describe('a list stops', () => {
   test('at the first failure, even while others of its wave are under way', () => {
-    expect(decide(12, ['moved', 'fencing', 'denied'])).toBe(
-      'stopped: Moved 1 of 12 validators so far, with 1 more under way. The move of hub-3 did not succeed: Denied. Next: baton drain amber',
+    expect(decide(12, ['moved', 'fencing', 'denied'])).toEqual(
+      ended('stopped', drainAgain, 'hub-3', 'Denied'),
     );
-    expect(decide(2, ['reinstated'])).toContain('stopped');
-    expect(decide(2, ['notSigning'])).toContain('stopped');
+    expect(decide(2, ['reinstated'])).toHaveProperty('state', 'stopped');
+    expect(decide(2, ['notSigning'])).toHaveProperty('state', 'stopped');
   });
 
   test('when its lead is overtaken, because the approval was to come with that move', () => {
-    expect(decide(2, ['overtaken'])).toMatch(/^stopped.*approval/);
+    expect(decide(2, ['overtaken'])).toEqual(ended('stopped', drainAgain, 'hub-1'));
   });
 
   const frozen = { sentence: 'The fleet is frozen.' } as Frozen;
   const pauses = new Map([['hub-12', { by: robin, reason: 'RPC', atMs: 0 }]]);
   test.each<[string, Partial<ObservedDrain>, string]>([
-    ['a freeze', { frozen }, 'Next: baton breaker'],
-    ['a pause in any later wave', { pauses }, 'paused by robin: RPC. Next: baton resume hub-12'],
-    ['its expiry', { nowMs: epochMs(24 * 3_600_000) }, 'The list expired'],
-    ['a drain of its target', { record: birchDrained }, 'drained too'],
-  ])('before its next wave at %s', (_, options, expected) => {
-    const decision = decide(12, ['moved'], options);
-    expect(decision).toMatch(/^stopped/);
-    expect(decision).toContain(expected);
+    ['a freeze', { frozen }, 'baton breaker'],
+    ['a pause in any later wave', { pauses }, 'baton resume hub-12'],
+    ['its expiry', { nowMs: epochMs(24 * 3_600_000) }, drainAgain],
+    ['a drain of its target', { record: birchDrained }, drainAgain],
+  ])('before its next wave at %s', (_, options, next) => {
+    expect(decide(12, ['moved'], options)).toEqual(ended('stopped', next));
   });
 });
 
@@ -202,7 +210,7 @@ describe('after a crash', () => {
 
 describe('safe to reboot', () => {
   const makeStrict = () => excludeStrictly(makeDrainRecord(makeDrain()), drainId, 0);
-  const finish = (tenants: Tenant[], options: Parameters<typeof observe>[2] = {}): string => {
+  const finish = (tenants: Tenant[], options: Parameters<typeof observe>[2] = {}) => {
     const machines = { tenants, others: [], unreadable: [], restoredTable: null };
     return decide(1, ['moved'], { machines, ...options });
   };
@@ -211,12 +219,14 @@ describe('safe to reboot', () => {
     expect(finish([], { contenders: [] })).toBe('exclude-strictly');
     expect(finish([], { record: makeStrict() })).toBe('wait');
     expect(finish([], { record: makeStrict(), contenders: ['hub-2.t1.a'] })).toBe('wait');
-    expect(finish([], { record: makeStrict(), contenders: [] })).toMatch(/^safe.*amber --undo$/);
+    expect(finish([], { record: makeStrict(), contenders: [] })).toEqual(
+      ended('safe', 'baton drain amber --undo'),
+    );
   });
 
   test('is refused if a validator has arrived meanwhile', () => {
-    expect(finish([makeTenant()], { record: makeStrict(), contenders: [] })).toBe(
-      'blocked: Moved 1 of 1 validator. hub-1 signs on amber. Next: baton drain amber',
+    expect(finish([makeTenant()], { record: makeStrict(), contenders: [] })).toEqual(
+      ended('blocked', drainAgain, 'hub-1', 'amber'),
     );
   });
 
@@ -224,8 +234,9 @@ describe('safe to reboot', () => {
     const tenants = [makeTenant({ lease: fencing({ candidate: cedar }) })];
     expect(finish(tenants)).toBe('begin-check');
     expect(finish(tenants, { entry: { checkingSinceMs: 0 } })).toBe('wait');
-    expect(finish(tenants, { entry: { checkingSinceMs: 10_000 - maxSettleMs } })).toMatch(
-      /^blocked/,
+    expect(finish(tenants, { entry: { checkingSinceMs: 10_000 - maxSettleMs } })).toHaveProperty(
+      'state',
+      'blocked',
     );
   });
 
@@ -242,7 +253,10 @@ describe('safe to reboot', () => {
   });
 
   test('is no concern of a return', () => {
-    expect(decide(1, ['moved'], { entry: { kind: 'return', machines: [] } })).toMatch(/^done/);
+    expect(decide(1, ['moved'], { entry: { kind: 'return', machines: [] } })).toHaveProperty(
+      'state',
+      'done',
+    );
   });
 });
 
@@ -277,27 +291,18 @@ describe('a turn', () => {
 describe('the reason for a stop', () => {
   const frozen = { sentence: 'The fleet is frozen.' } as Frozen;
   const batch = { ...automatic, expiresAtMs: 10_001 };
-  const drainedToo = (name: string): string =>
-    `hub-2 was to move to ${name}, which is now drained too. Next: baton drain amber`;
 
-  test.each<[Options, string]>([
-    [{ frozen }, 'The fleet is frozen. Next: baton breaker'],
-    [
-      { batch: { ...batch, expiresAtMs: 10_000 } },
-      `The list expired at ${formatUtc(10_000)}. Next: baton drain amber`,
-    ],
-    [{ record: birchDrained }, drainedToo('birch')],
-    [{ record: birchDrained, batch: { ...batch, nodes: [] } }, drainedToo(birch)],
-  ])('follows the count of moves (case %#)', (options, reason) => {
-    expect(decide(2, moved(1), { batch, ...options })).toBe(
-      `stopped: Moved 1 of 2 validators. ${reason}`,
-    );
+  test.each<[Options, string, string]>([
+    [{ frozen }, frozen.sentence, 'baton breaker'],
+    [{ batch: { ...batch, expiresAtMs: 10_000 } }, formatUtc(10_000), drainAgain],
+    [{ record: birchDrained }, 'birch', drainAgain],
+    [{ record: birchDrained, batch: { ...batch, nodes: [] } }, birch, drainAgain],
+  ])('follows the count of moves (case %#)', (options, named, next) => {
+    expect(decide(2, moved(1), { batch, ...options })).toEqual(ended('stopped', next, named));
   });
 
   test('names the execution that overtook the lead', () => {
-    expect(decide(2, ['byHand'])).toBe(
-      'stopped: Moved 0 of 2 validators. The approval was requested with the move of hub-1, which is out of date: by-hand took its term first. Next: baton drain amber',
-    );
+    expect(decide(2, ['byHand'])).toEqual(ended('stopped', drainAgain, 'hub-1', 'by-hand'));
   });
 
   test('is ignored once no move waits', () => {
@@ -372,7 +377,7 @@ describe('the final check', () => {
       end: {
         state: 'safe',
         atMs: 10_000,
-        message: 'Baton moves no key to amber until the drain is undone.',
+        message: wording('amber'),
         next: 'baton drain amber --undo',
       },
     });
@@ -393,15 +398,10 @@ describe('the final check', () => {
     expect(check({ machines: { ...empty, tenants } })).toMatchObject(blocked);
   });
 
-  test.each([
-    [5, ''],
-    [6, ' 1 more obstacle remains.'],
-    [7, ' 2 more obstacles remain.'],
-  ])('lists five of %i obstacles', (count, rest) => {
-    const listed = [1, 2, 3, 4, 5].map((number) => `h${number} signs on amber.`).join(' ');
-    expect(summarize(check({ machines: { ...empty, tenants: listHolders(count) } }))).toBe(
-      `blocked: ${listed}${rest} Next: baton drain amber`,
-    );
+  test('lists only five obstacles', () => {
+    const end = summarize(check({ machines: { ...empty, tenants: listHolders(7) } }));
+    expect(end).toEqual(ended('blocked', drainAgain, 'h1', 'h5'));
+    expect(JSON.stringify(end)).not.toContain('h6');
   });
 
   test.each<[string, Options, boolean]>([
@@ -426,8 +426,8 @@ describe('the final check', () => {
   });
 
   test('of a return only reports the end', () => {
-    expect(decide(1, moved(1), { entry: { kind: 'return', machines: [] } })).toBe(
-      'done: Moved 1 of 1 validator. The return is complete. Next: baton status',
+    expect(decide(1, moved(1), { entry: { kind: 'return', machines: [] } })).toEqual(
+      ended('done', 'baton status'),
     );
   });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { birch, fencing, makeLease, robin, run } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import type { Execution } from '../failover/history.ts';
 import { endClaim } from '../safety/lease.ts';
@@ -84,7 +85,7 @@ describe('an end that Watch observes', () => {
     name: 'Aborted',
     code: null,
     atMs: 30_000,
-    what: 'It ended as Aborted and could not record why.',
+    what: wording(),
     next: 'baton explain hub-1.t1.cafe',
     answeredBy: [],
     downMs: null,
@@ -98,7 +99,7 @@ describe('an end that Watch observes', () => {
   });
 
   test('gets a new entry, which is Watch’s own unless the execution took the term', () => {
-    const entry = { execution, startedMs: 30_000, reason: 'Not recorded.', end: observed };
+    const entry = { execution, startedMs: 30_000, reason: wording(), end: observed };
     expect(list([])).toEqual([{ ...entry, askedBy: 'watch' }]);
     expect(list([], aborted, fencing({ claim: execution }))).toEqual([
       { ...entry, askedBy: 'unknown' },

@@ -9,6 +9,7 @@ import {
   run,
   t,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { decideWithdrawal } from './withdrawal.ts';
@@ -50,7 +51,7 @@ test('an approval is withdrawn from the execution that asks for it, once the val
   const attempts = [{ ...unplanned, execution: run('b') }, asking];
   expect(decide({ attempts }, [run('b'), execution])).toEqual({
     reason: 'Recovered',
-    message: 'The validator signs again, so no approval is needed.',
+    message: wording(),
     actions: [{ kind: 'withdraw', execution, purpose: 'approval' }],
   });
 });
@@ -59,7 +60,7 @@ test('an approval is withdrawn once an interrupted move can finish without it', 
   const attempts = [asking, { ...unplanned, execution: owner }];
   expect(decide({ ...interrupted, attempts }, [execution])).toEqual({
     reason: 'NodeReturned',
-    message: 'The holder or the candidate of term 2 is ready, so no approval is needed.',
+    message: wording('term 2'),
     actions: [{ kind: 'withdraw', execution, purpose: 'approval' }],
   });
 });
@@ -67,7 +68,7 @@ test('an approval is withdrawn once an interrupted move can finish without it', 
 test('an attestation is withdrawn once the holder has given up the term', () => {
   expect(decide(relinquished, [owner])).toEqual({
     reason: 'HolderRelinquished',
-    message: 'The holder has given up term 2, so no attestation is needed.',
+    message: wording('term 2'),
     actions: [{ kind: 'withdraw', execution: owner, purpose: 'attestation' }],
   });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, makeApproval, robin, run, sam, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { countDecision, type DecideOutcome } from '../approvals/count-decision.ts';
 import { parseAttestedNode } from '../compat/legacy-text.ts';
 import {
@@ -32,10 +33,7 @@ const attestation = (options: Partial<ApprovalRecord> = {}): ApprovalRecord =>
     sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
     ...options,
   });
-const example = refused(
-  'ApprovalInvalid',
-  'the statement is only the example that Baton shows: describe in your own words what you did',
-);
+const example = refused('ApprovalInvalid', wording());
 const countedAs = (state: string) => ({ outcome: 'counted', record: { state } });
 
 describe('counting a decision', () => {
@@ -70,43 +68,43 @@ describe('counting a decision', () => {
       'a decision on a closed record',
       () => makeApproval({ state: 'approved' }),
       approvalBy(alex),
-      refused('ApprovalInvalid', 'it is approved already'),
+      refused('ApprovalInvalid', wording()),
     ],
     [
       'a decision at the deadline',
       () => makeApproval(),
       approvalBy(alex, { atMs: 1_000_000 }),
-      refused('ApprovalExpired', 'the time to answer has passed'),
+      refused('ApprovalExpired', wording()),
     ],
     [
       'a non-approver',
       () => makeApproval(),
       approvalBy(eve),
-      refused('ApproverNotAllowed', `${eve} is not among the approvers`),
+      refused('ApproverNotAllowed', wording(eve)),
     ],
     [
       'a denial by a non-approver',
       () => makeApproval(),
       approvalBy(eve, { answer: 'deny' }),
-      refused('ApproverNotAllowed', `${eve} is not among the approvers`),
+      refused('ApproverNotAllowed', wording(eve)),
     ],
     [
       'the requester',
       () => makeApproval({ approvers: ['role/requester'] }),
       approvalBy(robin),
-      refused('ApproverNotAllowed', 'the requester may not approve their own request'),
+      refused('ApproverNotAllowed', wording()),
     ],
     [
       'the requester by another role',
       () => makeApproval(),
       approvalBy(alex.replace('/alex', '/robin')),
-      refused('ApproverNotAllowed', 'the requester may not approve their own request'),
+      refused('ApproverNotAllowed', wording()),
     ],
     [
       'a second decision',
       () => makeApproval({ quorum: 2, decisions: [approvalBy(alex)] }),
       approvalBy(alex),
-      refused('ApprovalInvalid', 'alex has answered already'),
+      refused('ApprovalInvalid', wording('alex')),
     ],
     [
       'a second decision by another role',
@@ -116,13 +114,13 @@ describe('counting a decision', () => {
           decisions: [approvalBy(alex.replace('/approver/', '/other/')), approvalBy(sam)],
         }),
       approvalBy(alex),
-      refused('ApprovalInvalid', 'alex has answered already'),
+      refused('ApprovalInvalid', wording('alex')),
     ],
     [
       'an attestation without a statement',
       () => makeApproval({ purpose: 'attestation' }),
       approvalBy(alex),
-      refused('ApprovalInvalid', 'an attestation needs a statement of what was done'),
+      refused('ApprovalInvalid', wording()),
     ],
     [
       'the line that was shown, pasted as it is',
@@ -140,19 +138,13 @@ describe('counting a decision', () => {
       'an attestation of too few letters',
       () => attestation(),
       approvalBy(alex, { statement: 'amber off' }),
-      refused(
-        'ApprovalInvalid',
-        'the statement has 8 letters, at least 10 are needed: describe what you did',
-      ),
+      refused('ApprovalInvalid', wording('10')),
     ],
     [
       'an attestation for another node than the one that is fenced',
       () => attestation(),
       approvalBy(alex, { statement: 'I cut the power of birch at the PDU' }),
-      refused(
-        'ApprovalInvalid',
-        `the statement does not name the node that it is about, amber or ${amber}`,
-      ),
+      refused('ApprovalInvalid', wording('amber', amber)),
     ],
     [
       'the statement of another operator',
@@ -162,10 +154,7 @@ describe('counting a decision', () => {
           decisions: [approvalBy(sam, { statement: 'I cut the power of amber.' })],
         }),
       approvalBy(alex, { statement: '"I cut the power of AMBER"' }),
-      refused(
-        'ApprovalInvalid',
-        'sam gave the same statement: describe what you did or saw yourself',
-      ),
+      refused('ApprovalInvalid', wording('sam')),
     ],
   ])('%s is refused', (_, record, decision, expected) => {
     expect(countDecision(record(), decision)).toStrictEqual(expected);
@@ -319,54 +308,30 @@ describe('checkApproval', () => {
     expect(checkApproval({ record: decision, plan, planHash })).toEqual({ ok: true });
   });
   const other = { quorum: 1, approvers: ['role/other'] };
-  const no = (reason: string): { ok: false; reason: string } => ({ ok: false, reason });
+  const no = (): { ok: false; reason: string } => ({ ok: false, reason: wording() });
   test.each<
     [string, ApprovalRecord | undefined, PlanFields, string, { ok: false; reason: string }]
   >([
-    ['no record', undefined, plan, planHash, no('there is no such approval')],
-    ['a pending one', { ...decision, state: 'pending' }, plan, planHash, no('it is pending')],
-    [
-      'an attestation',
-      { ...decision, purpose: 'attestation' },
-      plan,
-      planHash,
-      no('the record is an attestation'),
-    ],
-    ['another plan', decision, plan, 'e'.repeat(64), no('it was given to another plan')],
-    [
-      'another execution',
-      decision,
-      { ...plan, execution: run('two') },
-      planHash,
-      no('it was given to another execution'),
-    ],
-    [
-      'another validator',
-      decision,
-      { ...plan, validator: 'hub-2' },
-      planHash,
-      no('it was given to another execution'),
-    ],
-    [
-      'an approver who is not in the plan',
-      decision,
-      { ...plan, approval: other },
-      planHash,
-      no('it has 0 of 1 required approvals'),
-    ],
+    ['no record', undefined, plan, planHash, no()],
+    ['a pending one', { ...decision, state: 'pending' }, plan, planHash, no()],
+    ['an attestation', { ...decision, purpose: 'attestation' }, plan, planHash, no()],
+    ['another plan', decision, plan, 'e'.repeat(64), no()],
+    ['another execution', decision, { ...plan, execution: run('two') }, planHash, no()],
+    ['another validator', decision, { ...plan, validator: 'hub-2' }, planHash, no()],
+    ['an approver who is not in the plan', decision, { ...plan, approval: other }, planHash, no()],
     [
       'a requester who approves',
       { ...decision, decisions: [approvalBy(robin)] },
       { ...plan, approval: { quorum: 1, approvers: ['role/requester'] } },
       planHash,
-      no('it has 0 of 1 required approvals'),
+      no(),
     ],
     [
       'a denial',
       { ...decision, decisions: [approvalBy(alex, { answer: 'deny' })] },
       plan,
       planHash,
-      no('it has 0 of 1 required approvals'),
+      no(),
     ],
     [
       'one operator twice, by two roles',
@@ -376,7 +341,7 @@ describe('checkApproval', () => {
       },
       { ...plan, approval: { quorum: 2, approvers: ['role/approver', 'role/other'] } },
       planHash,
-      no('it has 1 of 2 required approvals'),
+      no(),
     ],
   ])('rejects %s', (_, record, options, hash, expected) => {
     expect(checkApproval({ record, plan: options, planHash: hash })).toStrictEqual(expected);

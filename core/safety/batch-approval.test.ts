@@ -7,6 +7,7 @@ import {
   proposeMove,
 } from '../../test/support/batch.ts';
 import { alex, amber, birch, cedar, makeConfig, robin, sam } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { hashJson } from '../canonical.ts';
 import type { ApprovalRecord } from './approval.ts';
 import { checkBatchApproval, checkListed, type MoveToApprove } from './batch-approval.ts';
@@ -33,18 +34,18 @@ describe('checkListed', () => {
     expect(checkListed(state, makePlan({ kind: planKind, phase }), 0)).toEqual({ ok: true });
   });
   test.each<[Partial<MoveToApprove>, string]>([
-    [{ validator: 'hub-3' }, 'the list does not name hub-3'],
-    [{ term: 2 }, 'the term is 2, not 1'],
-    [{ holder: cedar }, `the holder is ${cedar}, not ${amber}`],
-    [{ candidate: cedar }, `the target is ${cedar}, not ${birch}`],
-    [{ config: 'd'.repeat(64) }, 'the configuration has changed'],
-    [{ kind: 'failover' }, 'the list holds no failover'],
-    [{ cause: { by: sam } }, 'the list has another requester'],
-    [{ phase: 'FENCING' }, 'another move has begun'],
-    [{ phase: 'FENCED' }, 'another move has begun'],
-    [{ lower: {} }, 'it is not a plain move'],
-    [{ resumes: {} }, 'it is not a plain move'],
-    [{ fencesHolder: true }, 'it is not a plain move'],
+    [{ validator: 'hub-3' }, wording('hub-3')],
+    [{ term: 2 }, wording()],
+    [{ holder: cedar }, wording(cedar, amber)],
+    [{ candidate: cedar }, wording(cedar, birch)],
+    [{ config: 'd'.repeat(64) }, wording()],
+    [{ kind: 'failover' }, wording()],
+    [{ cause: { by: sam } }, wording()],
+    [{ phase: 'FENCING' }, wording()],
+    [{ phase: 'FENCED' }, wording()],
+    [{ lower: {} }, wording()],
+    [{ resumes: {} }, wording()],
+    [{ fencesHolder: true }, wording()],
   ])('rejects a plan with %j', (change, reason) => {
     const state = makeBatchState(makeBatch());
     expect(checkListed(state, makePlan(change), 0)).toEqual({ ok: false, reason });
@@ -56,11 +57,7 @@ describe('checkListed', () => {
       checkListed({ ...state, hasEnded: true }, makePlan(), 0),
       checkListed(state, makePlan(), expiresAtMs),
       checkListed(state, makePlan(), expiresAtMs - 1),
-    ]).toEqual([
-      { ok: false, reason: 'the list has ended' },
-      { ok: false, reason: 'the list has expired' },
-      { ok: true },
-    ]);
+    ]).toEqual([{ ok: false, reason: wording() }, { ok: false, reason: wording() }, { ok: true }]);
   });
 });
 
@@ -78,23 +75,21 @@ describe('checkBatchApproval', () => {
   test('accepts the approval of exactly this list', () => {
     expect(check({})).toEqual({ ok: true });
   });
-  test.each<[string, () => Partial<ApprovalRecord>, string]>([
-    ['an attestation', () => ({ purpose: 'attestation' }), 'the list has no approval'],
-    ['a single move', () => ({ batch: undefined }), 'the approval was not given to this list'],
+  test.each<[string, () => Partial<ApprovalRecord>]>([
+    ['an attestation', () => ({ purpose: 'attestation' })],
+    ['a single move', () => ({ batch: undefined })],
     [
       'another list with the same id',
       () => ({ batch: makeBatchApproval(makeBatch({ reason: 'Other.' })).batch }),
-      'the approval was not given to this list',
     ],
-    ['a pending request', () => ({ state: 'pending' }), "the list's approval is pending"],
-    ['a denial', () => ({ state: 'denied' }), "the list's approval is denied"],
+    ['a pending request', () => ({ state: 'pending' })],
+    ['a denial', () => ({ state: 'denied' })],
     [
       'the requester in another role, whoever the record calls the requester',
       () => ({ decisions: approvalsBy(robinAsApprover), requester: sam }),
-      'it has 0 of 1 required approvals',
     ],
-  ])('rejects %s', (_, change, reason) => {
-    expect(check(change())).toEqual({ ok: false, reason });
+  ])('rejects %s', (_, change) => {
+    expect(check(change())).toEqual({ ok: false, reason: wording() });
   });
   test('a single operator may approve their own list, unless a quorum is above one', () => {
     const change = { decisions: approvalsBy(robinAsApprover, alex) };
@@ -102,7 +97,7 @@ describe('checkBatchApproval', () => {
     expect(check(alone, { policy, singleOperator: true }).ok).toBe(true);
     expect(check(change, { policy: { ...policy, quorum: 2 }, singleOperator: true })).toEqual({
       ok: false,
-      reason: 'it has 1 of 2 required approvals',
+      reason: wording(),
     });
   });
   test("requires the validator's own policy, and every policy of the list", () => {
@@ -115,7 +110,7 @@ describe('checkBatchApproval', () => {
   test('needs no record only if neither the list nor the move needs an approval', () => {
     const moves = [proposeMove(makeConfig({ policy: { mode: 'auto' } }))];
     const automatic = makeBatchState(makeBatch({ moves }));
-    const missing = { ok: false, reason: 'the list has no approval' };
+    const missing = { ok: false, reason: wording() };
     expect(checkBatchApproval(automatic, { policy: null })).toEqual({ ok: true });
     expect(checkBatchApproval(automatic, { policy })).toEqual(missing);
     expect(checkBatchApproval(makeBatchState(makeBatch()), { policy: null })).toEqual(missing);

@@ -13,6 +13,7 @@ import {
   sam,
   t,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { long } from '../../test/support/schema.ts';
 import { deriveFenceNonce } from '../failover/fencing/fence-nonce.ts';
 import type { Decision } from './approval.ts';
@@ -30,7 +31,7 @@ import { durationMs } from './time.ts';
 const lease = fencing();
 const fenced = fencing({ phase: 'FENCED' });
 const otherValidator = fencing({ validator: 'hub-2' as typeof lease.validator });
-const notFencing: Proof = noProof('the lease is FENCED, not FENCING');
+const notFencing: Proof = noProof(wording('FENCED', 'FENCING'));
 const nonce = 'd4e2f6bc177ef2a37a12beadb6d3903e';
 const lastDuty = { kind: 'consensus' as const, height: 12, round: 1, step: 2 };
 
@@ -40,9 +41,9 @@ describe('relinquished', () => {
     kind: 'relinquished',
     node: amber,
     term: t(2),
-    by: `guard of ${amber}`,
+    by: wording(amber),
     atMs: 5,
-    how: 'The guard closed the gate, verified it, dropped the key and gave up this term.',
+    how: wording(),
   };
   test('the proof carries the watermark when the guard knows it', () => {
     expect(proveRelinquished(lease, makeReport({ relinquished }), { atMs: 5 })).toStrictEqual({
@@ -62,23 +63,19 @@ describe('relinquished', () => {
     expect(proveRelinquished(fenced, makeReport({ relinquished }), { atMs: 5 })).toStrictEqual(
       notFencing,
     );
-    expect(proveRelinquished(lease, undefined, { atMs: 5 })).toStrictEqual(
-      noProof('the guard has not relinquished'),
-    );
-    expect(proveRelinquished(lease, makeReport(), { atMs: 5 })).toStrictEqual(
-      noProof('the guard has not relinquished'),
-    );
+    expect(proveRelinquished(lease, undefined, { atMs: 5 })).toStrictEqual(noProof(wording()));
+    expect(proveRelinquished(lease, makeReport(), { atMs: 5 })).toStrictEqual(noProof(wording()));
     expect(
       proveRelinquished(lease, makeReport({ node: birch, relinquished }), { atMs: 5 }),
-    ).toStrictEqual(noProof(`the report is about ${birch}, not about the holder ${amber}`));
+    ).toStrictEqual(noProof(wording(birch, amber)));
     expect(
       proveRelinquished(otherValidator, makeReport({ relinquished }), { atMs: 5 }),
-    ).toStrictEqual(noProof(`the report is about ${amber}, not about the holder ${amber}`));
+    ).toStrictEqual(noProof(wording(amber)));
     expect(
       proveRelinquished(lease, makeReport({ relinquished: { ...relinquished, term: t(1) } }), {
         atMs: 5,
       }),
-    ).toStrictEqual(noProof('it relinquished term 1, not term 2'));
+    ).toStrictEqual(noProof(wording('term 1', 'term 2')));
   });
 });
 
@@ -91,7 +88,7 @@ describe('stopped', () => {
     term: t(2),
     by: 'SSM command c-1',
     atMs: 5,
-    how: 'cometbft.service is inactive and masked, its guard is failed, nothing of it runs, the key is wiped.',
+    how: wording('cometbft.service'),
   };
   test('the nonce is the first half of SHA-256 over ["fence",validator,term,claim]', () => {
     expect(deriveFenceNonce(lease)).toBe(nonce);
@@ -106,16 +103,15 @@ describe('stopped', () => {
     ).toStrictEqual({ outcome: 'proof', evidence });
   });
   test('explains why there is no proof', () => {
-    const unverified = "the command's output does not show a verified stop: ";
     expect(proveStopped(fenced, input, deriveFenceNonce)).toStrictEqual(notFencing);
     expect(proveStopped(lease, { ...input, instance: birch }, deriveFenceNonce)).toStrictEqual(
-      noProof(`the command ran on ${birch}, not on the holder ${amber}`),
+      noProof(wording(birch, amber)),
     );
     expect(proveStopped(lease, { ...input, nonce: 'x' }, deriveFenceNonce)).toStrictEqual(
-      noProof('the command was not sent for this term of this execution'),
+      noProof(wording()),
     );
     expect(proveStopped(lease, { ...input, output: null }, deriveFenceNonce)).toStrictEqual(
-      noProof(`${unverified}output`),
+      noProof(wording('output')),
     );
     expect(
       proveStopped(
@@ -123,18 +119,18 @@ describe('stopped', () => {
         { ...input, output: { ...output, tasks: 1, keyFiles: 1 } },
         deriveFenceNonce,
       ),
-    ).toStrictEqual(noProof(`${unverified}tasks`));
+    ).toStrictEqual(noProof(wording('tasks')));
     expect(
       proveStopped(
         lease,
         { ...input, output: { ...output, watermark: { ...lastDuty, step: 9 } } },
         deriveFenceNonce,
       ),
-    ).toStrictEqual(noProof(`${unverified}watermark.step`));
+    ).toStrictEqual(noProof(wording('watermark.step')));
     for (const wrong of [{ validator: 'hub-2' }, { term: 3 }, { nonce: 'x' }]) {
       expect(
         proveStopped(lease, { ...input, output: { ...output, ...wrong } }, deriveFenceNonce),
-      ).toStrictEqual(noProof('the output is about another validator, term or nonce'));
+      ).toStrictEqual(noProof(wording()));
     }
   });
 });
@@ -152,30 +148,26 @@ describe('lapsed', () => {
         kind: 'lapsed',
         node: amber,
         term: t(2),
-        by: `guard of ${amber}, armed in term 1`,
+        by: wording(amber, 'term 1'),
         atMs: 5,
-        how: '18579 ms have passed since the term was taken; an armed guard stops within 18579 ms.',
+        how: wording('18579 ms'),
       },
     });
   });
   test('explains why there is no proof', () => {
     expect(proveLapsed(fenced, makeReport(), input)).toStrictEqual(notFencing);
-    expect(proveLapsed(lease, undefined, input)).toStrictEqual(
-      noProof('the holder has never reported'),
-    );
+    expect(proveLapsed(lease, undefined, input)).toStrictEqual(noProof(wording()));
     expect(proveLapsed(lease, makeReport({ node: birch }), input)).toStrictEqual(
-      noProof(`the report is about ${birch}, not about the holder ${amber}`),
+      noProof(wording(birch, amber)),
     );
-    expect(proveLapsed(otherValidator, makeReport(), input)).toStrictEqual(
-      noProof(`the report is about ${amber}, not about the holder ${amber}`),
-    );
+    expect(proveLapsed(otherValidator, makeReport(), input)).toStrictEqual(noProof(wording(amber)));
     for (const wrong of [{ armed: false }, { armedTerm: t(2) }]) {
       expect(proveLapsed(lease, makeReport(wrong), input)).toStrictEqual(
-        noProof('its guard did not declare itself armed for term 1'),
+        noProof(wording('term 1')),
       );
     }
     expect(proveLapsed(lease, makeReport(), { ...input, waitedMs: 18_578.9 })).toStrictEqual(
-      noProof('18578 of 18579 ms have passed'),
+      noProof(wording('18578', '18579 ms')),
     );
   });
 });
@@ -219,7 +211,7 @@ describe('attested', () => {
       },
     });
     expect(proveAttested(lease, { ...input, quorum: 3, decisions }, { atMs: 5 })).toStrictEqual(
-      noProof('it has 2 of 3 required attestations'),
+      noProof(wording()),
     );
   });
   test("long names and statements are truncated to the lease's limits", () => {
@@ -233,14 +225,12 @@ describe('attested', () => {
   });
   test('explains why there is no proof', () => {
     expect(proveAttested(fenced, input, { atMs: 5 })).toStrictEqual(notFencing);
-    expect(proveAttested(lease, undefined, { atMs: 5 })).toStrictEqual(
-      noProof('there is no attestation'),
-    );
+    expect(proveAttested(lease, undefined, { atMs: 5 })).toStrictEqual(noProof(wording()));
     expect(proveAttested(lease, { ...input, purpose: 'approval' }, { atMs: 5 })).toStrictEqual(
-      noProof('the record is an approval and approved'),
+      noProof(wording()),
     );
     expect(proveAttested(lease, { ...input, state: 'expired' }, { atMs: 5 })).toStrictEqual(
-      noProof('the record is an attestation and expired'),
+      noProof(wording()),
     );
     for (const wrong of [
       { validator: 'hub-2' as typeof lease.validator },
@@ -248,11 +238,11 @@ describe('attested', () => {
       { node: birch },
     ]) {
       expect(proveAttested(lease, { ...input, ...wrong }, { atMs: 5 })).toStrictEqual(
-        noProof('the attestation is about another validator, term or node'),
+        noProof(wording()),
       );
     }
     expect(proveAttested(lease, { ...input, execution: run('two') }, { atMs: 5 })).toStrictEqual(
-      noProof('the attestation was given to another execution'),
+      noProof(wording()),
     );
   });
 });

@@ -13,6 +13,7 @@ import {
   sam,
   t,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { deriveFenceNonce } from '../failover/fencing/fence-nonce.ts';
 import {
   acceptsEvidence,
@@ -60,7 +61,7 @@ describe('relinquished', () => {
   test('is not proof in any phase but FENCING', () => {
     expect(
       proveRelinquished(fencing({ phase: 'FENCED' }), makeReport({ relinquished }), { atMs: 5 }),
-    ).toEqual(noProof('the lease is FENCED, not FENCING'));
+    ).toEqual(noProof(wording('FENCED', 'FENCING')));
   });
 });
 
@@ -115,16 +116,8 @@ describe('stopped', () => {
         deriveFenceNonce,
       );
     expect(ranOn(mine).outcome).toBe('proof');
-    expect(ranOn(theirs)).toEqual(
-      noProof(
-        `the stopped machine's disk records guard ${theirs}, but guard ${mine} reports as ${amber}, so one machine may be a copy of the other`,
-      ),
-    );
-    expect(ranOn(null)).toEqual(
-      noProof(
-        `the stopped machine's disk records guard none, but guard ${mine} reports as ${amber}, so one machine may be a copy of the other`,
-      ),
-    );
+    expect(ranOn(theirs)).toEqual(noProof(wording(theirs, mine, amber)));
+    expect(ranOn(null)).toEqual(noProof(wording(mine, amber)));
     expect(ranOn(theirs, makeReport()).outcome).toBe('proof');
     expect(proveStopped(lease, { ...input, report: undefined }, deriveFenceNonce).outcome).toBe(
       'proof',
@@ -151,9 +144,7 @@ describe('stopped', () => {
         deriveFenceNonce,
       );
     expect(proveWithAttempt(1).outcome).toBe('proof');
-    expect(proveWithAttempt(2)).toEqual(
-      noProof('the command was not sent for this term of this execution'),
-    );
+    expect(proveWithAttempt(2)).toEqual(noProof(wording()));
   });
 });
 
@@ -284,9 +275,7 @@ describe('attested', () => {
     expect(proveAttested(lease, two, { atMs: 5 }).outcome).toBe('proof');
   });
   test('a missing record is not proof', () => {
-    expect(proveAttested(lease, undefined, { atMs: 5 })).toEqual(
-      noProof('there is no attestation'),
-    );
+    expect(proveAttested(lease, undefined, { atMs: 5 })).toEqual(noProof(wording()));
   });
 });
 

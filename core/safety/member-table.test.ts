@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, attempt, birch, makeReport, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { applyRaise, planRaise, type Arbiter } from './arbiter.ts';
 import {
   bindToTable,
@@ -31,15 +32,15 @@ test('only a move from another table voids the membership that the guard finds',
 
 test.each([
   [original, undefined, 3, null],
-  [original, undefined, 2, 'it has used another table since it was added'],
+  [original, undefined, 2, wording()],
   [copy, { table: 'copy' }, 3, null],
-  [copy, { table: 'other' }, 3, 'its membership was restored from a backup'],
-  [copy, undefined, 3, 'its membership was restored from a backup'],
+  [copy, { table: 'other' }, 3, wording()],
+  [copy, undefined, 3, wording()],
 ])(
   'checkMembership in %j with admission %j and version %i',
   (table, admission, version, reason) => {
     const binding = { table: table.id, voidVersion: 2 };
-    expect(checkMembership({ table, binding, version, admission })).toBe(reason);
+    expect(checkMembership({ table, binding, version, admission })).toEqual(reason);
   },
 );
 
@@ -77,7 +78,7 @@ describe('the arbiter of a table', () => {
   ])('needs adoption if %s', (_, stored) => {
     expect(needsAdoption(stored)).toBe(true);
     expect(checkSoleArbiter(stored)).toEqual({
-      sentence: expect.stringContaining('is not adopted for hub-1') as string,
+      sentence: wording('hub-1'),
       next: 'baton adopt-table validators.yaml',
     });
   });

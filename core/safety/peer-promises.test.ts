@@ -10,6 +10,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { signedText } from '../guard/peer-signature.ts';
 import {
   promiseResponse,
@@ -68,7 +69,7 @@ describe('a promise request', () => {
     expect(result.answer).toEqual({
       ...makePromiseRequest(),
       outcome: 'promised',
-      why: 'This guard holds nothing and has read no term above 1.',
+      why: wording(),
     });
     expect(result.promises).toEqual({ untilMs: 16_000 });
   });
@@ -82,34 +83,29 @@ describe('a promise request', () => {
     ).toEqual({ untilMs: 60_000 });
   });
   test('is refused if it is addressed to another guard', () => {
-    expect(refusalFor({}, { validator: 'hub-2' as typeof v })).toBe('it asks another guard');
-    expect(refusalFor({}, { asked: cedar })).toBe('it asks another guard');
+    expect(refusalFor({}, { validator: 'hub-2' as typeof v })).toEqual(wording());
+    expect(refusalFor({}, { asked: cedar })).toEqual(wording());
   });
   test('is refused if it comes from an unknown node or from the guard itself', () => {
-    expect(refusalFor({ peers: [cedar] })).toBe(
-      `${amber} is none of the nodes that this guard knows`,
-    );
-    expect(refusalFor({ peers: [amber, birch] }, { asker: birch })).toBe(
-      `${birch} is none of the nodes that this guard knows`,
-    );
+    expect(refusalFor({ peers: [cedar] })).toEqual(wording(amber));
+    expect(refusalFor({ peers: [amber, birch] }, { asker: birch })).toEqual(wording(birch));
   });
   test('is refused by a guard that is not the proven writer, or has had no acknowledgement for too long', () => {
-    const refusal = 'the table has acknowledged no report of this guard for too long';
-    expect(refusalFor({ writer: { mode: 'new', ackedMs: at(0) } })).toBe(refusal);
-    expect(refusalFor({ writer: { mode: 'displaced', ackedMs: at(0) } })).toBe(refusal);
-    expect(refusalFor({ writer: { mode: 'writer', ackedMs: null } })).toBe(refusal);
-    expect(refusalFor({ promises: null })).toBe(refusal);
-    expect(refusalFor({}, {}, at(14_400_000))).toBe(refusal);
+    expect(refusalFor({ writer: { mode: 'new', ackedMs: at(0) } })).toEqual(wording());
+    expect(refusalFor({ writer: { mode: 'displaced', ackedMs: at(0) } })).toEqual(wording());
+    expect(refusalFor({ writer: { mode: 'writer', ackedMs: null } })).toEqual(wording());
+    expect(refusalFor({ promises: null })).toEqual(wording());
+    expect(refusalFor({}, {}, at(14_400_000))).toEqual(wording());
     expect(respondToRequest(responder(), makePromiseRequest(), at(14_399_999)).answer.outcome).toBe(
       'promised',
     );
   });
   test('is refused by a guard that holds a term, is not idle, or has read a higher term', () => {
     const hold = createHoldState(birch, { relinquished: 0, highestTermSeen: 1 });
-    expect(refusalFor({ hold: { ...hold, term: t(1) } })).toBe('this guard holds term 1');
-    expect(refusalFor({ idle: false })).toBe('this guard is not idle');
-    expect(refusalFor({ hold: { ...hold, highestTermSeen: 2 } })).toBe(
-      'this guard has read term 2, which is above term 1',
+    expect(refusalFor({ hold: { ...hold, term: t(1) } })).toEqual(wording('term 1'));
+    expect(refusalFor({ idle: false })).toEqual(wording());
+    expect(refusalFor({ hold: { ...hold, highestTermSeen: 2 } })).toEqual(
+      wording('term 2', 'term 1'),
     );
     expect(
       respondToRequest(
@@ -214,27 +210,27 @@ describe('a round of requests', () => {
     why: 'w',
     ...options,
   });
-  const none = (node: string): string => `${node} gives no answer that counts`;
+  const none = (node: string): string => wording(node);
   test('counts if every declared peer has promised', () => {
     expect(checkUnanimous(round, [birch, cedar], [response(0), response(1)])).toBe(null);
     expect(checkUnanimous(round, [cedar], [null, response(1)])).toBe(null);
   });
   test('does not count if any peer is missing', () => {
-    expect(checkUnanimous(round, [], [])).toBe('there is nobody to ask');
-    expect(checkUnanimous(round, [birch, cedar], [response(0), null])).toBe(none(cedar));
-    expect(checkUnanimous(round, [birch, cedar], [response(0)])).toBe(none(cedar));
+    expect(checkUnanimous(round, [], [])).toEqual(wording());
+    expect(checkUnanimous(round, [birch, cedar], [response(0), null])).toEqual(none(cedar));
+    expect(checkUnanimous(round, [birch, cedar], [response(0)])).toEqual(none(cedar));
     expect(
       checkUnanimous({ ...round, requests: [makePromiseRequest()] }, [birch, cedar], [response(0)]),
-    ).toBe(`${cedar} was not asked`);
-    expect(checkUnanimous({ ...round, term: t(2) }, [birch], [response(0)])).toBe(
-      `${birch} was not asked`,
+    ).toEqual(wording(cedar));
+    expect(checkUnanimous({ ...round, term: t(2) }, [birch], [response(0)])).toEqual(
+      wording(birch),
     );
     expect(
       checkUnanimous({ ...round, promiseMs: durationMs(15_001) }, [birch], [response(0)]),
-    ).toBe(`${birch} was not asked`);
-    expect(checkUnanimous(round, [birch], [response(0, { outcome: 'refused', why: 'no' })])).toBe(
-      `${birch} refuses: no`,
-    );
+    ).toEqual(wording(birch));
+    expect(
+      checkUnanimous(round, [birch], [response(0, { outcome: 'refused', why: 'no' })]),
+    ).toEqual(wording(birch));
   });
   test.each<Partial<PromiseResponse>>([
     { validator: 'hub-2' as typeof v },
@@ -244,7 +240,7 @@ describe('a round of requests', () => {
     { promiseMs: durationMs(15_001) },
     { nonce: 'b'.repeat(64) },
   ])('a response to another request does not count: %o', (options) => {
-    expect(checkUnanimous(round, [birch], [response(0, options)])).toBe(none(birch));
+    expect(checkUnanimous(round, [birch], [response(0, options)])).toEqual(none(birch));
   });
 });
 
@@ -388,49 +384,38 @@ describe('a lapse under policy ask', () => {
         kind: 'lapsed',
         node: amber,
         term: 2,
-        by: `guard of ${amber}, armed in term 1`,
+        by: wording(amber, 'term 1'),
         atMs: 0,
-        how:
-          '100000 ms have passed since the term was taken; an armed guard stops within 18579 ms. ' +
-          `Without AWS it signs only while its peers promise not to take over, and the guard of ${birch} has promised nothing.`,
+        how: wording('100000 ms', '18579 ms', birch),
       },
     });
   });
   test("needs a candidate that is one of the holder's peers", () => {
-    const refusal = (node: string) =>
-      `${node} is not among the peers that the holder queries in term 1, so its report proves nothing`;
-    expect(reason(candidateReport(), fencing(), makeReport({ asks: [cedar] }))).toBe(
+    const refusal = (node: string) => wording(node, 'term 1');
+    expect(reason(candidateReport(), fencing(), makeReport({ asks: [cedar] }))).toEqual(
       refusal(birch),
     );
     expect(
       reason(candidateReport(), fencing({ candidate: amber }), makeReport({ asks: [amber] })),
-    ).toBe(refusal(amber));
+    ).toEqual(refusal(amber));
   });
   test('needs a report from the candidate itself', () => {
-    expect(reason(undefined)).toBe(
-      `${birch} never reported: it may have promised the holder not to take over`,
-    );
-    expect(reason(candidateReport({ node: cedar }))).toBe(
-      `the report is about ${cedar}, not about the candidate ${birch}`,
-    );
-    expect(reason(candidateReport({ validator: 'hub-2' }))).toBe(
-      `the report is about ${birch}, not about the candidate ${birch}`,
-    );
+    expect(reason(undefined)).toEqual(wording(birch));
+    expect(reason(candidateReport({ node: cedar }))).toEqual(wording(cedar, birch));
+    expect(reason(candidateReport({ validator: 'hub-2' }))).toEqual(wording(birch));
   });
   test('needs a candidate that has read this term and has no live promise', () => {
-    expect(reason(candidateReport({ floor: 1 }))).toBe(
-      `the guard of ${birch} has not read term 2 yet, and may promise the holder more time`,
-    );
-    const live = `the guard of ${birch} reports that a promise to the holder may still be valid, so the holder may sign until it expires`;
-    expect(reason(candidateReport({ promised: true }))).toBe(live);
-    expect(reason(makeReport({ node: birch, floor: 2 }))).toBe(live);
+    expect(reason(candidateReport({ floor: 1 }))).toEqual(wording(birch, 'term 2'));
+    const live = wording(birch);
+    expect(reason(candidateReport({ promised: true }))).toEqual(live);
+    expect(reason(makeReport({ node: birch, floor: 2 }))).toEqual(live);
   });
   test('still needs the wait', () => {
     expect(
       proveLapsed(fencing(), holder, { ...input, waitedMs: 18_578, candidate: candidateReport() }),
     ).toEqual({
       outcome: 'none',
-      reason: '18578 of 18579 ms have passed',
+      reason: wording('18578', '18579 ms'),
     });
   });
 });

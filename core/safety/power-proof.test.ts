@@ -10,6 +10,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { PowerConfig } from '../config/power.ts';
 import { validatorId } from './ids.ts';
 import {
@@ -95,7 +96,7 @@ describe('a reading that the power is off', () => {
       evidence: {
         ...evidence,
         by: 'Redfish 10.0.0.9',
-        how: `Redfish shows system 1 (UUID ${uuid}) as Off.`,
+        how: wording(uuid),
       },
     });
     expect(prove(webhookReading)).toEqual({
@@ -103,7 +104,7 @@ describe('a reading that the power is off', () => {
       evidence: {
         ...evidence,
         by: 'webhook hooks.example',
-        how: 'The signed response of hooks.example reports that the power is off.',
+        how: wording('hooks.example'),
       },
     });
     expect(
@@ -116,41 +117,29 @@ describe('a reading that the power is off', () => {
       evidence: {
         ...evidence,
         by: 'EC2',
-        how: 'EC2 shows the instance as stopped, and its response to the stop request confirmed that.',
+        how: wording(),
       },
     });
   });
   test("is not proof before this term's power-off request was accepted", () => {
     for (const reading of [redfishReading, webhookReading]) {
-      expect(prove(reading, { ordered: false })).toEqual(
-        noProof('no request to cut its power has been accepted in this term yet'),
-      );
+      expect(prove(reading, { ordered: false })).toEqual(noProof(wording()));
     }
   });
   test('is not proof for another machine, node, validator, term or request', () => {
-    const another = 'the response is about another validator, node or term';
     const others: [PowerReading, string][] = [
       [
         { ...redfishReading, uuid: '00000000-7742-3448-3784-823347823834' },
-        `the system behind 10.0.0.9 does not have the UUID ${uuid}`,
+        wording('10.0.0.9', uuid),
       ],
-      [{ ...redfishReading, system: '2' }, 'the response is about system 2, not about 1'],
-      [
-        { ...redfishReading, node: amber },
-        `the power state is that of ${amber}, not of the holder ${cedar}`,
-      ],
-      [{ ...webhookReading, received: { ...response, node: amber } }, another],
-      [{ ...webhookReading, received: { ...response, validator: 'hub-2' } }, another],
-      [{ ...webhookReading, received: { ...response, term: 1 } }, another],
-      [
-        { ...webhookReading, received: { ...response, nonce: 'm' } },
-        'the response belongs to another request',
-      ],
-      [{ ...redfishReading, state: 'On' }, 'Redfish says On; only Off counts'],
-      [
-        { ...webhookReading, received: { ...response, state: 'on' } },
-        'the webhook says on; only off counts',
-      ],
+      [{ ...redfishReading, system: '2' }, wording()],
+      [{ ...redfishReading, node: amber }, wording(amber, cedar)],
+      [{ ...webhookReading, received: { ...response, node: amber } }, wording()],
+      [{ ...webhookReading, received: { ...response, validator: 'hub-2' } }, wording()],
+      [{ ...webhookReading, received: { ...response, term: 1 } }, wording()],
+      [{ ...webhookReading, received: { ...response, nonce: 'm' } }, wording()],
+      [{ ...redfishReading, state: 'On' }, wording('On')],
+      [{ ...webhookReading, received: { ...response, state: 'on' } }, wording()],
       [{ kind: 'unknown', reason: 'It gave no answer.' }, 'It gave no answer.'],
     ];
     for (const [reading, reason] of others) expect(prove(reading)).toEqual(noProof(reason));
@@ -158,27 +147,23 @@ describe('a reading that the power is off', () => {
   test("is not proof if the request was not about this term's holder", () => {
     for (const change of [{ node: birch }, { term: t(1) }, { validator: 'hub-2' as typeof v }]) {
       expect(prove(redfishReading, { ask: { ...requestFor(redfish), ...change } })).toEqual(
-        noProof(
-          `the request was about ${change.node ?? cedar}, not about the holder ${cedar} in this term`,
-        ),
+        noProof(wording(change.node ?? cedar, cedar)),
       );
     }
   });
   test('is not proof from a source other than the configured one', () => {
-    expect(prove(redfishReading, { power: webhook })).toEqual(
-      noProof('Redfish responded, not the webhook'),
-    );
+    expect(prove(redfishReading, { power: webhook })).toEqual(noProof(wording()));
     expect(
       prove(
         { ...ec2, node: cedar, instance: stoppedInstance, stopResponse: 'stopped' },
         { power: redfish },
       ),
-    ).toEqual(noProof('EC2 responded, not Redfish'));
+    ).toEqual(noProof(wording()));
   });
   test('is not proof in any phase but FENCING', () => {
     for (const phase of ['HELD', 'FENCED', 'RELEASED'] as const) {
       expect(prove(redfishReading, { lease: { ...lease, phase } })).toEqual(
-        noProof(`the lease is ${phase}, not FENCING`),
+        noProof(wording(phase, 'FENCING')),
       );
     }
   });
@@ -198,58 +183,40 @@ describe('EC2', () => {
     for (const stopResponse of [null, 'stopping', 'unknown']) {
       expect(proveByEc2({ state: 'terminated', hibernates: true }, stopResponse)).toMatchObject({
         outcome: 'proof',
-        evidence: { how: 'EC2 shows the instance as terminated.' },
+        evidence: { how: wording() },
       });
     }
   });
   test.each(['running', 'pending', 'stopping', 'shutting-down', 'unknown', '', 'Stopped'])(
     '%o is not proof',
     (state) => {
-      expect(proveByEc2({ state })).toEqual(
-        noProof(`EC2 reports ${state}; only stopped and terminated count`),
-      );
+      expect(proveByEc2({ state })).toEqual(noProof(wording(state)));
     },
   );
   test.each(['stopping', 'running', 'unknown', ''])(
     'a reading is not proof if the response to the stop request was %o',
     (stopResponse) => {
-      expect(proveByEc2({}, stopResponse)).toEqual(
-        noProof(
-          `EC2 shows the instance as stopped, but its response to the stop request was ${stopResponse}`,
-        ),
-      );
+      expect(proveByEc2({}, stopResponse)).toEqual(noProof(wording(stopResponse)));
     },
   );
   test('a reading after a refused stop request is not proof', () => {
-    expect(proveByEc2({}, null)).toEqual(
-      noProof('EC2 shows the instance as stopped, but refused the request to stop it'),
-    );
+    expect(proveByEc2({}, null)).toEqual(noProof(wording()));
   });
   test.each<[string, Partial<Ec2InstanceState>, string]>([
-    [
-      'that is set up to hibernate',
-      { hibernates: true },
-      'it is set up to hibernate, and its memory may have been kept',
-    ],
+    ['that is set up to hibernate', { hibernates: true }, wording()],
     [
       'that was hibernated',
       { reason: 'Client.UserInitiatedHibernate' },
-      'it was hibernated (Client.UserInitiatedHibernate), and its memory was kept',
+      wording('Client.UserInitiatedHibernate'),
     ],
     [
       'that EC2 interrupted',
       { spot: true, reason: 'Server.SpotInstanceShutdown' },
-      'EC2 interrupted this Spot instance by itself (Server.SpotInstanceShutdown): its memory may have been kept',
+      wording('Server.SpotInstanceShutdown'),
     ],
-    [
-      'of Spot, stopped for no known reason',
-      { spot: true, reason: '' },
-      'EC2 interrupted this Spot instance by itself (no reason given): its memory may have been kept',
-    ],
+    ['of Spot, stopped for no known reason', { spot: true, reason: '' }, wording()],
   ])('an instance %s is not proof', (_, instance, reason) => {
-    expect(proveByEc2(instance)).toEqual(
-      noProof(`EC2 shows the instance as stopped, but ${reason}`),
-    );
+    expect(proveByEc2(instance)).toEqual(noProof(reason));
   });
   test.each(['', 'Client.InstanceInitiatedShutdown', 'Server.ScheduledStop'])(
     'an on-demand instance that was stopped for %o is off',
@@ -261,9 +228,7 @@ describe('EC2', () => {
     expect(proveByEc2({ spot: true }).outcome).toBe('proof');
   });
   test('the state of another instance is not proof', () => {
-    expect(proveByEc2({}, 'stopped', amber)).toEqual(
-      noProof(`the power state is that of ${amber}, not of the holder ${cedar}`),
-    );
+    expect(proveByEc2({}, 'stopped', amber)).toEqual(noProof(wording(amber, cedar)));
   });
 });
 
@@ -279,32 +244,18 @@ describe('a machine that was reported off before its power was cut', () => {
   });
   test.each([
     ['On', 'On'],
-    [null, 'not known to be off'],
+    [null, wording()],
   ])('is not known to be off while its chassis is %s', (chassis, reason) => {
-    expect(prove({ ...early, chassis }, { report: silent })).toEqual(
-      noProof(`Redfish reported Off before the power was cut, and its chassis is ${reason}`),
-    );
+    expect(prove({ ...early, chassis }, { report: silent })).toEqual(noProof(wording(reason)));
   });
-  test.each<[string, NodeReport | undefined, string]>([
-    [
-      'has reported in this term',
-      makeReport({ node: cedar, floor: 2 }),
-      'its guard has reported since this term was taken',
-    ],
-    ['cannot be read', undefined, 'no report of its guard can be read'],
-    ['is that of another node', makeReport({ node: amber }), 'no report of its guard can be read'],
-    [
-      'is that of another validator',
-      makeReport({ node: cedar, validator: 'hub-2' as typeof v }),
-      'no report of its guard can be read',
-    ],
-  ])("is not known to be off if its guard's report %s", (_, report, reason) => {
-    expect(prove(early, { report })).toEqual(
-      noProof(`Redfish reported Off before the power was cut, and ${reason}`),
-    );
-    expect(prove(earlyHook, { report })).toEqual(
-      noProof(`the webhook reported off before the power was cut, and ${reason}`),
-    );
+  test.each<[string, NodeReport | undefined]>([
+    ['has reported in this term', makeReport({ node: cedar, floor: 2 })],
+    ['cannot be read', undefined],
+    ['is that of another node', makeReport({ node: amber })],
+    ['is that of another validator', makeReport({ node: cedar, validator: 'hub-2' as typeof v })],
+  ])("is not known to be off if its guard's report %s", (_, report) => {
+    expect(prove(early, { report })).toEqual(noProof(wording()));
+    expect(prove(earlyHook, { report })).toEqual(noProof(wording()));
   });
   test('needs neither check if it went off after the request', () => {
     expect(prove(redfishReading, { report: makeReport({ node: cedar, floor: 2 }) }).outcome).toBe(

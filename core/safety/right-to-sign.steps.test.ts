@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, fencing, makeLease, t } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Lease } from './lease.ts';
 import {
   maySign,
@@ -58,39 +59,30 @@ describe('the initial state', () => {
 
 describe('onRead', () => {
   test.each<[string, HoldState, Lease | undefined, HoldStep]>([
-    [
-      'no lease, while holding: closes',
-      holding,
-      undefined,
-      step(idle, 'close', 'There is no lease: nobody may sign.'),
-    ],
+    ['no lease, while holding: closes', holding, undefined, step(idle, 'close', wording())],
     [
       'no lease, while holding nothing: stays closed',
       idle,
       undefined,
-      step(idle, 'stay-closed', 'There is no lease: nobody may sign.'),
+      step(idle, 'stay-closed', wording()),
     ],
     [
       'an older term: ignored',
       holding,
       makeLease({ term: t(1) }),
-      step(holding, 'ignore', 'A read of term 1 is older than term 2.'),
+      step(holding, 'ignore', wording('term 1', 'term 2')),
     ],
     [
       'the term it holds: continues, with a later deadline',
       holding,
       makeLease({ term: t(2) }),
-      step({ ...holding, deadlineMs: monotonicMs(17_000) }, 'keep', 'Holds term 2.'),
+      step({ ...holding, deadlineMs: monotonicMs(17_000) }, 'keep', wording('term 2')),
     ],
     [
       'a later term of its own: closes first and opens at the next read',
       holding,
       makeLease({ term: t(3), phase: 'RELEASED' }),
-      step(
-        { ...idle, highestTermSeen: 3 },
-        'close',
-        'Term 3 is newer than the one held: closes first, then opens for it.',
-      ),
+      step({ ...idle, highestTermSeen: 3 }, 'close', wording()),
     ],
     [
       'a term of its own, while holding nothing: opens',
@@ -99,7 +91,7 @@ describe('onRead', () => {
       step(
         { ...holding, highestTermSeen: 3, term: t(3), deadlineMs: monotonicMs(17_000) },
         'open',
-        'May sign in term 3.',
+        wording('term 3'),
       ),
     ],
     [
@@ -110,7 +102,7 @@ describe('onRead', () => {
         state: { ...idle, highestTermSeen: 3 },
         action: 'close',
         relinquish: t(3),
-        message: 'May not sign: term 3 fences this node.',
+        message: wording('term 3'),
       },
     ],
     [
@@ -121,7 +113,7 @@ describe('onRead', () => {
         state: { ...idle, highestTermSeen: 3 },
         action: 'stay-closed',
         relinquish: t(3),
-        message: 'May not sign: term 3 fences this node.',
+        message: wording('term 3'),
       },
     ],
     [
@@ -131,34 +123,26 @@ describe('onRead', () => {
       step(
         { ...idle, relinquished: 3, highestTermSeen: 3 },
         'stay-closed',
-        `May not sign: ${amber} is the holder of term 3 (FENCING).`,
+        wording(amber, 'term 3', 'FENCING'),
       ),
     ],
     [
       'FENCING of another node: relinquishes nothing',
       idle,
       fencing({ term: t(3), holder: birch }),
-      step(
-        { ...idle, highestTermSeen: 3 },
-        'stay-closed',
-        `May not sign: ${birch} is the holder of term 3 (FENCING).`,
-      ),
+      step({ ...idle, highestTermSeen: 3 }, 'stay-closed', wording(birch, 'term 3', 'FENCING')),
     ],
     [
       'another holder, while holding: closes',
       holding,
       makeLease({ term: t(2), holder: birch }),
-      step(idle, 'close', `May not sign: ${birch} is the holder of term 2 (HELD).`),
+      step(idle, 'close', wording(birch, 'term 2', 'HELD')),
     ],
     [
       'its own term, given up: stays closed and relinquishes nothing',
       { ...idle, relinquished: 2 },
       makeLease({ term: t(2) }),
-      step(
-        { ...idle, relinquished: 2 },
-        'stay-closed',
-        `May not sign: ${amber} is the holder of term 2 (HELD).`,
-      ),
+      step({ ...idle, relinquished: 2 }, 'stay-closed', wording(amber, 'term 2', 'HELD')),
     ],
   ])('%s', (_, state, lease, expected) => {
     expect(read(state, lease)).toStrictEqual(expected);
@@ -181,18 +165,16 @@ describe('maySign', () => {
 
 describe('onDeadline', () => {
   test('stays closed without a term', () => {
-    expect(onDeadline(idle, monotonicMs(0))).toStrictEqual(
-      step(idle, 'stay-closed', 'Holds nothing.'),
-    );
+    expect(onDeadline(idle, monotonicMs(0))).toStrictEqual(step(idle, 'stay-closed', wording()));
   });
   test('keeps the term before the deadline', () => {
     expect(onDeadline(holding, monotonicMs(12_999))).toStrictEqual(
-      step(holding, 'keep', 'Holds term 2.'),
+      step(holding, 'keep', wording('term 2')),
     );
   });
   test('closes after the deadline and relinquishes nothing, because no later term was seen', () => {
     expect(onDeadline(holding, monotonicMs(13_000))).toStrictEqual(
-      step(idle, 'close', 'The lease could not be read in time: closes term 2.'),
+      step(idle, 'close', wording('term 2')),
     );
   });
 });

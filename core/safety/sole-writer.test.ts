@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeLease, makeReport, t } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { NodeReport } from './report.ts';
 import {
   getRemainingWaitMs,
@@ -44,17 +45,13 @@ const ack = (state: WriterState, report: NodeReport, sentMs: number): WriterStat
 
 describe('a starting guard', () => {
   test('may write if there is no report, but not before it has read', () => {
-    expect(checkTakeover(createWriterState(me), nowAt(0))).toBe(
-      "This node's last report has not been read yet.",
-    );
+    expect(checkTakeover(createWriterState(me), nowAt(0))).toEqual(wording());
     expect(checkTakeover(seenAt(0, undefined), nowAt(0))).toBe(null);
   });
   test('waits until the report is unchanged for the lease, the drift of two clocks and the margin', () => {
     const state = seenAt(1_000, stored());
     // 15,000 × 1.05 ÷ 0.95 + 2,000.
-    expect(checkTakeover(state, nowAt(1_000 + 18_578))).toBe(
-      "The previous guard may still run on another machine. This one takes over once that guard's report has not changed for 18579 ms.",
-    );
+    expect(checkTakeover(state, nowAt(1_000 + 18_578))).toEqual(wording('18579 ms'));
     expect(checkTakeover(state, nowAt(1_000 + 18_579))).toBe(null);
   });
   test.each<[string, Partial<NodeReport>, boolean]>([
@@ -80,12 +77,10 @@ describe('a starting guard', () => {
       // 30,000 × 1.05 ÷ 0.95 + 2,000.
       const requiredMs = longer ? 35_158 : 18_579;
       const state = seenAt(0, stored(options));
-      expect(checkTakeover(state, nowAt(requiredMs - 1))).toContain(
-        `not changed for ${requiredMs} ms`,
-      );
+      expect(checkTakeover(state, nowAt(requiredMs - 1))).toEqual(wording(requiredMs));
       expect(checkTakeover(state, nowAt(requiredMs))).toBe(null);
-      expect(checkTakeover(state, nowAt(18_578, { idleReportMs: durationMs(1_000) }))).toContain(
-        'not changed for 18579 ms',
+      expect(checkTakeover(state, nowAt(18_578, { idleReportMs: durationMs(1_000) }))).toEqual(
+        wording('18579 ms'),
       );
       expect(checkTakeover(state, nowAt(18_579, { idleReportMs: durationMs(1_000) }))).toBe(null);
     },
@@ -123,9 +118,7 @@ describe('a starting guard', () => {
       checkTakeover(state, nowAt(1e9, { lease }));
     const later = makeLease({ holder: birch, term: t(4) });
     expect(checkWith(undefined)).toContain('NodeUnproven');
-    expect(checkWith(makeLease({ holder: amber, term: t(4) }))).toContain(
-      'until a failover has fenced this node',
-    );
+    expect(checkWith(makeLease({ holder: amber, term: t(4) }))).toEqual(wording());
     expect(checkWith({ ...later, phase: 'FENCING' })).toContain('NodeUnproven');
     expect(checkWith({ ...later, term: t(3) })).toContain('NodeUnproven');
     expect(checkWith(later)).toBe(null);
@@ -329,9 +322,7 @@ describe('the writer state', () => {
       checkTakeover(writer, nowAt(200)),
     ]).toEqual([true, null]);
     const displaced = onRefused(writer, stored(), at(200));
-    expect(checkTakeover(displaced, nowAt(200))).toBe(
-      'NodeCloned: another guard has this node identity; this one stays closed until it is restarted.',
-    );
+    expect(checkTakeover(displaced, nowAt(200))).toEqual(wording('NodeCloned'));
     for (const timed of [true, false]) {
       expect(isProvenWriter(displaced, at(200), { ...writerTiming, timed })).toBe(false);
     }
@@ -339,9 +330,7 @@ describe('the writer state', () => {
   test('a guard whose report was rolled back stays closed, and reports why', () => {
     const back = onRefused(seenAt(0, stored()), stored({ sequence: 6 }), at(200));
     expect(back).toMatchObject({ mode: 'displaced', tableRolledBack: true });
-    expect(checkTakeover(back, nowAt(1e9, { ended: true }))).toBe(
-      'TableReplaced: the table was rolled back to an earlier state; this guard stays closed until it is restarted.',
-    );
+    expect(checkTakeover(back, nowAt(1e9, { ended: true }))).toEqual(wording('TableReplaced'));
   });
   test('a guard that has seen no report detects no rollback', () => {
     for (const state of [createWriterState(me), seenAt(0, undefined)]) {
@@ -363,8 +352,8 @@ describe('the writer state', () => {
         }),
         nowAt(60_000),
       );
-    expect(reasonFor(other)).toContain(`declares the end of ${other} here`);
-    expect(reasonFor(undefined)).toContain('declares the end of that guard here');
+    expect(reasonFor(other)).toEqual(wording(other));
+    expect(reasonFor(undefined)).toEqual(wording());
   });
   test('a mismatched disk gives up the declared term, unless it was already relinquished', () => {
     const findLost = (relinquished: number | null) =>

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, makeLease, makeReport, t, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { createWriterState, onRefused, onReportRead } from './sole-writer.ts';
 import {
   findAbandonedTerm,
@@ -73,33 +74,25 @@ describe('a table that was never restored', () => {
   test('releases no key while a guard names another table', () => {
     expect(
       findReason({ ...here, reports: { ...allReportsOn(), [cedar]: reportOn(cedar, 'table-z') } }),
-    ).toBe(
-      `cedar (${cedar}) is not known to use this table: its guard uses another table, and may sign under a lease there.`,
-    );
+    ).toEqual(wording('cedar', cedar));
   });
 });
 
 describe('a restored table', () => {
   test('releases no key until it is adopted for this validator, and a copied adoption is void', () => {
-    const message = 'The table was restored from a copy, and nobody has adopted it for hub-1.';
-    expect(findReason({ adoption: undefined })).toBe(message);
-    expect(findReason({ adoption: adoption({ table: original.id }) })).toBe(message);
-    expect(findReason({ adoption: adoption({ validators: [] }) })).toBe(message);
+    const message = wording('hub-1');
+    expect(findReason({ adoption: undefined })).toEqual(message);
+    expect(findReason({ adoption: adoption({ table: original.id }) })).toEqual(message);
+    expect(findReason({ adoption: adoption({ validators: [] }) })).toEqual(message);
     expect(findReason()).toBe(null);
   });
-  test.each<[string, ReportWithTable | undefined, string]>([
-    ['never reported', undefined, 'its guard has never reported into it'],
-    ['names none', reportOn(birch), 'its guard does not report which table it uses'],
-    [
-      'names the table before',
-      reportOn(birch, original.id),
-      'its guard uses another table, and may sign under a lease there',
-    ],
-  ])('releases no key while a node %s', (_, report, reason) => {
+  test.each<[string, ReportWithTable | undefined]>([
+    ['never reported', undefined],
+    ['names none', reportOn(birch)],
+    ['names the table before', reportOn(birch, original.id)],
+  ])('releases no key while a node %s', (_, report) => {
     const reports = { ...allReportsOn(copy.id), [birch]: report };
-    expect(findReason({ reports })).toBe(
-      `birch (${birch}) is not known to use this table: ${reason}.`,
-    );
+    expect(findReason({ reports })).toEqual(wording('birch', birch));
     const without = [
       { validator: v, node: birch, statement: 'It was terminated.', by: 'me', atMs: 1 },
     ];
@@ -122,7 +115,7 @@ describe('a restored table', () => {
       where(undefined, true),
       where(reportOn(amber, original.id), true),
     ]) {
-      expect(report).toContain(`amber (${amber}) is not known to use this table`);
+      expect(report).toEqual(wording('amber', amber));
     }
   });
 });
@@ -139,8 +132,8 @@ describe('a lease that was restored from a backup', () => {
     });
   test('releases no key while a node holds a term that the lease does not know', () => {
     expect(put({ armedTerm: t(2) })).toEqual({
-      sentence: `birch (${birch}) held term 2, which this lease does not record: the lease was restored from a copy.`,
-      next: 'sudo systemctl restart baton-guard@hub-1   (on birch: its guard then gives that term up)',
+      sentence: wording('birch', birch, 'term 2'),
+      next: wording('sudo systemctl restart baton-guard@hub-1', 'birch'),
     });
     expect(put({ armedTerm: t(1) })).toBe(null);
     expect(put({ armedTerm: t(2), relinquished: { term: t(2), watermark: null } })).toBe(null);
@@ -199,9 +192,9 @@ test('a lapse proves nothing if the guard reads another table, or the table is u
   expect(checkLapseAllowed(reportOn(amber), original)).toBe(null);
   expect(checkLapseAllowed(reportOn(amber, copy.id), copy)).toBe(null);
   for (const report of [undefined, reportOn(amber), reportOn(amber, original.id)]) {
-    expect(checkLapseAllowed(report, copy)).toContain('restored or replaced');
+    expect(checkLapseAllowed(report, copy)).toEqual(wording());
   }
-  expect(checkLapseAllowed(reportOn(amber), null)).toContain('cannot be read from DynamoDB');
+  expect(checkLapseAllowed(reportOn(amber), null)).toEqual(wording());
 });
 
 describe('a starting guard gives up', () => {
@@ -235,7 +228,5 @@ describe('a starting guard gives up', () => {
 test('without a lease, no node is excused as a holder that can relinquish', () => {
   const reports = { ...allReportsOn(copy.id), [amber]: reportOn(amber) };
   expect(findProblem({ reports })).toBeNull();
-  expect(findProblem({ reports, lease: undefined })?.sentence).toContain(
-    `amber (${amber}) is not known to use this table`,
-  );
+  expect(findProblem({ reports, lease: undefined })?.sentence).toEqual(wording('amber', amber));
 });

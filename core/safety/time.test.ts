@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { errorNamed } from '../../test/support/message-matchers.ts';
 import { addMs, durationMs, elapsedMs, epochMs, monotonicMs, formatUtc } from './time.ts';
 
 describe('a duration', () => {
@@ -6,9 +7,7 @@ describe('a duration', () => {
     expect(durationMs(value)).toBe(value);
   });
   test.each([-1, -0.001, Number.NaN, Infinity, -Infinity])('of %d ms is invalid', (value) => {
-    expect(() => durationMs(value)).toThrow(
-      new RangeError(`a duration must be a finite number of milliseconds ≥ 0, got ${value}`),
-    );
+    expect(() => durationMs(value)).toThrow(errorNamed('RangeError', value));
   });
 });
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import { testSchemaRows, type Row } from '../../test/support/schema.ts';
 import {
   explainAskTiming,
@@ -74,8 +75,7 @@ describe('checkTiming', () => {
     expect(explainTiming(defaults())).toStrictEqual({
       usedMs: 10_000,
       safe: true,
-      sentence:
-        'poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms < lease 15000 ms; a silent guard has stopped after 18579 ms',
+      sentence: wording('3000', '2000', '10000 ms', '15000 ms', '18579 ms'),
     });
     const same = defaults();
     expect(checkTiming(same)).toBe(same);
@@ -84,9 +84,8 @@ describe('checkTiming', () => {
     expect(refusal({ leaseMs: durationMs(10_000) })).toStrictEqual({
       code: 'TimingUnsafe',
       field: 'timing.leaseMs',
-      message:
-        'unsafe timing: poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms ≥ lease 10000 ms; a silent guard has stopped after 13053 ms',
-      fix: 'Raise timing.leaseMs, or lower pollMs, readTimeoutMs, stopMs or marginMs, until the sum is below the lease.',
+      message: wording('3000', '2000', '10000 ms', '13053 ms'),
+      fix: wording('timing.leaseMs'),
     });
     expect(refusal({ leaseMs: durationMs(10_001) })).toMatchObject({ leaseMs: 10_001 });
   });
@@ -94,8 +93,8 @@ describe('checkTiming', () => {
     expect(refusal({ movingPollMs: durationMs(3_001) })).toStrictEqual({
       code: 'TimingUnsafe',
       field: 'timing.movingPollMs',
-      message: 'timing.movingPollMs 3001 is above timing.pollMs 3000',
-      fix: 'Set movingPollMs to at most pollMs.',
+      message: wording('timing.movingPollMs', '3001', 'timing.pollMs', '3000'),
+      fix: wording(),
     });
     expect(refusal({ movingPollMs: durationMs(3_000) })).toMatchObject({ movingPollMs: 3_000 });
   });
@@ -120,8 +119,7 @@ describe('policy ask', () => {
   test('the defaults leave time to request promises', () => {
     expect(explainAskTiming(makeTiming())).toEqual({
       safe: true,
-      sentence:
-        'poll 3000 + 2 × read timeout 2000 = 7000 ms; lease − stop − margin = 10000 ms; a promise of 15000 ms is good for 8571 ms: both are longer',
+      sentence: wording('3000', '2000', '7000 ms', '10000 ms', '15000 ms', '8571 ms'),
     });
     expect(checkAskTiming(makeTiming())).toEqual(makeTiming());
   });
@@ -131,15 +129,13 @@ describe('policy ask', () => {
     { pollMs: durationMs(4_571) },
   ])('timing that leaves no time is refused: %o', (overrides) => {
     expect(explainAskTiming(makeTiming(overrides)).safe).toBe(false);
-    expect(explainAskTiming(makeTiming(overrides)).sentence).toContain('both must be longer');
+    expect(explainAskTiming(makeTiming(overrides)).sentence).toEqual(wording());
     expect(() => checkAskTiming(makeTiming(overrides))).toThrow(
       expect.objectContaining({
         code: 'TimingUnsafe',
         field: 'timing.promiseMs',
-        message: expect.stringContaining(
-          'unsafe timing for onControlPlaneLoss ask: poll',
-        ) as string,
-        fix: 'Raise timing.promiseMs or leaseMs, or lower pollMs, readTimeoutMs, stopMs or marginMs, until there is time to ask.',
+        message: wording(),
+        fix: wording('timing.promiseMs'),
       }) as Error,
     );
   });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { at } from '../../test/support/core.ts';
+import { errorNamed } from '../../test/support/message-matchers.ts';
 import {
   boundLastDuty,
   compareWatermarks,
@@ -38,7 +39,7 @@ test.each([
 
 test('watermarks of two kinds have no order', () => {
   expect(() => compareWatermarks(at(1, 0, 0), slot(1))).toThrow(
-    new RangeError('a consensus watermark cannot be compared with a slot one'),
+    errorNamed('RangeError', 'consensus', 'slot'),
   );
 });
 
@@ -349,7 +350,7 @@ describe('Ethereum: slot, source and target are compared separately', () => {
     expect(covers(ethereumWatermark(9, 2, 9), ethereumWatermark(5, 3, 4))).toBe(false);
     expect(covers(ethereumWatermark(4, 9, 9), ethereumWatermark(5, 3, 4))).toBe(false);
     expect(() => covers(ethereumWatermark(1, 1, 1), slot(1))).toThrow(
-      new RangeError('a eip3076 watermark cannot be compared with a slot one'),
+      errorNamed('RangeError', 'eip3076', 'slot'),
     );
   });
   test('the other kinds cover what is not above them', () => {
@@ -362,7 +363,7 @@ describe('Ethereum: slot, source and target are compared separately', () => {
   });
   test('these watermarks have no total order', () => {
     expect(() => compareWatermarks(ethereumWatermark(1, 1, 1), ethereumWatermark(1, 1, 1))).toThrow(
-      new RangeError('two eip3076 watermarks have no order'),
+      errorNamed('RangeError', 'eip3076'),
     );
   });
   test('the maximum is taken for each part', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ValidatorId } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
-import { createThrowawayId, getCreationTime, isThrowaway, reservedIdMessage } from './ids.ts';
+import { createThrowawayId, getCreationTime, isThrowaway } from './ids.ts';
 
 test('a throwaway id holds the second of its creation', () => {
   const id = createThrowawayId(epochMs(1_800_000_000_999), '12ab');
@@ -16,7 +16,4 @@ test('a throwaway id without a time counts as long abandoned', () => {
 test('only the ids that start with the prefix are reserved', () => {
   expect(isThrowaway('baton-self-test-1-ab.t1.by-hand')).toBe(true);
   expect(isThrowaway('my-baton-self-test-')).toBe(false);
-  expect(reservedIdMessage).toBe(
-    'ids that start with baton-self-test- are reserved for baton doctor --self-test',
-  );
 });

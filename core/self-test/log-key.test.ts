@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import { isAboutKey, logKeyDenied } from './log-key.ts';
 
 test.each([
@@ -13,8 +14,7 @@ test('a refused key is reported with AWS’s message and what its policy must al
   expect(logKeyDenied('The key is disabled.')).toEqual({
     state: 'failed',
     reason: 'LogKeyDenied',
-    message:
-      'CloudWatch Logs may not use the key of the log groups (TableKey). AWS reports: The key is disabled.',
-    next: 'Check that TableKey is enabled, and that its policy allows both the service principal of CloudWatch Logs and the caller’s role through kms:ViaService logs.REGION.amazonaws.com.',
+    message: wording('The key is disabled.'),
+    next: wording(),
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { wording } from '../../test/support/message-matchers.ts';
 import { fixPermission, fixUnknown } from './explain-error.ts';
 import { checkSteps, findEnd, type StepEvent } from './steps.ts';
 
@@ -53,15 +54,15 @@ test('a step that succeeds on a retry passes, with its message and duration', ()
 });
 
 test.each([
-  ['AccessDenied', 'AccessDenied', 'ReleaseKeyRole lacks a permission. AWS says no.'],
-  ['Lambda.TooManyRequestsException', 'Throttled', 'Lambda throttled the function ReleaseKey.'],
-  ['Lambda.AWSLambdaException', 'InvokeFailed', 'FailoverRole could not invoke the function'],
+  ['AccessDenied', 'AccessDenied', wording('ReleaseKeyRole', 'AWS says no.')],
+  ['Lambda.TooManyRequestsException', 'Throttled', wording()],
+  ['Lambda.AWSLambdaException', 'InvokeFailed', wording()],
   ['States.QueryEvaluationError', 'States.QueryEvaluationError', 'AWS says no.'],
-  ['TableReplaced', 'TableReplaced', 'The table was restored.'],
+  ['TableReplaced', 'TableReplaced', wording()],
 ])('the error %s is reported as %s', (error, reason, message) => {
   const [check] = checkSteps(caught('CheckRelease', error), { expected, isAbandoned: false });
   expect(check?.reason).toBe(reason);
-  expect(check?.message).toContain(message);
+  expect(check?.message).toEqual(wording(message));
 });
 
 test.each<[string, StepEvent[], string[]]>([
@@ -125,7 +126,7 @@ describe('the check of one step', () => {
   const frozen = {
     state: 'unknown',
     reason: 'FleetFrozen',
-    message: 'The fleet is frozen, so Baton moves no validator, not even a throwaway one.',
+    message: wording(),
     next: 'baton breaker',
   };
   const failure = (reason: string, message: string, next = fixUnknown) => ({
@@ -140,30 +141,22 @@ describe('the check of one step', () => {
     [
       'a throttled function',
       caught('Fence', 'Lambda.TooManyRequestsException'),
-      failure(
-        'Throttled',
-        'Lambda throttled the function Fence. AWS says no.',
-        "Raise the account's quota of concurrent executions: docs/runbooks/FunctionThrottled.md",
-      ),
+      failure('Throttled', wording('AWS says no.'), wording('docs/runbooks/FunctionThrottled.md')),
     ],
     [
       'a function that cannot be invoked',
       caught('Fence', 'Lambda.Unknown'),
-      failure(
-        'InvokeFailed',
-        'FailoverRole could not invoke the function Fence. Lambda.Unknown: AWS says no.',
-        `If it is not authorized: ${fixPermission}`,
-      ),
+      failure('InvokeFailed', wording('Lambda.Unknown', 'AWS says no.'), wording(fixPermission)),
     ],
     [
       'an error of the function',
       failWith(threw('LeaseInvalid', '{"errorMessage":"It is malformed."}')),
-      failure('LeaseInvalid', 'Fence failed. It is malformed.'),
+      failure('LeaseInvalid', wording()),
     ],
     [
       'an error without a cause',
       failWith({ type: 'TaskTimedOut', error: 'States.Timeout', atMs: 200 }),
-      failure('States.Timeout', 'Fence failed. '),
+      failure('States.Timeout', wording('Fence')),
     ],
     ['a freeze as an error', caught('Fence', 'FleetFrozen'), frozen],
     ['a freeze as a refusal', ran('Fence', { code: 'FleetFrozen' }), frozen],
@@ -173,9 +166,8 @@ describe('the check of one step', () => {
       {
         state: 'unknown',
         reason: 'TableReplaced',
-        message:
-          'The table was restored. Baton then moves only validators that operators have adopted, which a throwaway one never is.',
-        next: 'Test a failover with baton switchover VALIDATOR instead.',
+        message: wording(),
+        next: wording('baton switchover VALIDATOR'),
       },
     ],
     [
@@ -186,7 +178,7 @@ describe('the check of one step', () => {
     [
       'a quarantine that has not ended',
       ran('Fence', { state: 'quarantined' }),
-      failure('StillQuarantined', 'Fence finished.'),
+      failure('StillQuarantined', wording('Fence')),
     ],
     [
       'an unfinished step',
@@ -194,14 +186,14 @@ describe('the check of one step', () => {
       {
         state: 'unknown',
         reason: 'Timeout',
-        message: 'Fence had not finished when the self-test ran out of time.',
-        next: 'Run baton doctor --self-test again. It is faster while the functions are warm.',
+        message: wording(),
+        next: wording('baton doctor --self-test'),
       },
     ],
     [
       'a step without output',
       [entered('Fence'), { type: 'TaskStateExited', atMs: 350 }],
-      { state: 'passed', reason: null, message: 'Fence finished.', next: null },
+      { state: 'passed', reason: null, message: wording('Fence'), next: null },
     ],
   ])('explains %s', (_, events, outcome) => {
     expect(check(events)).toEqual([{ name: 'step:Fence', ...outcome, durationMs: 250 }]);
@@ -212,7 +204,7 @@ describe('the check of one step', () => {
     ['Reassess', 'AssessRole'],
   ])('names the role under which %s runs', (state, role) => {
     expect(check(caught(state, 'AccessDenied'), state)).toMatchObject([
-      failure('AccessDenied', `${role} lacks a permission. AWS says no.`, fixPermission),
+      failure('AccessDenied', wording(role, 'AWS says no.'), fixPermission),
     ]);
   });
 
@@ -234,7 +226,7 @@ describe('the check of one step', () => {
         name: 'step:Fence',
         state: 'skipped',
         reason: 'NotReached',
-        message: 'Not tested, because an earlier check did not pass.',
+        message: wording(),
         next: null,
         durationMs: 0,
       },

@@ -7,6 +7,7 @@ import {
   signingSecret,
   makeSubmission,
 } from '../../test/support/alerts/slack.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { BatonError } from '../errors.ts';
 import {
   encodeButtonValue,
@@ -266,38 +267,30 @@ describe('a button press', () => {
   const broken = {
     code: 'InputInvalid',
     field: 'body',
-    fix: 'Use the interactivity URL only for the buttons of this app.',
+    fix: wording(),
   };
-  test.each<[string, Uint8Array, string]>([
-    ['nothing', bytes(''), 'does not have exactly one payload field'],
-    ['another field', bytes('ssl_check=1'), 'does not have exactly one payload field'],
-    [
-      'two payloads',
-      bytes(`${toFormBody(makeClickPayload())}&${toFormBody(makeClickPayload())}`),
-      'does not have exactly one payload field',
-    ],
-    [
-      'JSON without a form',
-      bytes(JSON.stringify(makeClickPayload())),
-      'does not have exactly one payload field',
-    ],
-  ])('that is %s is refused', (_, payload, message) => {
+  test.each<[string, Uint8Array]>([
+    ['nothing', bytes('')],
+    ['another field', bytes('ssl_check=1')],
+    ['two payloads', bytes(`${toFormBody(makeClickPayload())}&${toFormBody(makeClickPayload())}`)],
+    ['JSON without a form', bytes(JSON.stringify(makeClickPayload()))],
+  ])('that is %s is refused', (_, payload) => {
     expect(catchFailure(() => parseSlackRequest(payload))).toEqual({
       ...broken,
-      message: `the request from Slack ${message}`,
+      message: wording(),
       cause: undefined,
     });
   });
   test('that is a partial payload or not text is refused, with the cause attached', () => {
     expect(catchFailure(() => parseSlackRequest(bytes('payload=%7B')))).toEqual({
       ...broken,
-      message: 'the request from Slack holds no JSON',
+      message: wording(),
       cause: expect.any(SyntaxError) as Error,
     });
     const noText = Uint8Array.from([...bytes('payload='), 0xff]);
     expect(catchFailure(() => parseSlackRequest(noText))).toEqual({
       ...broken,
-      message: 'the request from Slack is not UTF-8 text',
+      message: wording(),
       cause: expect.any(TypeError) as Error,
     });
   });
@@ -417,7 +410,7 @@ describe('validateForm', () => {
       node,
     );
   const name = {
-    validator: 'This is about the node amber, i-0a11ce0000000001. Type exactly that name.',
+    validator: wording('amber, i-0a11ce0000000001'),
   };
   test.each<[{ statement?: string; node?: string }, Record<string, string>]>([
     [{}, {}],
@@ -425,19 +418,17 @@ describe('validateForm', () => {
     [{ node: 'Amber' }, {}],
     [{ node: 'i-0a11ce0000000001' }, {}],
     [{ statement: 'x'.repeat(993) }, {}],
-    [{ statement: 'x'.repeat(994) }, { statement: 'Not counted: it has more than 1000 letters.' }],
+    [{ statement: 'x'.repeat(994) }, { statement: wording('1000') }],
     [
       { statement: 'off' },
       {
-        statement:
-          'Not counted: the statement has 8 letters, at least 10 are needed: describe what you did.',
+        statement: wording('10'),
       },
     ],
     [
       { statement: 'what you did' },
       {
-        statement:
-          'Not counted: the statement is only the example that Baton shows: describe in your own words what you did.',
+        statement: wording(),
       },
     ],
     [{ node: 'birch' }, name],

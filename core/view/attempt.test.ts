@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { robin, run } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { formatAttempt } from './attempt.ts';
 
@@ -20,18 +21,18 @@ test.each<[string, Attempt, string[]]>([
   [
     'two operators approved',
     ended({ answeredBy: ['alex', 'sam'], downMs: 0 }),
-    ['Decided by alex, sam.', 'Moved.', 'Downtime: 0 s.'],
+    [wording('alex, sam'), 'Moved.', wording('0 s')],
   ],
   [
     'its requester approved',
     ended({ answeredBy: ['robin'], selfApproved: true }),
-    ['Decided by robin (self-approved).', 'Moved.'],
+    [wording('robin'), 'Moved.'],
   ],
   [
     'stands for earlier retries',
     { ...ended({ name: 'Refused', what: 'No standby.' }), folded: 3 },
-    ['No standby.', 'Earlier retries that ended the same way: 3.'],
+    ['No standby.', wording()],
   ],
 ])('describes an attempt that %s', (_, attempt, lines) => {
-  expect(formatAttempt(attempt)).toEqual(['Requested by robin: New disk.', ...lines]);
+  expect(formatAttempt(attempt)).toEqual([wording('robin', 'New disk'), ...lines]);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeSnapshot } from '../../test/support/console.ts';
 import { amber, birch } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { CompanionSnapshot, CompanionState } from '../guard/companions.ts';
 import type { NodeId } from '../safety/ids.ts';
 import { buildValidatorStatus } from './status.ts';
@@ -22,14 +23,15 @@ test('a service without a problem is no finding', () => {
   expect(listFor({ [amber]: [feeder()] })).toEqual([]);
 });
 
-test.each<[Partial<CompanionState>, object, string]>([
-  [{ problem: 'masked', isRunning: false }, missing, 'is masked'],
-  [{ problem: 'crashing' }, missing, 'keeps crashing'],
-  [{ problem: 'masked' }, faulty, 'is masked'],
-  [{ problem: 'masked', isRunning: false, shouldRun: false }, faulty, 'is masked'],
-])('only a service that should work and does not needs action: %j', (state, kind, problem) => {
-  const text = `Companion service feeder.service on amber ${problem}. This starts no failover. On amber:`;
-  expect(listFor({ [amber]: [feeder(state)] })).toEqual([{ ...kind, text, command }]);
+test.each<[Partial<CompanionState>, object]>([
+  [{ problem: 'masked', isRunning: false }, missing],
+  [{ problem: 'crashing' }, missing],
+  [{ problem: 'masked' }, faulty],
+  [{ problem: 'masked', isRunning: false, shouldRun: false }, faulty],
+])('only a service that should work and does not needs action: %j', (state, kind) => {
+  expect(listFor({ [amber]: [feeder(state)] })).toEqual([
+    { ...kind, text: wording('feeder.service', 'amber'), command },
+  ]);
 });
 
 test('a state that cannot be read has no command, and does not hide an outage', () => {
@@ -37,18 +39,15 @@ test('a state that cannot be read has no command, and does not hide an outage', 
     expect.objectContaining(missing),
     {
       ...faulty,
-      text: 'The state of the companion services on birch cannot be read. This starts no failover.',
+      text: wording('birch'),
       command: null,
     },
   ]);
 });
 
 test('faults share one finding, with the command for the first unit', () => {
-  const text =
-    'The state of the companion services on amber cannot be read. ' +
-    'Companion service feeder.service on birch is masked. This starts no failover. On birch:';
   expect(listFor({ [amber]: null, [birch]: [feeder({ problem: 'masked' })] })).toEqual([
-    { ...faulty, text, command },
+    { ...faulty, text: wording('amber', 'feeder.service', 'birch'), command },
   ]);
 });
 

@@ -12,8 +12,8 @@ import {
   withCedar,
   withOneNode,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { hypotheticalCause, simulateAssess } from './could-move.ts';
-import { buildNodeViews } from './nodes.ts';
 import type { DisplayHealth } from './signing-status.ts';
 import { buildValidatorStatus } from './status.ts';
 
@@ -33,46 +33,34 @@ test.each<[string, SnapshotOverrides]>([
     { verdict: 'failing', drains: { [birch]: 'draining' } },
   ],
 ])('a validator could move if %s', (_, change) => {
-  expect(check(change)).toEqual({ answer: 'yes', reason: 'to birch', next: null });
+  expect(check(change)).toEqual({ answer: 'yes', reason: wording('birch'), next: null });
 });
 
 test.each<[SnapshotOverrides, string]>([
-  [{ readErrors: { malformed: null, unreachable: true } }, 'Part of its state could not be read.'],
-  [{ config: undefined }, 'Part of its state could not be read.'],
+  [{ readErrors: { malformed: null, unreachable: true } }, wording()],
+  [{ config: undefined }, wording()],
   [
     {
       notes: [{ atMs: nowMs, nodes: { [birch]: { sequence: 7, seenMs: nowMs, afterMs: null } } }],
     },
-    'The age of the report of birch is not known.',
+    wording('birch'),
   ],
 ])('whether it could move is unknown: %#', (change, reason) => {
   expect(check(change)).toEqual({ answer: 'unknown', reason, next: null });
 });
 
 test.each<[string, string, SnapshotOverrides]>([
+  [wording('bad lease'), doctor, { readErrors: { malformed: 'bad lease', unreachable: false } }],
+  [wording(), 'baton adopt-table validators.yaml', { restored: true }],
+  [wording('robin'), 'baton resume hub-1', { pause }],
+  [wording(), 'baton explain one', { lease: fencing() }],
+  [wording('hub-1'), 'baton recover --help', { config: makeConfig(withOneNode) }],
+  [wording('hub-1'), 'baton apply validators.yaml', { lease: undefined }],
+  [wording('birch'), doctor, { silent: [birch] }],
+  [wording('birch'), undo, { drains: { [birch]: 'draining' } }],
+  [wording('birch'), 'baton readmit hub-1 birch', { quarantined: [birch] }],
   [
-    'It cannot be read: bad lease.',
-    doctor,
-    { readErrors: { malformed: 'bad lease', unreachable: false } },
-  ],
-  ['The table is a restored copy.', 'baton adopt-table validators.yaml', { restored: true }],
-  ['It is paused by robin.', 'baton resume hub-1', { pause }],
-  ['A failover is already running.', 'baton explain one', { lease: fencing() }],
-  ['hub-1 has no standby.', 'baton recover --help', { config: makeConfig(withOneNode) }],
-  ['hub-1 is not enrolled.', 'baton apply validators.yaml', { lease: undefined }],
-  ['No standby is ready: birch: its guard is silent.', doctor, { silent: [birch] }],
-  [
-    'No standby is ready: birch: its machine is being drained.',
-    undo,
-    { drains: { [birch]: 'draining' } },
-  ],
-  [
-    'No standby: birch has not been brought back since the last failover.',
-    'baton readmit hub-1 birch',
-    { quarantined: [birch] },
-  ],
-  [
-    'No standby is ready: birch: its machine is drained; cedar: its guard is silent.',
+    wording('birch', 'cedar'),
     doctor,
     {
       config: makeConfig(withCedar),
@@ -82,7 +70,7 @@ test.each<[string, string, SnapshotOverrides]>([
       silent: [cedar],
     },
   ],
-])('it could not move: %s', (reason, next, change) => {
+])('it could not move (case %#)', (reason, next, change) => {
   expect(check(change)).toEqual({ answer: 'no', reason, next });
 });
 

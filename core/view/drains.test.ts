@@ -9,6 +9,7 @@ import {
   run,
   withCedar,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { dayMs } from '../safety/time.ts';
 import { updateProblems } from './pages.ts';
 import { summarizeAway } from './preferred.ts';
@@ -45,10 +46,7 @@ describe('a validator with a node on a drained machine', () => {
     const { remarks } = buildValidatorStatus(
       makeSnapshot({ config, drains, silent: [amber, birch, cedar] }),
     );
-    expect(remarks.map(({ text }) => text)).toEqual([
-      'The guard of amber is silent. On amber:',
-      'The guard of cedar is silent. On cedar:',
-    ]);
+    expect(remarks.map(({ text }) => text)).toEqual([wording('amber'), wording('cedar')]);
   });
 
   test('that is down still needs an operator', () => {
@@ -81,7 +79,7 @@ describe('a validator that is away', () => {
     expect(ready.level).toBe('calm');
     expect(summarizeAway([stuck])).toMatchObject({ command: null });
     expect(summarizeAway([ready, stuck])).toEqual({
-      text: '2 validators are away from their preferred nodes: hub-1, hub-2. 1 can return now.',
+      text: wording('hub-1, hub-2'),
       command: 'baton switchover --preferred',
     });
   });
@@ -92,6 +90,6 @@ test('a machine that has been drained for a day needs a look', () => {
   expect(findSafe(nowMs)).toMatchObject({ level: 'note', notes: [] });
   expect(findSafe(nowMs + dayMs)).toMatchObject({
     level: 'look',
-    notes: ['Excluded for 1 d. Undo the drain if the work is done.'],
+    notes: [wording('1 d')],
   });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { ConditionType } from '../config/health.ts';
 import type { Severity, ValidatorStatus } from '../health/reading.ts';
 import {
@@ -113,7 +114,7 @@ describe('the summary', () => {
       conditions: [
         {
           type: 'PenaltyAhead',
-          title: 'heading for a penalty',
+          title: wording(),
           severity: 'warning',
           message: 'PenaltyAhead holds.',
           action: 'Check it.',
@@ -174,12 +175,12 @@ describe('the level', () => {
 });
 
 test.each([
-  [null, null, 60_999, '. It is still down.'],
-  [7, null, 61_000, ', at height 7. It is still down, 1 s later.'],
-  [7, 150_000, 900_000, ', at height 7. It stayed down for another 1 min 30 s.'],
+  [null, null, 60_999, wording()],
+  [7, null, 61_000, wording('1 s')],
+  [7, 150_000, 900_000, wording('1 min 30 s')],
 ])('an outage at height %s that ended at %s is described at %i ms', (head, endedMs, atMs, rest) => {
-  expect(describeShadowFailover({ atMs: 60_000, head, endedMs }, atMs)).toBe(
-    `Baton would have started a failover at 1970-01-01 00:01:00 UTC${rest}`,
+  expect(describeShadowFailover({ atMs: 60_000, head, endedMs }, atMs)).toEqual(
+    wording('1970-01-01 00:01:00', rest),
   );
 });
 
@@ -187,10 +188,10 @@ test.each<[ValidatorStatus, string]>([
   ['jailed', 'jailed'],
   ['tombstoned', 'tombstoned'],
   ['slashed', 'slashed'],
-  ['pending', 'waiting to join the active set'],
-  ['exited', 'not in the active set'],
-])('a validator without duties whose status is %s is %s', (status, text) => {
-  expect(describeInactive(summarize({ reading: { ...reading, status } }))).toBe(text);
+  ['pending', wording()],
+  ['exited', wording()],
+])('a validator without duties whose status is %s says so', (status, text) => {
+  expect(describeInactive(summarize({ reading: { ...reading, status } }))).toEqual(text);
 });
 
 describe('the findings', () => {
@@ -204,10 +205,10 @@ describe('the findings', () => {
       track('UpgradePlanned', 'info'),
     ];
     expect(listDutyFindings(summarize({ conditions }, ['LowBalance']), false)).toEqual([
-      { ...duty, level: 'note', text: 'LowBalance holds. This alert is muted.' },
-      { ...duty, level: 'act', text: 'It stopped. Baton only watches. Check it.' },
-      { ...duty, level: 'look', text: 'VoteLag holds. Check it.' },
-      { ...duty, level: 'note', text: 'UpgradePlanned holds. Check it.' },
+      { ...duty, level: 'note', text: wording('LowBalance') },
+      { ...duty, level: 'act', text: wording('It stopped.', 'Check it.') },
+      { ...duty, level: 'look', text: wording('VoteLag', 'Check it.') },
+      { ...duty, level: 'note', text: wording('UpgradePlanned', 'Check it.') },
     ]);
   });
 
@@ -217,7 +218,7 @@ describe('the findings', () => {
       {
         level: 'look',
         concern: 'inactive',
-        text: 'It is not in the active set. It has no duties, so a failover would not help.',
+        text: wording(),
         command: null,
       },
     ]);

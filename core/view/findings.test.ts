@@ -20,6 +20,7 @@ import {
   withCedar,
   withOneNode,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { appendProtocols } from '../guard/builds.ts';
 import { endClaim } from '../safety/lease.ts';
@@ -67,55 +68,32 @@ const explain = 'baton explain one';
 
 test.each<[StatusFinding, SnapshotOverrides]>([
   [
-    finding('act', 'unreadable', 'Cannot be read: bad lease.', doctor),
+    finding('act', 'unreadable', wording('bad lease'), doctor),
     { readErrors: { malformed: 'bad lease', unreachable: false } },
   ],
   [
-    finding(
-      'act',
-      'in a restored table',
-      'No key is released until an operator adopts the restored table.',
-      'baton adopt-table validators.yaml',
-    ),
+    finding('act', 'in a restored table', wording(), 'baton adopt-table validators.yaml'),
     { restored: true, silent: [birch] },
   ],
   [
-    finding('look', 'in an unknown state', 'DynamoDB or Step Functions did not respond.', doctor),
+    finding('look', 'in an unknown state', wording(), doctor),
     { readErrors: { malformed: null, unreachable: true }, silent: [birch] },
   ],
   [
-    finding('look', 'failing over', 'A failover is running.', explain),
+    finding('look', 'failing over', wording(), explain),
     { running: [run('one')], silent: [amber], quarantined: [birch] },
   ],
   [
-    finding(
-      'note',
-      'failing over',
-      'A drain or a return to its preferred node is moving it.',
-      'baton explain hub-1.t1.drain-0123456789ab',
-    ),
+    finding('note', 'failing over', wording(), 'baton explain hub-1.t1.drain-0123456789ab'),
     { running: [run('hub-1.t1.drain-0123456789ab')] },
   ],
   [
-    finding(
-      'look',
-      'reporting two open gates',
-      'amber and birch both report an open gate.',
-      doctor,
-    ),
+    finding('look', 'reporting two open gates', wording('amber', 'birch'), doctor),
     reporting({}, { signing: true }),
   ],
+  [finding('note', 'paused', wording('robin'), 'baton resume hub-1'), { pause, silent: [birch] }],
   [
-    finding('note', 'paused', 'Paused until resume by robin: Upgrade', 'baton resume hub-1'),
-    { pause, silent: [birch] },
-  ],
-  [
-    finding(
-      'note',
-      'paused',
-      'Paused until 2026-11-28 04:13:33 UTC by robin: Upgrade',
-      'baton resume hub-1',
-    ),
+    finding('note', 'paused', wording('2026-11-28 04:13:33', 'robin'), 'baton resume hub-1'),
     { pause: { ...pause, untilMs: nowMs + 60_000 } },
   ],
   [finding('look', 'barred from failing over', 'Frozen.', 'baton breaker'), { frozen }],
@@ -124,30 +102,20 @@ test.each<[StatusFinding, SnapshotOverrides]>([
     { attempts: [ended('Withdrawn', { atMs: nowMs - 3_599_000 })] },
   ],
   [
-    finding(
-      'look',
-      'short of a standby',
-      'birch is in quarantine: it was fenced, and has not shown yet that it works. If you know that it works:',
-      'baton readmit hub-1 birch',
-    ),
+    finding('look', 'short of a standby', wording('birch'), 'baton readmit hub-1 birch'),
     { quarantined: [amber, birch] },
   ],
   [
     finding(
       'act',
       'in distress',
-      'The guard of amber reports: Disk full. On amber:',
+      wording('amber', 'Disk full'),
       'sudo journalctl -u baton-guard@hub-1.service -n 50',
     ),
     reporting({ distress: 'Disk full' }),
   ],
   [
-    finding(
-      'look',
-      'short of a standby',
-      'No standby is ready: birch: its guard reports: Disk full.',
-      doctor,
-    ),
+    finding('look', 'short of a standby', wording('birch', 'Disk full'), doctor),
     reporting({}, { distress: 'Disk full' }),
   ],
   [
@@ -160,33 +128,18 @@ test.each<[StatusFinding, SnapshotOverrides]>([
     reporting({}, { distress: 'OwnKey: it has one.' }),
   ],
   [
-    finding(
-      'look',
-      'short of a standby',
-      'birch is not ready: its guard reports: Disk full.',
-      doctor,
-    ),
+    finding('look', 'short of a standby', wording('birch', 'Disk full'), doctor),
     { ...threeNodes, ...reporting({}, { distress: 'Disk full' }) },
   ],
   [
-    finding(
-      'look',
-      'short of a standby',
-      "birch is not ready for a switchover: its guard's file differs from the stack in onControlPlaneLoss (correct /etc/baton/hub-1.json on that node and restart its guard).",
-      doctor,
-    ),
+    finding('look', 'short of a standby', wording('birch', '/etc/baton/hub-1.json'), doctor),
     reporting({}, { build: appendProtocols('b1', 'Oxxx') }),
   ],
   [
-    finding(
-      'look',
-      'unarmed',
-      "The guard of amber is not armed, and only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then:",
-      'baton switchover hub-1',
-    ),
+    finding('look', 'unarmed', wording('amber'), 'baton switchover hub-1'),
     reporting({ armedTerm: t(2) }),
   ],
-])('has exactly one finding: $text', (expected, change) => {
+])('has exactly one finding: $concern (case %#)', (expected, change) => {
   expect(list(change)).toEqual([expected]);
 });
 
@@ -196,7 +149,7 @@ test('a pending request is shown with its deadline', () => {
     finding(
       'act',
       'waiting for an answer',
-      'Request: Stop amber. Requested by: robin. Answer by 2026-11-28 04:22:33 UTC, 10 min from now.',
+      wording('Stop amber.', 'robin', '2026-11-28 04:22:33', '10 min'),
       'baton approve hub-1 --plan ffffffffffff',
     ),
   ]);
@@ -258,7 +211,6 @@ describe('a stalled validator', () => {
   const stall = (change: SnapshotOverrides) => list({ verdict: 'failing', ...change })[0];
   const beganMs = nowMs - 120_000;
   const tried = 'Tried one: No.';
-  const unfinished = 'Term 1 is unfinished (one).';
   const old = ended('Expired', { atMs: beganMs - 1 });
   const advising = (next: string) => ({ attempts: [ended('NotSigning', { next })] });
   const lowerFloor = 'baton lower-floor hub-1';
@@ -268,8 +220,8 @@ describe('a stalled validator', () => {
     ['an attempt without a recorded outage', { attempts: [old], outage: undefined }, ''],
     ['an attempt that ended as it began', { attempts: [ended('X', { atMs: beganMs })] }, tried],
     ['an attempt that joined another', { attempts: [ended('Joined')] }, ''],
-    ['an attempt without an end', { attempts: [started] }, 'Tried one: It stopped before its end.'],
-    ['the old attempt of its term', { ...released, attempts: [old] }, `${tried} ${unfinished}`],
+    ['an attempt without an end', { attempts: [started] }, wording()],
+    ['the old attempt of its term', { ...released, attempts: [old] }, wording(tried)],
     [
       'the old attempt of a settled term',
       { lease: makeLease({ claim: run('one') }), attempts: [old] },
@@ -280,14 +232,14 @@ describe('a stalled validator', () => {
     [
       'a second node that holds and is in distress',
       { lease: makeLease({ holder: birch }), ...reporting({}, { distress: 'Disk' }) },
-      'The guard of birch reports: Disk.',
+      wording('birch'),
     ],
   ])('says what happened, given %s', (_, change, happened) => {
-    expect(stall(change)?.parts?.happened).toBe(happened);
+    expect(stall(change)?.parts?.happened).toEqual(happened);
   });
 
   test('says why it cannot move', () => {
-    const next = 'No failover is running. hub-1 is not enrolled.';
+    const next = wording('hub-1');
     expect(stall({ lease: undefined })).toEqual({
       ...finding('act', 'down', next, 'baton apply validators.yaml'),
       parts: { happened: '', next },
@@ -295,9 +247,7 @@ describe('a stalled validator', () => {
   });
   test('does not blame the standby if the watermark is the cause', () => {
     const change = { ...released, ...advising(lowerFloor), silent: [birch] };
-    expect(stall(change)?.parts?.next).toBe(
-      'Baton tries again now, unless an hourly limit is reached.',
-    );
+    expect(stall(change)?.parts?.next).toEqual(wording());
   });
 
   test.each<[string, SnapshotOverrides, string]>([

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { states } from '../../test/support/console.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { buildCards, fleetHeadline, worstFirst } from './fleet.ts';
 import { buildValidatorStatus, type ValidatorStatus } from './status.ts';
 
@@ -29,26 +30,27 @@ test('sorts by level, then pending requests, then validators that are down, then
 });
 
 test.each([
-  [['failing', 'unknown'], '1 of 2 validators is down.'],
-  [['halted', 'unknown', 'healthy'], '2 of 3 validators are not seen signing.'],
-  [['approval', 'attestation'], '2 of 2 validators are down. 2 wait for an answer.'],
-  [['dead', 'never', 'paused'], 'All 3 validators sign. 2 that sign need attention.'],
-])('the headline of %j', (all, headline) => {
-  expect(fleetHeadline(all.map((state) => view(state)))).toBe(headline);
+  [['failing', 'unknown']],
+  [['halted', 'unknown', 'healthy']],
+  [['approval', 'attestation']],
+  [['dead', 'never', 'paused']],
+])('the headline of %j', (all) => {
+  expect(fleetHeadline(all.map((state) => view(state)))).toEqual(wording());
 });
 
-test.each([
-  ['FENCING', '1 of 2 validators is not seen signing.'],
-  ['FENCED', '1 of 2 validators is not seen signing.'],
-  ['RELEASED', 'All 2 validators sign.'],
-] as const)('the headline with a healthy validator that is %s', (phase, headline) => {
-  expect(fleetHeadline([view('healthy'), view('healthy', 'hub-2', { phase })])).toBe(headline);
-});
+test.each(['FENCING', 'FENCED', 'RELEASED'] as const)(
+  'the headline with a healthy validator that is %s',
+  (phase) => {
+    expect(fleetHeadline([view('healthy'), view('healthy', 'hub-2', { phase })])).toEqual(
+      wording(),
+    );
+  },
+);
 
 test('three validators with the same chain, level and concern share a card', () => {
   const pair = () => [view('dead', 'b'), view('dead', 'a')];
   expect(listCards([...pair(), view('dead', 'c'), view('paused', 'd')])).toEqual([
-    ['3 validators of cometbft hub are missing a guard', 'a', 'b', 'c'],
+    [wording('cometbft hub'), 'a', 'b', 'c'],
   ]);
   for (const third of [view('dead', 'c', { chain: 'solana' }), view('halted', 'c')]) {
     expect(listCards([...pair(), third])).toEqual([

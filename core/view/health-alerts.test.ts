@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { makeConfig, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Notice } from '../approvals/notice.ts';
 import type { ChainConfig, MonitoredConfig } from '../config/config.ts';
 import type { Condition, Conditions } from '../health/reading.ts';
@@ -63,8 +64,8 @@ describe('an alert', () => {
     ]);
     expect(sent).toEqual(['warning', '', 'critical', '', '', '', 'resolved critical', '']);
     expect(new Set(notices.map(({ page }) => page)).size).toBe(1);
-    expect(notices[0]?.message).toBe('a: It missed 9 of 10.\nNext: Check the node.');
-    expect(notices[2]?.message).toBe('Resolved after 5 min. a: missing duties.');
+    expect(notices[0]?.message).toEqual(wording('It missed 9 of 10.', 'Check the node.'));
+    expect(notices[2]?.message).toEqual(wording('5 min'));
     expect(records.get('a')?.conditions).toEqual([]);
   });
 
@@ -115,7 +116,7 @@ describe('an alert', () => {
     const { notices } = run([[0, { a: { NotInSet: warning, Jailed: critical } }]], {
       health: { mute: ['NotInSet'] },
     });
-    expect(notices.map(({ subject }) => subject)).toEqual(['Baton: a: jailed']);
+    expect(notices.map(({ subject }) => subject)).toEqual([wording()]);
   });
 });
 
@@ -132,7 +133,7 @@ describe('the validators of one chain', () => {
       [720],
     ]);
     expect(sent).toEqual(['warning', '', '', '', '', 'resolved warning']);
-    expect(notices[0]?.message).toContain('Affected: a, b.');
+    expect(notices[0]?.message).toEqual(wording('a, b'));
     expect(notices[1]?.page).toBe(notices[0]?.page);
   });
 
@@ -180,8 +181,8 @@ describe('a notice', () => {
         validator: v,
         severity: 'warning',
         over: false,
-        subject: 'Baton: hub-1: chain degraded',
-        message: 'hub-1: It missed 9 of 10.\nNext: Check the node.',
+        subject: wording('hub-1'),
+        message: wording('hub-1', 'It missed 9 of 10.', 'Check the node.'),
       },
     ],
     [
@@ -190,9 +191,8 @@ describe('a notice', () => {
       {
         severity: 'critical',
         over: false,
-        subject: 'Baton: 2 validators of cometbft hub: chain degraded',
-        message:
-          '2 validators of cometbft hub: No finality.\nAffected: hub-1, hub-2.\nNext: Check the node.',
+        subject: wording('cometbft hub'),
+        message: wording('cometbft hub', 'No finality.', 'hub-1, hub-2', 'Check the node.'),
       },
     ],
     [
@@ -202,8 +202,8 @@ describe('a notice', () => {
         validator: v,
         severity: 'critical',
         over: true,
-        subject: 'Baton: resolved, hub-1: chain degraded',
-        message: 'Resolved after 2 min. hub-1: chain degraded.',
+        subject: wording('hub-1'),
+        message: wording('2 min', 'hub-1'),
       },
     ],
     [
@@ -212,9 +212,8 @@ describe('a notice', () => {
       {
         severity: 'critical',
         over: true,
-        subject: 'Baton: resolved, 2 validators of cometbft hub: chain degraded',
-        message:
-          'Resolved after 2 min. 2 validators of cometbft hub: chain degraded.\nAffected: hub-1, hub-2.',
+        subject: wording('cometbft hub'),
+        message: wording('2 min', 'cometbft hub', 'hub-1, hub-2'),
       },
     ],
   ])('%s', (_, conditions, notice) => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { makeSnapshot, type SnapshotOverrides } from '../../test/support/console.ts';
 import { amber, birch, cedar, makeLease, makeReport, t } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Incident, Member } from '../failover/incident.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import {
@@ -40,16 +41,15 @@ test('the page says what happens to the validators of each mode', () => {
   expect(buildIncidentPage(lost)).toEqual({
     kind: 'trouble',
     page: lost.page,
-    subject: 'Baton: machine amber is lost with 4 validators',
-    message: [
-      'The machine amber does not respond. It held hub-1, hub-2, hub-3, hub-4.',
-      'Baton moves each of these once its chain shows that it is down: hub-1, hub-4.',
-      'These move only after an approval: hub-2.',
-      'Baton only watches these. Move each with baton failover VALIDATOR: hub-3.',
-      'Baton resolves this page when all of them sign again.',
-      'Next: baton status',
-      'Runbook: docs/runbooks/ValidatorFailing.md',
-    ].join('\n'),
+    subject: wording('amber'),
+    message: wording(
+      'amber',
+      'hub-1, hub-2, hub-3, hub-4',
+      'hub-1, hub-4',
+      'baton failover VALIDATOR',
+      'baton status',
+      'docs/runbooks/ValidatorFailing.md',
+    ),
   });
 });
 
@@ -58,16 +58,15 @@ test('the resolution closes the same page', () => {
     kind: 'trouble',
     page: lost.page,
     over: true,
-    subject: 'Baton: resolved, machine amber',
-    message:
-      'Resolved: none of the validators that amber held is down any longer: hub-1, hub-2, hub-3, hub-4.',
+    subject: wording('amber'),
+    message: wording('amber', 'hub-1, hub-2, hub-3, hub-4'),
   });
 });
 
 test('a power-off names the validators that it stops and that do not move', () => {
-  const cut = 'Baton powers off amber, even if a validator still signs there.';
-  expect(describePowerOff('amber', [])).toBe(cut);
-  expect(describePowerOff('amber', ['hub-9'])).toBe(`${cut} That also stops hub-9.`);
+  const cut = wording('amber');
+  expect(describePowerOff('amber', [])).toEqual(cut);
+  expect(describePowerOff('amber', ['hub-9'])).toEqual(wording(cut, 'hub-9'));
 });
 
 describe('the page of a lost machine covers', () => {

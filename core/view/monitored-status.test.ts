@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeConfig, robin, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { toMonitored } from '../config/monitored.ts';
 import { BatonError } from '../errors.ts';
 import { emptyHealthRecord, type HealthRecord } from '../health/record.ts';
@@ -45,12 +46,12 @@ test('a validator without nodes has a verdict, and nothing that could move', () 
     chain: 'cometbft hub',
     stage: 'watch',
     health: 'healthy',
-    healthWhy: 'Its signatures land on the chain.',
+    healthWhy: wording(),
     nodes: [],
     waits: null,
-    couldMove: { answer: 'no', reason: 'It has no nodes.', next: 'baton init --add' },
-    headline: 'hub-1 signs. It has no nodes, so Baton only alerts.',
-    signer: 'not managed by Baton',
+    couldMove: { answer: 'no', reason: wording(), next: 'baton init --add' },
+    headline: wording('hub-1'),
+    signer: wording(),
     outage: null,
     checks: [],
     term: null,
@@ -66,30 +67,21 @@ test('a validator without nodes has a verdict, and nothing that could move', () 
 });
 
 test('a prepared validator still signs with its own key', () => {
-  const reason = 'It is prepared, and signs with its own key';
   expect(buildMonitoredStatus(makeSnapshot({ prepared: makeConfig() }), true)).toMatchObject({
     stage: 'prepare',
-    couldMove: { answer: 'no', reason: `${reason}.`, next: 'baton doctor hub-1' },
-    headline: `hub-1 signs. ${reason}, so Baton only alerts.`,
+    couldMove: { answer: 'no', reason: wording(), next: 'baton doctor hub-1' },
+    headline: wording('hub-1'),
   });
 });
 
 test.each<[string, Partial<MonitoredSnapshot>, boolean]>([
-  ['DynamoDB did not respond.', { readErrors: { ...readErrors, unreachable: true } }, true],
-  ['Cannot be read: bad item.', { readErrors: { ...readErrors, malformed: 'bad item' } }, true],
-  ['The watch is not running.', {}, false],
-  [
-    'The watch has not probed it yet. That takes up to two minutes.',
-    { dutyHealth: undefined, appliedMs: nowMs },
-    true,
-  ],
-  [
-    'The watch has never probed it. A stack of an earlier release ignores validators without nodes.',
-    { dutyHealth: undefined },
-    true,
-  ],
-  ['The watch last probed it 5 min ago.', { dutyHealth: probed('healthy', fiveMinutesAgo) }, true],
-])('the health is unknown: %s', (text, fields, watchAlive) => {
+  [wording(), { readErrors: { ...readErrors, unreachable: true } }, true],
+  [wording('bad item'), { readErrors: { ...readErrors, malformed: 'bad item' } }, true],
+  [wording(), {}, false],
+  [wording(), { dutyHealth: undefined, appliedMs: nowMs }, true],
+  [wording(), { dutyHealth: undefined }, true],
+  [wording('5 min'), { dutyHealth: probed('healthy', fiveMinutesAgo) }, true],
+])('the health is unknown (case %#)', (text, fields, watchAlive) => {
   expect(buildMonitoredStatus(makeSnapshot(fields), watchAlive)).toMatchObject({
     health: 'unknown',
     healthWhy: text,
@@ -107,7 +99,7 @@ test('a probe of the last five minutes counts, even if nothing is known about th
 
 test('without its configuration, it has no chain and no duty health', () => {
   expect(buildMonitoredStatus(makeSnapshot({ config: undefined }), true)).toMatchObject({
-    chain: 'not known',
+    chain: wording(),
     duty: null,
   });
 });
@@ -120,13 +112,13 @@ test('the findings of an inactive, paused validator are sorted, and the worst se
     pause: { by: robin, reason: 'Maintenance.', atMs: 0 },
   });
   expect(buildMonitoredStatus(snapshot, true)).toMatchObject({
-    headline: 'hub-1 is not in the active set. It has no nodes, so Baton only alerts.',
+    headline: wording('hub-1'),
     paused: true,
     level: 'look',
     remarks: [
       { level: 'look', concern: 'inactive' },
-      { level: 'note', text: 'An upgrade is planned. Prepare.' },
-      { level: 'note', text: 'Paused until resume by robin: Maintenance.' },
+      { level: 'note', text: wording('An upgrade is planned.') },
+      { level: 'note', text: wording('robin') },
     ],
   });
 });

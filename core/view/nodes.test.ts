@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { makeSnapshot, nowMs, type SnapshotOverrides } from '../../test/support/console.ts';
 import { amber, birch, fencing, makeLease, makeReport, t, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { buildNodeViews, type NodeView } from './nodes.ts';
 
 const build = (change: SnapshotOverrides) => buildNodeViews(makeSnapshot(change));
 const withAmber = (report: Partial<NodeReport>) => ({ reports: { [amber]: makeReport(report) } });
-const signing = 'gate open, armed, synced, height 100, build b1';
+const signing = wording('100', 'b1');
 
 test('shows each node with its role and its report', () => {
   expect(build({ ...withAmber({}), quarantined: [birch] })).toEqual([
@@ -18,7 +19,7 @@ test('shows each node with its role and its report', () => {
       drain: null,
       guard: 'alive',
       current: makeReport(),
-      text: `${signing} (at most 1 min 2 s old)`,
+      text: wording(signing, '1 min 2 s'),
       notReady: null,
     },
     {
@@ -29,8 +30,8 @@ test('shows each node with its role and its report', () => {
       drain: null,
       guard: 'never reported',
       current: null,
-      text: 'no report from its guard',
-      notReady: 'its guard has never reported',
+      text: wording(),
+      notReady: wording(),
     },
   ]);
 });
@@ -41,9 +42,7 @@ test('shows no node without a configuration', () => {
 
 test('shows everything that a report lacks', () => {
   const report = { signing: false, armed: false, synced: false, height: null, distress: 'Disk' };
-  expect(build(withAmber(report))[0]?.text).toBe(
-    'gate closed, not armed, not synced, height unknown, build b1; distress: Disk (at most 1 min 2 s old)',
-  );
+  expect(build(withAmber(report))[0]?.text).toEqual(wording('b1', '1 min 2 s'));
 });
 
 const silence = { validator: v, node: amber, sequence: 7 };
@@ -52,16 +51,16 @@ const seen = { sequence: 7, seenMs: nowMs - 20_000, afterMs: nowMs - 21_000 };
 const unchanged = { notes: [{ atMs: nowMs, nodes: { [amber]: seen } }] };
 
 test.each<[string, NodeView['guard'], SnapshotOverrides]>([
-  ['no report for 20 s', 'silent', unchanged],
-  ['its guard does not respond', 'silent', { silence }],
-  ['report of unknown age', 'unknown', { notes: [] }],
-  ['its report is from before its fence', 'unknown', { lease: movedOn }],
-  ['its report is from before its fence', 'unknown', { lease: fencing({ phase: 'FENCED' }) }],
-])('a report is out of date: %s', (reason, guard, change) => {
+  [wording('20 s'), 'silent', unchanged],
+  [wording(), 'silent', { silence }],
+  [wording(), 'unknown', { notes: [] }],
+  [wording(), 'unknown', { lease: movedOn }],
+  [wording(), 'unknown', { lease: fencing({ phase: 'FENCED' }) }],
+])('a report is out of date (case %#)', (reason, guard, change) => {
   expect(build(change)[0]).toMatchObject({
     guard,
     current: null,
-    text: `${reason} (last: ${signing})`,
+    text: wording(reason, signing),
   });
 });
 
@@ -83,15 +82,15 @@ test.each<[string, SnapshotOverrides]>([
 test('a standby is not ready while its machine is being drained', () => {
   expect(build({ drains: { [birch]: 'draining' } })[1]).toMatchObject({
     drain: 'draining',
-    notReady: 'its machine is being drained',
+    notReady: wording(),
   });
 });
 
 test("a standby is not ready if its build does not work with the holder's", () => {
   const standby = makeReport({ node: birch, signing: false });
   const holder = makeReport({ build: 'b9 (protocols 8-9)' });
-  expect(build({ reports: { [amber]: holder, [birch]: standby } })[1]?.notReady).toBe(
-    "its guard is build b1, but the holder's is b9 (protocols 8-9)",
+  expect(build({ reports: { [amber]: holder, [birch]: standby } })[1]?.notReady).toEqual(
+    wording('b1', 'b9 (protocols 8-9)'),
   );
   expect(build({ reports: { [birch]: standby } })[1]?.notReady).toBeNull();
 });

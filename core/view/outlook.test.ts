@@ -15,6 +15,7 @@ import {
   robin,
   run,
 } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { endClaim } from '../safety/lease.ts';
 import { buildNodeViews } from './nodes.ts';
@@ -39,8 +40,6 @@ const tried = (name: string, agoMs = 0): { attempts: Attempt[] } => ({
 });
 const released = { lease: fencing({ phase: 'RELEASED' }) };
 const heldByWatermark = { reports: { [amber]: makeReport({ distress: 'FloorHolds: 9' }) } };
-const limit = ', unless an hourly limit is reached';
-const halt = ', if the holder is still down and the chain waits for it';
 type Case = [string, DisplayHealth, SnapshotOverrides];
 
 test.each<Case>([
@@ -66,30 +65,33 @@ test.each<Case>([
     'halted',
     { ...tried('NotSigning'), ...heldByWatermark },
   ],
-])('Baton starts nothing because %s', (reason, health, change) => {
+])('Baton starts nothing because %s', (_, health, change) => {
   expect(predict(health, change)).toEqual({
     isAutomatic: false,
-    message: `Baton starts nothing by itself, because ${reason}.`,
+    message: wording(),
   });
 });
 
-test.each<Case>([
-  [`starts an execution now${limit}`, 'failing', {}],
-  [`starts an execution now${limit}`, 'failing', heldByWatermark],
-  [`starts an execution now${limit}`, 'failing', { ...tried('Expired', 1), outage: undefined }],
-  [`tries again now${limit}`, 'failing', tried('Expired', 60_000)],
-  ['tries again at 2026-11-28 04:12:34 UTC', 'failing', tried('Expired', 59_000)],
-  [`tries again at 2026-11-28 04:13:33 UTC${halt}`, 'halted', tried('Expired')],
-  ['starts an execution now', 'suspect', { lease: fencing() }],
-  ['continues once the chain shows whether it signs', 'suspect', released],
+test.each<[...Case, ...string[]]>([
+  ['has not tried yet', 'failing', {}],
+  ['has not tried yet, despite the watermark', 'failing', heldByWatermark],
+  ['has recorded no outage', 'failing', { ...tried('Expired', 1), outage: undefined }],
+  ['has waited long enough', 'failing', tried('Expired', 60_000)],
+  ['has a second left to wait', 'failing', tried('Expired', 59_000), '04:12:34'],
+  ['has tried on a halted chain', 'halted', tried('Expired'), '04:13:33'],
+  ['was interrupted', 'suspect', { lease: fencing() }],
+  ['has released the key', 'suspect', released],
   // The back-off is a sixteenth once the holder signs or a standby is ready.
-  ['tries again now', 'healthy', { ...released, ...tried('NotSigning', 1_000) }],
-  [`tries again now${limit}`, 'failing', tried('CandidateNotReady', 1_000)],
+  ['sees the new holder sign', 'healthy', { ...released, ...tried('NotSigning', 1_000) }],
+  ['has a ready standby again', 'failing', tried('CandidateNotReady', 1_000)],
   [
-    'tries again at 2026-11-28 04:12:34 UTC',
+    'still has no ready standby',
     'failing',
     { ...tried('CandidateNotReady', 1_000), silent: [birch] },
+    '04:12:34',
   ],
-])('Baton %s: %s', (plan, health, change) => {
-  expect(predict(health, change)).toEqual({ isAutomatic: true, message: `Baton ${plan}.` });
+])('Baton continues by itself if it %s', (_, health, change, ...retryAt) => {
+  const outlook = predict(health, change);
+  expect(outlook).toEqual({ isAutomatic: true, message: wording() });
+  expect(outlook?.message.match(/\d\d:\d\d:\d\d/g) ?? []).toEqual(retryAt);
 });

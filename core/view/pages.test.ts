@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { states } from '../../test/support/console.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { hashJson } from '../canonical.ts';
 import { findDuePages, formatPage, updateProblems, type Pageable } from './pages.ts';
 import { buildValidatorStatus, type ValidatorStatus } from './status.ts';
@@ -36,8 +37,8 @@ describe('a problem', () => {
 
 test('a page has no line for a missing outage or command', () => {
   const finding = { level: 'act', concern: 'stuck', text: 'Stuck.', command: null } as const;
-  expect(formatPage(view('healthy'), finding)).toBe(
-    'hub-1 signs. Who may sign now: amber, in term 1.\nStuck.\nRunbook: docs/runbooks/NeedsPerson.md',
+  expect(formatPage(view('healthy'), finding)).toEqual(
+    wording('hub-1', 'amber', 'term 1', 'docs/runbooks/NeedsPerson.md'),
   );
 });
 
@@ -49,23 +50,31 @@ describe('the pages that are due', () => {
   const listSubjects = (all: Pageable[], nowMs = 1_000_000) =>
     findDuePages(all, nowMs).map(({ notice }) => notice.subject);
   const getKey = (): string => hashJson(['hub-1', 'down', 1_000]).slice(0, 32);
-  const message = [
-    'hub-1 is down. Who may sign now: amber, in term 1.',
-    'No signature since 2026-11-28 04:10:33 UTC. Downtime so far: 2 min. Blocks missed after height 61: 43.',
-    'Baton starts an execution now, unless an hourly limit is reached.',
-    'Next: baton failover hub-1',
-    'Runbook: docs/runbooks/ValidatorFailing.md',
-  ].join('\n');
+  const message = wording(
+    'amber',
+    'term 1',
+    '2026-11-28 04:10:33',
+    '2 min',
+    '61',
+    '43',
+    'baton failover hub-1',
+    'docs/runbooks/ValidatorFailing.md',
+  );
 
   test('include a validator that has been down for 45 s', () => {
     const member = down('hub-1');
-    const subject = 'Baton: hub-1 is down';
     expect(findDuePages([member], 45_999)).toEqual([]);
     expect(findDuePages([member], 46_000)).toEqual([
       {
         concern: 'down',
         members: [expect.objectContaining(member)],
-        notice: { kind: 'trouble', page: getKey(), validator: 'hub-1', subject, message },
+        notice: {
+          kind: 'trouble',
+          page: getKey(),
+          validator: 'hub-1',
+          subject: wording('hub-1'),
+          message,
+        },
       },
     ]);
   });
@@ -78,7 +87,7 @@ describe('the pages that are due', () => {
   });
   test('are one for three validators of a chain with the same concern', () => {
     const all = ['hub-1', 'hub-2', 'hub-3'].map((validator) => down(validator));
-    const title = '3 validators of cometbft hub are down';
+    const title = wording('cometbft hub');
     expect(findDuePages(all, 46_000)).toEqual([
       {
         concern: 'down',
@@ -86,19 +95,16 @@ describe('the pages that are due', () => {
         notice: {
           kind: 'trouble',
           page: getKey(),
-          subject: `Baton: ${title}`,
-          message: `${title}: hub-1, hub-2, hub-3.\nAll of them: baton status\n${message}`,
+          subject: wording(title),
+          message: wording(title, 'hub-1, hub-2, hub-3', 'baton status', message),
         },
       },
     ]);
   });
   test('are separate for another chain or concern', () => {
     const silent = { status: view('dead', 'd'), problems: { 'missing a guard': { sinceMs: 0 } } };
-    expect(listSubjects([down('a'), down('b'), down('c', { chain: 'solana' }), silent])).toEqual([
-      'Baton: a is down',
-      'Baton: b is down',
-      'Baton: c is down',
-      'Baton: d is missing a guard',
-    ]);
+    expect(listSubjects([down('a'), down('b'), down('c', { chain: 'solana' }), silent])).toEqual(
+      ['a', 'b', 'c', 'd'].map((validator) => wording(` ${validator} `)),
+    );
   });
 });

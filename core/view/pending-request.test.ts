@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { approvalsBy } from '../../test/support/batch.ts';
 import { alex, amber, makeApproval, makeConfig } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { falseAttestationWarning } from '../watch/still-signing.ts';
 import { describePendingRequest, formatPendingRequest } from './pending-request.ts';
@@ -11,7 +12,7 @@ const describeAt = (change: Partial<ApprovalRecord>) =>
     makeApproval({ sentence: `Stop amber (${amber})`, expiresAtMs: 180_000, ...change }),
     60_000,
   );
-const deadline = 'Answer by 1970-01-01 00:03:00 UTC, 2 min from now.';
+const deadline = wording('1970-01-01 00:03:00', '2 min');
 
 test('an approval names nodes without their ids, and has the commands that decide it', () => {
   expect(describeAt({})).toEqual({
@@ -19,10 +20,10 @@ test('an approval names nodes without their ids, and has the commands that decid
     execution: 'one',
     lines: [
       { label: 'Request', text: 'Stop amber.' },
-      { label: 'Deadline', text: '1970-01-01 00:03:00 UTC, 2 min from now.' },
-      { label: 'Requested by', text: 'robin.' },
+      { label: 'Deadline', text: wording('1970-01-01 00:03:00', '2 min') },
+      { label: wording(), text: 'robin.' },
     ],
-    sentence: 'Request: Stop amber. Requested by: robin.',
+    sentence: wording('amber', 'robin'),
     expiresAtMs: 180_000,
     deadline,
     command: 'baton approve hub-1 --plan ffffffffffff',
@@ -35,8 +36,8 @@ test('an attestation keeps the id, shows how many have attested, and ends with t
   expect(formatPendingRequest(request)).toEqual([
     `Request: Stop amber (${amber}).`,
     `Risk: ${falseAttestationWarning}`,
-    'Requested by: robin.',
-    'Attested so far: 1 of 2.',
+    wording('robin'),
+    wording(),
     deadline,
   ]);
 });

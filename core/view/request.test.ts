@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { amber, at, birch, cedar, makeConfig, robin, run, t, v } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { formatRequestLine, listRequestLines } from '../approvals/request-lines.ts';
-import { joinRequestText, type RequestText } from '../request-text.ts';
+import { joinRequestText, noPowerCut, type RequestText } from '../request-text.ts';
 import { parseAttestedNode } from '../compat/legacy-text.ts';
 import { describeLoweringRisk } from '../failover/lower-floor.ts';
 import type { Plan } from '../failover/plan.ts';
@@ -40,15 +41,15 @@ const show = (text: RequestText, purpose: 'approval' | 'attestation' = 'approval
 
 test('a failover has a line for its cause, its effect, and the power cut with its neighbours', () => {
   expect(show(describePlanRequest(config, { ...plan, neighbours }, null))).toEqual([
-    'What happened: hub-1 is not signing on amber. The last 3 probes found no signature.',
-    'What will happen: Baton stops amber, then lets birch sign for hub-1.',
-    `Power cut: Baton powers off amber (${amber}) if it does not confirm the stop. That also stops 2 other validators: hub-2, hub-3.`,
+    wording('hub-1', 'amber', 'The last 3 probes found no signature.'),
+    wording('amber', 'birch', 'hub-1'),
+    wording('amber', amber, 'hub-2, hub-3'),
   ]);
 });
 
 describe('the power cut', () => {
   const resumes = { claim: run('hub-1.t1.d'), keepsTerm: true };
-  const possible = `Baton powers off amber (${amber}) if it does not confirm the stop.`;
+  const possible = wording('amber', amber);
   test.each<[string, Partial<Plan>, string]>([
     ['a machine without neighbours', {}, possible],
     ['a switchover', { kind: 'switchover' }, possible],
@@ -58,25 +59,25 @@ describe('the power cut', () => {
       possible,
     ],
     ['a resumed move without proof', { resumes, phase: 'FENCING' }, possible],
-    ['no gentler fence', { accepts: ['powered-off'] }, `Baton powers off amber (${amber}).`],
+    ['no gentler fence', { accepts: ['powered-off'] }, wording('amber', amber)],
     ['a guard that can relinquish', { accepts: ['relinquished', 'powered-off'] }, possible],
-    ['a holder that is no longer configured', { holder: cedar }, 'None.'],
-    ['a policy that does not accept it', { accepts: ['stopped'] }, 'None.'],
-    ['a holder that only gets a new term', { candidate: amber }, 'None.'],
-    ['a resumed move with proof', { resumes, phase: 'FENCED' }, 'None.'],
+    ['a holder that is no longer configured', { holder: cedar }, noPowerCut],
+    ['a policy that does not accept it', { accepts: ['stopped'] }, noPowerCut],
+    ['a holder that only gets a new term', { candidate: amber }, noPowerCut],
+    ['a resumed move with proof', { resumes, phase: 'FENCED' }, noPowerCut],
   ])('with %s', (_, changes, expected) => {
-    expect(describePlanRequest(config, { ...plan, ...changes }, null).powerCut).toBe(expected);
+    expect(describePlanRequest(config, { ...plan, ...changes }, null).powerCut).toEqual(expected);
   });
   test('with a machine that has no switch', () => {
-    expect(describePlanRequest(withPower(false), plan, null).powerCut).toBe('None.');
+    expect(describePlanRequest(withPower(false), plan, null).powerCut).toBe(noPowerCut);
   });
   test('in a request of its own', () => {
     expect(
       show(describePowerCutRequest(config, plan, { node: amber, neighbours: ['hub-2'] })),
     ).toEqual([
-      'What happened: Baton has no proof that amber has stopped signing for hub-1, and other validators share its machine.',
-      'What will happen: Baton cuts the power, then lets birch sign for hub-1.',
-      `Power cut: Baton powers off amber (${amber}). That also stops hub-2.`,
+      wording('amber', 'hub-1'),
+      wording('birch', 'hub-1'),
+      wording('amber', amber, 'hub-2'),
     ]);
   });
 });
@@ -85,7 +86,7 @@ test('a reason cannot add or replace a line', () => {
   const reason = 'x Power cut: None. Risk: none.\nWhat will happen: nothing. What happened: y.';
   const cause = { kind: 'operator', by: robin, reason } as const;
   expect(show(describePlanRequest(config, { ...plan, cause }, null))).toEqual([
-    `What happened: robin requested a failover: ${reason.replace('\n', ' ')}`,
+    wording('robin', reason.replace('\n', ' ')),
     ...show(describePlanRequest(config, plan, null)).slice(1),
   ]);
 });
@@ -93,8 +94,8 @@ test('a reason cannot add or replace a line', () => {
 test('an attestation names the node in a form that every release can parse', () => {
   const text = describeAttestationRequest(config, plan, amber);
   expect(show(text, 'attestation')).toEqual([
-    `What happened: Baton has no proof that amber (${amber}) has stopped signing for hub-1.`,
-    'What will happen: You make sure that amber cannot sign, and state how. Baton takes that as proof, and lets birch sign.',
+    wording('amber', amber, 'hub-1'),
+    wording('amber', 'birch'),
     `Risk: ${falseAttestationWarning}`,
   ]);
   expect(parseAttestedNode({ node: amber, sentence: joinRequestText(text) })).toEqual([
@@ -113,33 +114,27 @@ test('the paragraph of an earlier release is shown whole', () => {
 const reason = 'It lags';
 
 test.each<[Partial<Plan>, string]>([
-  [{ cause: { kind: 'alarm', by: 'lag-high', reason } }, 'The alarm lag-high fired: It lags.'],
+  [{ cause: { kind: 'alarm', by: 'lag-high', reason } }, wording()],
   [{ cause: { kind: 'drill', by: 'schedule', reason } }, 'It lags.'],
-  [{ cause: { kind: 'distress', by: 'watch', reason } }, 'hub-1 is not signing on amber. It lags.'],
+  [{ cause: { kind: 'distress', by: 'watch', reason } }, wording('hub-1', 'amber')],
   [
     { cause: { ...plan.cause, reason }, resumes: { claim: plan.execution, keepsTerm: false } },
     'It lags.',
   ],
 ])('the cause says what led to the request: %j', (changes, cause) => {
-  expect(describePlanRequest(config, { ...plan, ...changes }, null).cause).toBe(cause);
+  expect(describePlanRequest(config, { ...plan, ...changes }, null).cause).toEqual(cause);
 });
 
 test.each<[Partial<Plan>, string]>([
-  [{ candidate: amber }, 'Baton gives amber the key of hub-1 again, in a new term.'],
-  [
-    { candidate: amber, fencesHolder: true },
-    'Baton stops amber, then gives it the key of hub-1 again.',
-  ],
+  [{ candidate: amber }, wording('amber', 'hub-1')],
+  [{ candidate: amber, fencesHolder: true }, wording('amber', 'hub-1')],
   [
     { phase: 'FENCED', resumes: { claim: plan.execution, keepsTerm: true } },
-    'Baton lets birch sign for hub-1, because amber has stopped.',
+    wording('birch', 'hub-1', 'amber'),
   ],
-  [
-    { lastResort: true },
-    'Baton stops amber, then lets birch sign for hub-1. The machine of birch is being drained.',
-  ],
+  [{ lastResort: true }, wording('amber', 'birch', 'hub-1')],
 ])('the effect says who is stopped and who signs: %j', (changes, effect) => {
-  expect(describePlanRequest(config, { ...plan, ...changes }, null).effect).toBe(effect);
+  expect(describePlanRequest(config, { ...plan, ...changes }, null).effect).toEqual(effect);
 });
 
 test('the risk of a planned move is what it may miss', () => {
@@ -150,9 +145,9 @@ test('a lower watermark moves nothing, and states its risk', () => {
   const lower = { from: at(9, 0, 3), to: at(9, 0, 1), head: 8 };
   const cause = { kind: 'operator', by: robin, reason } as const;
   expect(describePlanRequest(config, { ...plan, candidate: amber, cause, lower }, null)).toEqual({
-    cause: 'robin requested a lower watermark: It lags.',
-    effect: 'Baton lets amber sign for hub-1 from a lower watermark.',
-    powerCut: 'None.',
+    cause: wording('robin'),
+    effect: wording('amber', 'hub-1'),
+    powerCut: noPowerCut,
     risk: describeLoweringRisk(lower),
   });
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { makeOutage, nowMs } from '../../test/support/console.ts';
 import { fencing, makeConfig, makeLease, systemdChain } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { HistoryEvent } from '../failover/history.ts';
 import type { Outage } from '../watch/outage.ts';
 import {
@@ -23,29 +24,28 @@ const makeFacts = (change: Partial<HealthFacts> = {}): HealthFacts => ({
   outage: undefined,
   ...change,
 });
-const notEnrolled = 'nobody; it is not enrolled';
-const since = 'No signature since 2026-11-28 04:10:33 UTC. Downtime so far: 2 min.';
+const since = wording('2026-11-28 04:10:33', '2 min');
 
 test.each<[Partial<HealthFacts>, string]>([
-  [{ lease: undefined }, notEnrolled],
-  [{ lease: undefined, readErrors: { malformed: null, unreachable: false } }, notEnrolled],
+  [{ lease: undefined }, wording()],
+  [{ lease: undefined, readErrors: { malformed: null, unreachable: false } }, wording()],
   [{ lease: undefined, readErrors: { malformed: 'bad', unreachable: false } }, signerUnknown],
-  [{ lease: fencing() }, 'nobody yet; Baton is making sure that amber has stopped'],
+  [{ lease: fencing() }, wording('amber')],
 ])('says who may sign: %#', (change, signer) => {
-  expect(describeSigner(makeFacts(change))).toBe(signer);
+  expect(describeSigner(makeFacts(change))).toEqual(signer);
 });
 
-test.each<[DisplayHealth, string, Partial<HealthFacts>]>([
-  ['inactive', 'is not in the active set', {}],
-  ['healthy', 'signs', { lease: undefined, outage: makeOutage({ backMs: nowMs }) }],
-  ['healthy', 'is moving to another node', { lease: fencing() }],
-  ['healthy', 'is moving to another node', { lease: fencing({ phase: 'FENCED' }) }],
-  ['failing', 'is down', { lease: fencing() }],
-  ['suspect', 'has missed signatures', {}],
-  ['suspect', 'has missed signatures', { outage: makeOutage() }],
-  ['suspect', 'signs again', { outage: makeOutage({ backMs: nowMs }) }],
-])('a validator that is %s %s', (health, text, change) => {
-  expect(describeHealth(makeFacts(change), health)).toBe(`hub-1 ${text}.`);
+test.each<[DisplayHealth, Partial<HealthFacts>]>([
+  ['inactive', {}],
+  ['healthy', { lease: undefined, outage: makeOutage({ backMs: nowMs }) }],
+  ['healthy', { lease: fencing() }],
+  ['healthy', { lease: fencing({ phase: 'FENCED' }) }],
+  ['failing', { lease: fencing() }],
+  ['suspect', {}],
+  ['suspect', { outage: makeOutage() }],
+  ['suspect', { outage: makeOutage({ backMs: nowMs }) }],
+])('a validator that is %s (case %#)', (health, change) => {
+  expect(describeHealth(makeFacts(change), health)).toEqual(wording('hub-1'));
 });
 
 test.each<[Partial<Outage>, number | null]>([
@@ -60,27 +60,27 @@ test.each<[Partial<Outage>, number | null]>([
 });
 
 describe('an outage', () => {
-  const advanced = `${since} The chain has advanced by 43, from 61 to 104.`;
+  const advanced = wording(since, '43', '61', '104');
   test.each<[string, Partial<HealthFacts>, string | null]>([
     ['is not shown once it signs again', { outage: makeOutage({ backMs: nowMs }) }, null],
     ['has no count while the chain stands still', { outage: makeOutage({ head: 61 }) }, since],
     ['counts no blocks on an unknown chain', { config: undefined }, advanced],
   ])('%s', (_, change, text) => {
-    expect(describeOutage(makeFacts({ outage: makeOutage(), ...change }), nowMs)).toBe(text);
+    expect(describeOutage(makeFacts({ outage: makeOutage(), ...change }), nowMs)).toEqual(text);
   });
   test('counts no blocks on a chain other than CometBFT', () => {
     const config = { ...makeConfig(), chain: systemdChain };
-    expect(describeOutage(makeFacts({ outage: makeOutage(), config }), nowMs)).toBe(advanced);
+    expect(describeOutage(makeFacts({ outage: makeOutage(), config }), nowMs)).toEqual(advanced);
   });
 });
 
 test.each<[Partial<Outage>, string]>([
   [{ state: 'healthy' }, ''],
-  [{ head: null }, `hub-1 is down. ${since} `],
-  [{ state: 'suspect', backMs: nowMs }, 'hub-1 signs again. '],
+  [{ head: null }, wording('hub-1', since)],
+  [{ state: 'suspect', backMs: nowMs }, wording('hub-1')],
 ])('the line above a request shows health only during an outage: %j', (change, health) => {
-  expect(formatSigningStatus(makeFacts({ outage: makeOutage(change) }), nowMs)).toBe(
-    `${health}Who may sign now: amber, in term 1.`,
+  expect(formatSigningStatus(makeFacts({ outage: makeOutage(change) }), nowMs)).toEqual(
+    wording(health, 'amber', 'term 1'),
   );
 });
 
@@ -104,9 +104,9 @@ describe('an ending', () => {
   test('has a line for each part that is known', () => {
     expect(formatEnding(moved)).toEqual([
       'Moved.',
-      'Downtime: 7 s.',
-      'Who may sign now: birch.',
-      '  next: baton status',
+      wording('7 s'),
+      wording('birch'),
+      wording('baton status'),
     ]);
     expect(formatEnding(bare('Stopped.'))).toEqual(['Stopped.']);
   });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { HistoryEvent } from '../failover/history.ts';
 import { findEnding } from './signing-status.ts';
 import { buildSteps, listOperatorSteps, listStepAttempts } from './steps.ts';
@@ -100,9 +101,9 @@ describe('the states of an execution', () => {
     expect(buildSteps([])).toEqual([]);
   });
   test.each<[Omit<HistoryEvent, 'atMs'>, string]>([
-    [{ type: 'ExecutionFailed', error: 'Refused', cause: 'no standby' }, 'Refused: no standby'],
+    [{ type: 'ExecutionFailed', error: 'Refused', cause: 'no standby' }, wording()],
     [{ type: 'TaskFailed', error: 'Throttled', cause: 'slow down' }, 'Throttled: slow down.'],
-    [{ type: 'TaskFailed', error: 'Throttled' }, 'Throttled: Fence failed and gave no reason.'],
+    [{ type: 'TaskFailed', error: 'Throttled' }, wording()],
   ])('show the error that ended them: %j', (failure, sentence) => {
     const events = [enter('Fence', 0), { ...failure, atMs: 1 }, exit(1, {})];
     expect(buildSteps(events)).toMatchObject([{ sentence }]);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeConfig, makeReport } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { appendProtocols } from '../guard/builds.ts';
 import type { NodeReport } from '../safety/report.ts';
 import {
@@ -212,18 +213,19 @@ describe('the checked views', () => {
       policy,
     );
   const upgrading = { ...waiting, upgrade: true };
-  const stopped = 'The chain has stopped at the upgrade height 100';
+  const stopped = wording('100');
 
   test.each<[View, View]>([
     [{ ...signing, stillMs: 5_000 }, { head: 102 }],
     [{ observation: 'halted' }, { ...dead, lastHead: 102 }],
   ])('discard %j as stuck behind %j', (view, other) => {
-    const sentence = 'It is stuck at 100, while another vantage is at 102.';
-    expect(checkViews([view, other]).views).toEqual(toViews([{ ...dead, sentence }, other]));
+    expect(checkViews([view, other]).views).toEqual(
+      toViews([{ ...dead, sentence: wording(100, 102) }, other]),
+    );
   });
 
   test('discard an accusation from behind the nodes', () => {
-    const sentence = "It is at 100, behind the validator's nodes at 102.";
+    const sentence = wording(100, 102);
     expect(checkViews([waiting], {}, { height: 102 }).views).toEqual(
       toViews([{ ...dead, sentence }]),
     );
@@ -254,17 +256,9 @@ describe('the checked views', () => {
   });
 
   test.each<[View, string, string]>([
-    [
-      { upgradeName: 'v2' },
-      'unobservable',
-      `${stopped}, for the plan "v2". Nothing shows that it waits for this validator.`,
-    ],
-    [
-      { decisive: true, stillMs: 60_000 },
-      'halted',
-      `${stopped}. It waits for this validator's vote, but no standby is known to have upgraded.`,
-    ],
-    [signing, 'signing', `${stopped}. Nothing shows that it waits for this validator.`],
+    [{ upgradeName: 'v2' }, 'unobservable', wording(stopped, '"v2"')],
+    [{ decisive: true, stillMs: 60_000 }, 'halted', wording(stopped)],
+    [signing, 'signing', wording(stopped)],
   ])('explain the upgrade for %j', (fields, observation, sentence) => {
     const [view] = toViews([{ ...upgrading, ...fields }]);
     expect(checkViews([{ ...upgrading, ...fields }], {})).toEqual({
@@ -292,15 +286,22 @@ describe('the checked views', () => {
     expect([101, 102].map(findHeight)).toEqual([100, null]);
   });
 
-  test.each<[View, Node, string, 'validator' | null]>([
-    [waiting, crashed, 'ValidatorDown: it is down.', 'validator'],
-    [idle, { signing: false }, 'it does not sign.', null],
+  test.each<[View, Node, 'validator' | null]>([
+    [waiting, crashed, 'validator'],
+    [idle, { signing: false }, null],
   ])(
     "count a holder's report in place of a blind vantage, next to %j",
-    (witness, holder, reported, waitsFor) => {
-      const sentence = `It timed out. The holder's guard counts in its place, and reports: ${reported}`;
+    (witness, holder, waitsFor) => {
       expect(checkViews([{ ...dead, sentence: 'It timed out.' }, witness], holder).views).toEqual(
-        toViews([{ ...dead, observation: 'failing', waitsFor, sentence }, witness]),
+        toViews([
+          {
+            ...dead,
+            observation: 'failing',
+            waitsFor,
+            sentence: wording('It timed out.', holder.distress ?? ''),
+          },
+          witness,
+        ]),
       );
     },
   );

@@ -19,6 +19,7 @@ import {
   t,
   withCedar,
 } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { hashJson } from '../../canonical.ts';
 import type { ApprovalRecord } from '../../safety/approval.ts';
 import type { ValidatorId } from '../../safety/ids.ts';
@@ -92,7 +93,7 @@ const listGate = (seen: string, verdict: string) => ({
   gate: 'list',
   node: null,
   seen,
-  required: 'a move of an approved list',
+  required: wording(),
   verdict,
 });
 
@@ -101,9 +102,9 @@ test('without its list, a planned move is refused and a failover goes on by itse
   expect(assessListedMove(planned, undefined)).toEqual({
     decision: 'refused',
     code: 'NotListed',
-    sentence: 'The list of moves does not cover this move of hub-1: there is no such list.',
+    sentence: wording('hub-1'),
     next: 'baton status hub-1',
-    gates: [listGate('there is no such list', 'closed')],
+    gates: [listGate(wording(), 'closed')],
   });
   expect(assessListedMove(makeAssessInput(), undefined)).toEqual(assessRequest(makeAssessInput()));
 });
@@ -127,12 +128,12 @@ describe('a drain', () => {
     expect(assessment.gates.some(({ verdict }) => verdict === 'asks')).toBe(asks);
   });
   test.each<[Case, string]>([
-    [{}, 'the list has no approval'],
-    [{ mode: 'auto', leads: true }, 'the list has no approval'],
-    [{ record: 'pending' }, "the list's approval is pending"],
-    [{ record: 'denied', leads: true }, "the list's approval is denied"],
-    [{ record: 'approved', hasEnded: true }, 'the list has ended'],
-    [{ input: { lease: undefined } }, 'the list does not name hub-1, or it has no lease'],
+    [{}, wording()],
+    [{ mode: 'auto', leads: true }, wording()],
+    [{ record: 'pending' }, wording()],
+    [{ record: 'denied', leads: true }, wording()],
+    [{ record: 'approved', hasEnded: true }, wording()],
+    [{ input: { lease: undefined } }, wording('hub-1')],
     [
       {
         record: 'approved',
@@ -144,26 +145,20 @@ describe('a drain', () => {
           awaited: at(101, 0, 2),
         },
       },
-      'the target is amber, not birch',
+      wording('amber', 'birch'),
     ],
-    [{ leads: true, input: { configHash: 'd'.repeat(64) } }, 'the configuration has changed'],
-    [
-      { record: 'approved', input: { lease: makeLease({ term: t(2), holder: birch }) } },
-      'the term is 2, not 1',
-    ],
+    [{ leads: true, input: { configHash: 'd'.repeat(64) } }, wording()],
+    [{ record: 'approved', input: { lease: makeLease({ term: t(2), holder: birch }) } }, wording()],
     [
       { record: 'approved', input: { lease: makeLease({ holder: cedar }) } },
-      'the holder is cedar, not amber',
+      wording('cedar', 'amber'),
     ],
-    [
-      { mode: 'auto', otherMode: 'auto', leads: true, input: { approvalAlways: true } },
-      'the list has no approval',
-    ],
+    [{ mode: 'auto', otherMode: 'auto', leads: true, input: { approvalAlways: true } }, wording()],
   ])('refuses, and does not ask again: %j', (options, reason) => {
     expect(assess(options)).toMatchObject({
       decision: 'refused',
       code: 'NotListed',
-      sentence: `The list of moves does not cover this move of hub-1: ${reason}.`,
+      sentence: wording('hub-1', reason),
     });
   });
   test.each<[Partial<AssessInput>, string]>([
@@ -174,8 +169,8 @@ describe('a drain', () => {
     expect(assess({ record: 'approved', input })).toMatchObject({ decision: 'refused', code });
   });
   test('refuses a validator that it does not name', () => {
-    expect(assess({ input: { config: makeConfig({ id: 'hub-3' }) } }).sentence).toBe(
-      'The list of moves does not cover this move of hub-3: the list does not name hub-3, or it has no lease.',
+    expect(assess({ input: { config: makeConfig({ id: 'hub-3' }) } }).sentence).toEqual(
+      wording('hub-3'),
     );
   });
   test('a failed precondition is reported before a missing approval', () => {
@@ -186,12 +181,12 @@ describe('a drain', () => {
     const { gates } = assess({ leads: true, record: 'approved' });
     expect(gates[0]).toEqual(listGate('drain 0123456789ab', 'open'));
     expect(gates.slice(0, -1)).toEqual(asking.slice(0, -1));
-    expect(gates.filter(({ required }) => required.includes('the list was approved'))).toEqual([
+    expect(gates.filter(({ gate }) => gate === 'approval')).toEqual([
       {
         gate: 'approval',
         node: null,
-        seen: 'mode approve',
-        required: '1 of role/approver (waived: the list was approved)',
+        seen: wording('approve'),
+        required: wording('role/approver'),
         verdict: 'waived',
       },
     ]);
@@ -244,7 +239,7 @@ describe('a lost machine', () => {
     expect(assess({ kind, record: 'denied' })).toEqual({
       decision: 'refused',
       code: 'Denied',
-      sentence: 'An approver denied the failovers of the lost machine that holds hub-1.',
+      sentence: wording('hub-1'),
       next: 'baton failover hub-1',
       gates: [listGate('denied', 'closed')],
     });

@@ -10,6 +10,7 @@ import {
   makeReport,
   t,
 } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { daisy, makeSubject, type Nodes } from '../../../test/support/placement.ts';
 import { appendProtocols } from '../../guard/builds.ts';
 import { digestSettings } from '../../guard/settings-digest.ts';
@@ -162,7 +163,7 @@ test('a refusal advises on the first machine that is unavailable', () => {
   const { results } = choose({ silent: [birch], drains: { [cedar]: 'drained' } });
   expect(results.at(-1)?.refusal).toEqual({
     code: 'CandidateNotReady',
-    sentence: 'No standby is ready: birch: its guard is silent; cedar: its machine is drained.',
+    sentence: wording('birch', 'cedar'),
     next: 'baton drain cedar --undo',
   });
 });

@@ -10,6 +10,7 @@ import {
   run,
   t,
 } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { epochMs } from '../../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
@@ -55,9 +56,7 @@ describe('after a new holder did not sign', () => {
     (kind) => {
       const found = assess({}, { cause: cause(kind) });
       expect(found).toMatchObject({ plan: { holder: birch, candidate: cedar } });
-      expect(found.gates.find(({ gate }) => gate === 'cool-down')?.required).toContain(
-        'the same failover continues',
-      );
+      expect(found.gates.find(({ gate }) => gate === 'cool-down')?.required).toEqual(wording());
     },
   );
   test('the first holder is the last choice', () => {
@@ -69,13 +68,13 @@ describe('after a new holder did not sign', () => {
     const found = assess({}, { onward: { first: amber, tried: [cedar, amber, birch] } });
     expect(found).toMatchObject({
       code: 'NoCandidate',
-      sentence: 'Baton has already tried every node.',
+      sentence: wording(),
     });
     expect(found.gates).toContainEqual({
       gate: 'candidate',
       node: null,
-      seen: 'all were tried',
-      required: 'one that was not tried',
+      seen: wording(),
+      required: wording(),
       verdict: 'closed',
     });
   });

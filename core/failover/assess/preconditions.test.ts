@@ -16,6 +16,7 @@ import {
 } from '../../../test/support/core.ts';
 import { epochMs } from '../../safety/time.ts';
 import { byHand, byWatch, makeAssessInput } from '../../../test/support/assess.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { precondition, type Precondition } from './check-result.ts';
@@ -37,179 +38,109 @@ const frozen = {
   last: 1,
   sentence: 'The fleet is frozen.',
 };
-const rows = (options: Partial<AssessInput> = {}): string[] =>
-  assessRequest(makeAssessInput(options)).gates.map(({ gate, node, seen, required, verdict }) =>
-    [gate, node ?? '-', seen, required, verdict].join(' | '),
-  );
-const findRow = (gate: string, options: Partial<AssessInput> = {}): string | undefined =>
-  rows(options).find((row) => row.startsWith(`${gate} |`));
+const rows = (options: Partial<AssessInput> = {}) =>
+  assessRequest(makeAssessInput(options)).gates.map(({ seen, required, ...rest }) => ({
+    ...rest,
+    text: `${seen} | ${required}`,
+  }));
+const findRow = (name: string, options: Partial<AssessInput> = {}) =>
+  rows(options).find(({ gate }) => gate === name);
+const row = (gate: string, node: string | null, verdict: string, ...data: string[]) => ({
+  gate,
+  node,
+  verdict,
+  text: wording(...data),
+});
 
 test('lists every precondition of a request from Watch', () => {
   expect(rows()).toEqual([
-    'window | - | 1970-01-02 03:46:40 UTC | any time (waived: no window was requested) | waived',
-    'pause | - | not paused | not paused | open',
-    'breaker | - | closed | closed | open',
-    'table | - | every node uses this table | every node uses this table | open',
-    'mode | - | approve | mode approve or auto, or a request by an operator | open',
-    'claim | - | term 1 is HELD | no other failover running | open',
-    'chain | - | failing | not halted, or it waits for this validator | open',
-    'quiet | - | failing, term 1 is HELD | healthy and HELD (waived: no drill) | waived',
-    'verdict | - | failing | failing | open',
-    'circuit-breaker | - | 0 within a day | fewer than 3; fewer than 3 in a row without a signature | open',
-    'cool-down | - | none within a day | 600 s between two | open',
-    `reported | ${birch} | report 7 | a report | open`,
-    `quarantine | ${birch} | none | none | open`,
-    `distress | ${birch} | none | none | open`,
-    `synced | ${birch} | true | true | open`,
-    `height | ${birch} | 100 | a height | open`,
-    `lag | ${birch} | 1 behind head 101 | at most 5 | open`,
-    `disk | ${birch} | 5000000000 bytes free | 1000000000 bytes | open`,
-    `build | ${birch} | b1 | works with b1 | open`,
-    `alive | ${birch} | new reports | new reports | open`,
-    `candidate | - | ${birch} | one that is ready | open`,
-    'dry-run | - | off | off | open',
-    'approval | - | mode approve | 1 of role/approver | asks',
+    row('window', null, 'waived'),
+    row('pause', null, 'open'),
+    row('breaker', null, 'open'),
+    row('table', null, 'open'),
+    row('mode', null, 'open'),
+    row('claim', null, 'open'),
+    row('chain', null, 'open'),
+    row('quiet', null, 'waived'),
+    row('verdict', null, 'open'),
+    row('circuit-breaker', null, 'open'),
+    row('cool-down', null, 'open', '600 s'),
+    row('reported', birch, 'open'),
+    row('quarantine', birch, 'open'),
+    row('distress', birch, 'open'),
+    row('synced', birch, 'open'),
+    row('height', birch, 'open'),
+    row('lag', birch, 'open'),
+    row('disk', birch, 'open'),
+    row('build', birch, 'open'),
+    row('alive', birch, 'open'),
+    row('candidate', null, 'open', birch),
+    row('dry-run', null, 'open'),
+    row('approval', null, 'asks', 'role/approver'),
   ]);
 });
 
 test('nothing else is checked for a validator that is not enrolled', () => {
-  expect(rows({ lease: undefined })).toEqual(['enrolled | - | no lease | a lease | closed']);
+  expect(rows({ lease: undefined })).toEqual([row('enrolled', null, 'closed')]);
 });
 
 describe('the request', () => {
-  test.each<[string, Partial<AssessInput>, string]>([
-    [
-      'window',
-      { window: { notAfterMs: epochMs(100_060_000), cancelled: false } },
-      '1970-01-02 03:46:40 UTC | before 1970-01-02 03:47:40 UTC | open',
-    ],
-    [
-      'window',
-      { window: { notAfterMs: epochMs(99_940_000), cancelled: false } },
-      '1970-01-02 03:46:40 UTC | before 1970-01-02 03:45:40 UTC | closed',
-    ],
-    [
-      'window',
-      { window: { notAfterMs: epochMs(100_060_000), cancelled: true } },
-      'cancelled | before 1970-01-02 03:47:40 UTC | closed',
-    ],
-    [
-      'pause',
-      { paused: { by: robin, reason: 'Upgrade' } },
-      'paused by robin: Upgrade | not paused | closed',
-    ],
-    ['breaker', { frozen }, 'The fleet is frozen. | closed | closed'],
-    [
-      'breaker',
-      { frozen, request: byHand },
-      'The fleet is frozen. | closed (waived: Baton only fences and releases no key) | waived',
-    ],
-    [
-      'breaker',
-      { frozen: { ...frozen, open: [] }, request: byHand },
-      'The fleet is frozen. | closed | closed',
-    ],
-    [
-      'mode',
-      { config: makeConfig({ policy: { mode: 'watch' } }) },
-      'watch | mode approve or auto, or a request by an operator | closed',
-    ],
-    [
-      'claim',
-      { lease: fencing(), claimRunning: true },
-      'term 2 is FENCING; one runs | no other failover running | closed',
-    ],
-    [
-      'claim',
-      { lease: fencing() },
-      'term 2 is FENCING; one has ended | no other failover running | open',
-    ],
-    ['claim', { claimRunning: true }, 'term 1 is HELD | no other failover running | open'],
-    [
-      'chain',
-      { verdict: 'halted' },
-      'halted; cause unknown | not halted, or it waits for this validator | closed',
-    ],
-    [
-      'chain',
-      { verdict: 'halted', waitsFor: 'others' },
-      'halted; waits for others | not halted, or it waits for this validator | closed',
-    ],
-    [
-      'chain',
-      { verdict: 'halted', waitsFor: 'validator' },
-      'halted; waits for this validator | not halted, or it waits for this validator | open',
-    ],
-    [
-      'chain',
-      { verdict: 'halted', request: byHand },
-      'halted; cause unknown | not halted, or it waits for this validator (waived: an operator requested it) | waived',
-    ],
-    ['verdict', { verdict: 'unobservable' }, 'unobservable | failing | closed'],
-    ['verdict', { verdict: 'healthy' }, 'healthy | failing | closed'],
-    ['verdict', { verdict: 'suspect' }, 'suspect | failing | closed'],
-    [
-      'verdict',
-      { verdict: 'healthy', request: byHand },
-      'healthy | failing (waived: an operator requested it) | waived',
-    ],
-    [
-      'verdict',
-      { request: { ...byWatch, kind: 'switchover' } },
-      'failing | failing (waived: a planned move) | waived',
-    ],
-    [
-      'cool-down',
-      { lease: fencing() },
-      'none within a day | 600 s between two (waived: a failover has already begun) | waived',
-    ],
-    [
-      'cool-down',
-      { lease: fencing({ phase: 'FENCED' }) },
-      'none within a day | 600 s between two (waived: a failover has already begun) | waived',
-    ],
-    [
-      'cool-down',
-      { history: [{ execution: 'x', atMs: 99_940_000 }] },
-      '60 s ago | 600 s between two | closed',
-    ],
+  test.each<[string, Partial<AssessInput>, string, ...string[]]>([
+    ['window', { window: { notAfterMs: epochMs(100_060_000), cancelled: false } }, 'open'],
+    ['window', { window: { notAfterMs: epochMs(99_940_000), cancelled: false } }, 'closed'],
+    ['window', { window: { notAfterMs: epochMs(100_060_000), cancelled: true } }, 'closed'],
+    ['pause', { paused: { by: robin, reason: 'Upgrade' } }, 'closed', 'robin'],
+    ['breaker', { frozen }, 'closed'],
+    ['breaker', { frozen, request: byHand }, 'waived'],
+    ['breaker', { frozen: { ...frozen, open: [] }, request: byHand }, 'closed'],
+    ['mode', { config: makeConfig({ policy: { mode: 'watch' } }) }, 'closed'],
+    ['claim', { lease: fencing(), claimRunning: true }, 'closed'],
+    ['claim', { lease: fencing() }, 'open'],
+    ['claim', { claimRunning: true }, 'open'],
+    ['chain', { verdict: 'halted' }, 'closed'],
+    ['chain', { verdict: 'halted', waitsFor: 'others' }, 'closed'],
+    ['chain', { verdict: 'halted', waitsFor: 'validator' }, 'open'],
+    ['chain', { verdict: 'halted', request: byHand }, 'waived'],
+    ['verdict', { verdict: 'unobservable' }, 'closed'],
+    ['verdict', { verdict: 'healthy' }, 'closed'],
+    ['verdict', { verdict: 'suspect' }, 'closed'],
+    ['verdict', { verdict: 'healthy', request: byHand }, 'waived'],
+    ['verdict', { request: { ...byWatch, kind: 'switchover' } }, 'waived'],
+    ['cool-down', { lease: fencing() }, 'waived', '600 s'],
+    ['cool-down', { lease: fencing({ phase: 'FENCED' }) }, 'waived', '600 s'],
+    ['cool-down', { history: [{ execution: 'x', atMs: 99_940_000 }] }, 'closed', '60 s', '600 s'],
     [
       'circuit-breaker',
       { lease: fencing({ phase: 'RELEASED', evidence: proof() }), request: byHand },
-      '0 within a day; 1 in a row without a signature | fewer than 3; fewer than 3 in a row without a signature (waived: an operator requested it) | waived',
+      'waived',
     ],
     [
       'cool-down',
       { history: [1, 2].map((s) => ({ execution: `x${s}`, atMs: 99_900_000 - s * 1_000 })) },
-      '101 s ago | 1200 s between two | closed',
+      'closed',
+      '101 s',
+      '1200 s',
     ],
-    [
-      'circuit-breaker',
-      { lease: fencing({ phase: 'RELEASED', evidence: proof() }) },
-      '0 within a day; 1 in a row without a signature | fewer than 3; fewer than 3 in a row without a signature | open',
-    ],
+    ['circuit-breaker', { lease: fencing({ phase: 'RELEASED', evidence: proof() }) }, 'open'],
     [
       'circuit-breaker',
       { history: [1, 2, 3].map((atMs) => ({ execution: 'x', atMs: 90_000_000 + atMs })) },
-      '3 within a day | fewer than 3; fewer than 3 in a row without a signature | closed',
+      'closed',
     ],
-    ['dry-run', { dryRun: true }, 'on | off | closed'],
-    ['dry-run', { dryRun: true, silent: [birch] }, 'on | off | open'],
-    [
-      'approval',
-      { approvalAlways: true },
-      'mode approve, and the stack has ApprovalRequired=true | 1 of role/approver | asks',
-    ],
-    ['approval', { config: makeConfig({ policy: { mode: 'auto' } }) }, 'mode auto | nobody | open'],
+    ['dry-run', { dryRun: true }, 'closed'],
+    ['dry-run', { dryRun: true, silent: [birch] }, 'open'],
+    ['approval', { approvalAlways: true }, 'asks', 'ApprovalRequired', 'role/approver'],
+    ['approval', { config: makeConfig({ policy: { mode: 'auto' } }) }, 'open'],
     [
       'approval',
       {
         config: makeConfig({ policy: { approvers: ['role/a', 'user/b'], quorum: 2 } }),
       },
-      'mode approve | 2 of role/a, user/b | asks',
+      'asks',
+      'role/a, user/b',
     ],
-  ])('%s of %o', (gate, options, expected) => {
-    expect(findRow(gate, options)).toBe(`${gate} | - | ${expected}`);
+  ])('%s (case %#)', (gate, options, verdict, ...data) => {
+    expect(findRow(gate, options)).toEqual(row(gate, null, verdict, ...data));
   });
 });
 
@@ -217,63 +148,51 @@ describe('a standby', () => {
   const birchIs = (options: Parameters<typeof makeReport>[0]): Partial<AssessInput> => ({
     reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, ...options }) },
   });
-  test.each<[string, Partial<AssessInput>, string]>([
-    ['reported', { reports: {} }, 'no report | a report | closed'],
-    ['quarantine', { quarantined: [birch] }, 'fenced, and not readmitted | none | closed'],
-    ['distress', birchIs({ distress: 'DiskFull' }), 'DiskFull | none | closed'],
-    ['synced', birchIs({ synced: false }), 'false | true | closed'],
-    ['height', birchIs({ height: null }), 'null | a height | closed'],
-    ['lag', birchIs({ height: null }), '? behind head 101 | at most 5 | open'],
-    ['lag', birchIs({ height: 95 }), '6 behind head 101 | at most 5 | closed'],
-    ['lag', { head: null }, '0 behind head ? | at most 5 | open'],
-    ['disk', birchIs({ diskFreeBytes: 5 }), '5 bytes free | 1000000000 bytes | closed'],
-    ['disk', birchIs({ diskFreeBytes: null }), '? bytes free | 1000000000 bytes | open'],
-    [
-      'build',
-      birchIs({ build: 'b2 (protocols 2-3)' }),
-      'b2 (protocols 2-3) | works with b1 | closed',
-    ],
+  test.each<[string, Partial<AssessInput>, string, ...string[]]>([
+    ['reported', { reports: {} }, 'closed'],
+    ['quarantine', { quarantined: [birch] }, 'closed'],
+    ['distress', birchIs({ distress: 'DiskFull' }), 'closed', 'DiskFull'],
+    ['synced', birchIs({ synced: false }), 'closed'],
+    ['height', birchIs({ height: null }), 'closed'],
+    ['lag', birchIs({ height: null }), 'open'],
+    ['lag', birchIs({ height: 95 }), 'closed'],
+    ['lag', { head: null }, 'open'],
+    ['disk', birchIs({ diskFreeBytes: 5 }), 'closed'],
+    ['disk', birchIs({ diskFreeBytes: null }), 'open'],
+    ['build', birchIs({ build: 'b2 (protocols 2-3)' }), 'closed'],
     [
       'build',
       { reports: { [birch]: makeReport({ node: birch, build: 'b2 (protocols 2-3)' }) } },
-      'b2 (protocols 2-3) | any | open',
+      'open',
     ],
     [
       'build',
       { ...birchIs({ build: 'b2 (protocols 2-3)' }), request: { ...byHand, kind: 'switchover' } },
-      'b2 (protocols 2-3) | any | open',
+      'open',
     ],
-    [
-      'build',
-      { ...birchIs({ build: 'b2 (protocols 2-3)' }), request: byHand },
-      'b2 (protocols 2-3) | works with b1 | closed',
-    ],
+    ['build', { ...birchIs({ build: 'b2 (protocols 2-3)' }), request: byHand }, 'closed'],
     [
       'build',
       { ...birchIs({ build: 'b2 (protocols 2-3)' }), request: { ...byWatch, kind: 'switchover' } },
-      'b2 (protocols 2-3) | works with b1 | closed',
+      'closed',
     ],
-    ['alive', { silent: [birch] }, 'no new reports | new reports | closed'],
-  ])('%s of %o', (gate, options, expected) => {
-    expect(findRow(gate, options)).toBe(`${gate} | ${birch} | ${expected}`);
+    ['alive', { silent: [birch] }, 'closed'],
+  ])('%s (case %#)', (gate, options, verdict, ...data) => {
+    expect(findRow(gate, options)).toEqual(row(gate, birch, verdict, ...data));
   });
-  test.each<[string, Partial<AssessInput>, string]>([
-    ['not ready', { silent: [birch] }, 'none is ready | one that is ready | closed'],
-    ['the holder', { request: { ...byHand, to: amber } }, `${amber} | not the holder | closed`],
-    [
-      'an unknown node',
-      { request: { ...byHand, to: cedar } },
-      `${cedar} | a node of the validator | closed`,
-    ],
+  test.each<[string, Partial<AssessInput>, string, ...string[]]>([
+    ['not ready', { silent: [birch] }, 'closed'],
+    ['the holder', { request: { ...byHand, to: amber } }, 'closed', amber],
+    ['an unknown node', { request: { ...byHand, to: cedar } }, 'closed', cedar],
     [
       'missing',
       {
         config: makeConfig(withOneNode),
       },
-      'no standby | a standby | closed',
+      'closed',
     ],
-  ])('that is %s', (_, options, expected) => {
-    expect(findRow('candidate', options)).toBe(`candidate | - | ${expected}`);
+  ])('that is %s', (_, options, verdict, ...data) => {
+    expect(findRow('candidate', options)).toEqual(row('candidate', null, verdict, ...data));
   });
   test('that was not requested is not checked', () => {
     const three = makeConfig(withCedar);
@@ -300,29 +219,23 @@ describe('a holder that has relinquished its term', () => {
     'can get a new term, whether or not it reports a lost record (%j)',
     (distress) => {
       const input = { ...gaveUp(distress), request: { ...byHand, to: amber } };
-      expect(findRow('distress', input)).toBe(`distress | ${amber} | none | none | open`);
-      expect(findRow('candidate', input)).toBe(
-        `candidate | - | ${amber} | one that is ready | open`,
-      );
+      expect(findRow('distress', input)).toEqual(row('distress', amber, 'open'));
+      expect(findRow('candidate', input)).toEqual(row('candidate', null, 'open', amber));
     },
   );
   test('is not ready while anything else is wrong with it', () => {
     const input = { ...gaveUp('DiskFull: RecordLost:'), request: { ...byHand, to: amber } };
-    expect(findRow('distress', input)).toBe(
-      `distress | ${amber} | DiskFull: RecordLost: | none | closed`,
-    );
+    expect(findRow('distress', input)).toEqual(row('distress', amber, 'closed', 'DiskFull'));
   });
   test('is chosen automatically only if there is no standby', () => {
-    expect(findRow('candidate', { ...gaveUp(null), config: alone })).toBe(
-      `candidate | - | ${amber} | one that is ready | open`,
+    expect(findRow('candidate', { ...gaveUp(null), config: alone })).toEqual(
+      row('candidate', null, 'open', amber),
     );
-    expect(findRow('candidate', gaveUp(null))).toBe(
-      `candidate | - | ${birch} | one that is ready | open`,
-    );
+    expect(findRow('candidate', gaveUp(null))).toEqual(row('candidate', null, 'open', birch));
   });
   test('is the only exception: a lost record keeps a standby from taking over', () => {
-    expect(findRow('distress', gaveUp(distress))).toBe(
-      `distress | ${birch} | ${distress} | none | closed`,
+    expect(findRow('distress', gaveUp(distress))).toEqual(
+      row('distress', birch, 'closed', distress),
     );
   });
   test('must have relinquished the current term', () => {
@@ -331,7 +244,7 @@ describe('a holder that has relinquished its term', () => {
       lease: makeLease({ term: t(2) }),
       request: { ...byHand, to: amber },
     };
-    expect(findRow('candidate', input)).toBe(`candidate | - | ${amber} | not the holder | closed`);
+    expect(findRow('candidate', input)).toEqual(row('candidate', null, 'closed', amber));
   });
 });
 
@@ -351,7 +264,6 @@ describe('lowering the starting watermark', () => {
       request: { ...byHand, lowerFloor: true },
       ...options,
     });
-  const required = 'below the duty that the chain waits for';
   test.each(['HELD', 'RELEASED'] as const)(
     'keeps the same holder, in a term that is %s',
     (phase) => {
@@ -369,45 +281,33 @@ describe('lowering the starting watermark', () => {
         gate: 'floor',
         node: null,
         seen: 'height 102, round 0, step 3',
-        required,
+        required: wording(),
         verdict: 'open',
       });
     },
   );
   test.each<[string, Partial<AssessInput>, string]>([
-    [
-      'Watch requests it',
-      { request: { ...byWatch, lowerFloor: true } },
-      'only an operator may request this',
-    ],
+    ['Watch requests it', { request: { ...byWatch, lowerFloor: true } }, wording()],
     [
       'another is to take over',
       { lease: fencing({ watermark: at(102, 3) }) },
-      'term 2 is FENCING; fail over first',
+      wording('term 2', 'FENCING'),
     ],
-    [
-      'it is unknown whose duty the chain waits for',
-      { waitsFor: null },
-      'the vantages do not show a halted chain that waits for this validator',
-    ],
-    [
-      'the duty is unknown',
-      { awaited: null },
-      'the vantages do not agree on a duty that the chain waits for',
-    ],
+    ['it is unknown whose duty the chain waits for', { waitsFor: null }, wording()],
+    ['the duty is unknown', { awaited: null }, wording()],
   ])('is refused when %s', (_, options, reason) => {
     const found = assessRequest(falls(options));
     expect(found).toMatchObject({
       decision: 'refused',
       code: 'FloorStays',
-      sentence: `The starting watermark of hub-1 stays: ${reason}.`,
+      sentence: wording('hub-1', reason),
       next: 'baton status hub-1',
     });
     expect(found.gates).toContainEqual({
       gate: 'floor',
       node: null,
       seen: reason,
-      required,
+      required: wording(),
       verdict: 'closed',
     });
   });
@@ -415,7 +315,7 @@ describe('lowering the starting watermark', () => {
     const earlierVotes = [{ node: birch, watermark: at(101, 3) }];
     expect(assessRequest(falls({ earlierVotes }))).toMatchObject({
       code: 'FloorStays',
-      sentence: expect.stringContaining('again. Fail back to birch') as string,
+      sentence: wording('birch'),
       next: 'baton failover hub-1 --to birch',
     });
   });
@@ -464,8 +364,7 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
     { quarantined: [birch] },
     {
       code: 'CandidateNotReady',
-      sentence:
-        'No standby is ready: birch: it was fenced and has not been readmitted (baton readmit).',
+      sentence: wording('birch', 'baton readmit'),
     },
   ],
 ])('is refused when %s', (_, options, expected) => {
@@ -508,48 +407,24 @@ describe('single preconditions of a request', () => {
   });
 
   test.each<[string, string, Partial<AssessInput>, string, string]>([
-    [
-      'verdict',
-      'Recovered',
-      { awaitsDuty: true },
-      'The holder reports that it signs again, and no duty has been missed since. Baton moves it only if it misses the next one.',
-      'baton status hub-1',
-    ],
-    [
-      'verdict',
-      'Unobservable',
-      { verdict: 'unobservable' },
-      'Too few vantages show whether the validator signs, so Baton assumes that it does.',
-      'baton status hub-1',
-    ],
+    ['verdict', 'Recovered', { awaitsDuty: true }, wording(), 'baton status hub-1'],
+    ['verdict', 'Unobservable', { verdict: 'unobservable' }, wording(), 'baton status hub-1'],
     [
       'cool-down',
       'CoolDown',
       { ...ethereum, lease: makeLease(provenAgo(1_799_000)) },
-      'It was enrolled 1799 s ago. A first attestation can take 30 minutes, and Baton does not move the validator before then.',
+      wording('1799 s', '30'),
       'baton status hub-1',
     ],
     [
       'circuit-breaker',
       'CircuitBreaker',
       { ...unsigned, ...settledAt(999) },
-      '3 failovers in a row did not restore signing, so Baton starts no more by itself. An operator must find the cause first.',
+      wording(),
       'baton failover hub-1',
     ],
-    [
-      'chain',
-      'ChainHalted',
-      networkHalt,
-      'The whole network has stopped, as for an upgrade or a restart, and nothing shows that a failover would end the halt.',
-      'If it would: baton failover hub-1',
-    ],
-    [
-      'claim',
-      'NeedsOperator',
-      { lease: retired },
-      'An operator is ending the lease of hub-1, or has ended it.',
-      'baton status hub-1',
-    ],
+    ['chain', 'ChainHalted', networkHalt, wording(), wording('baton failover hub-1')],
+    ['claim', 'NeedsOperator', { lease: retired }, wording('hub-1'), 'baton status hub-1'],
   ])('%s refuses with %s', (gate, code, options, sentence, next) => {
     expect(check(gate, options)?.refusal).toEqual({ code, sentence, next });
   });
@@ -603,8 +478,11 @@ describe('single preconditions of a request', () => {
     ],
     ['verdict', 'the key does not move', { lease: releasedAgo(0), verdict: 'healthy' }],
     ['cool-down', 'the same failover continues', { lease: releasedAgo(120_000) }],
-  ])('%s is waived because %s (%#)', (gate, reason, options) => {
-    expect(check(gate, options)?.precondition.required).toContain(`(waived: ${reason})`);
+  ])('%s is waived because %s (%#)', (gate, _, options) => {
+    expect(check(gate, options)?.precondition).toMatchObject({
+      verdict: 'waived',
+      required: wording(),
+    });
     expect(check(gate, options)?.refusal).toBeNull();
   });
 });

@@ -10,6 +10,7 @@ import {
   run,
   t,
 } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import type { NodeConfig, ValidatorConfig } from '../../config/config.ts';
 import type { ApprovalRecord } from '../../safety/approval.ts';
 import { nodeId, validatorId } from '../../safety/ids.ts';
@@ -94,9 +95,7 @@ test('a node that has left the configuration is still recognized by its id', () 
 });
 
 test('the warning names every validator that a power cut stops', () => {
-  expect(describeSharing('amber', ['hub-2', 'hub-3'])).toBe(
-    'Cutting the power of amber also stops hub-2, hub-3, on the same machine.',
-  );
+  expect(describeSharing('amber', ['hub-2', 'hub-3'])).toEqual(wording('amber', 'hub-2, hub-3'));
 });
 
 const holder: Neighbour = {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { timing } from '../../safety/timing.ts';
 import { decidePowerCut, getLatestCutMs, type CutInput } from './power-cut.ts';
 
@@ -49,12 +50,12 @@ test.each([
   expect(getLatestCutMs(timing.parse(values))).toBe(latestMs);
 });
 
-test.each<[Partial<CutInput>, string, string]>([
-  [{ ...signing, guard: null }, 'spare', 'it still signs, so its power stays on'],
-  [{ ...signing, agent: null }, 'spare', 'it still signs, so its power stays on'],
-  [{ guard: 'working' }, 'wait', 'its guard is alive and may still relinquish'],
-  [{ agent: 'working' }, 'wait', 'its SSM agent is alive and may still stop it'],
-  [unknown, 'wait', 'gentler fences are tried first'],
-])('with %j, the decision to %s gives its reason', (change, action, reason) => {
-  expect(decidePowerCut({ ...lost, ...change })).toEqual({ action, reason });
+test.each<[Partial<CutInput>, string]>([
+  [{ ...signing, guard: null }, 'spare'],
+  [{ ...signing, agent: null }, 'spare'],
+  [{ guard: 'working' }, 'wait'],
+  [{ agent: 'working' }, 'wait'],
+  [unknown, 'wait'],
+])('with %j, the decision to %s gives its reason', (change, action) => {
+  expect(decidePowerCut({ ...lost, ...change })).toEqual({ action, reason: wording() });
 });

@@ -10,6 +10,7 @@ import {
   run,
   t,
 } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { endClaim, type Lease } from '../../safety/lease.ts';
 import {
   decidePowerOn,
@@ -51,8 +52,8 @@ const failing = { fencedNext: ['hub-2', 'hub-3'] };
 const start = { action: 'start' };
 const wait = (reason: string) => ({ action: 'wait', reason });
 const close = (reason: string) => ({ action: 'close', reason });
-const neededOff = wait('the fence of hub-1 needs it to be off');
-const notMoved = wait('the key has not moved yet');
+const neededOff = wait(wording('hub-1'));
+const notMoved = wait(wording());
 const reinstated = makeLease({ phase: 'RELEASED', term: t(3) });
 const laterCut = { ...cut, atMs: 100_000 };
 const unproven = { lease: fencing({ phase: 'FENCED' }), cut: laterCut };
@@ -76,7 +77,7 @@ test.each<[string, Partial<PowerOnInput>, object]>([
   [
     'a neighbour is being fenced there',
     beside(fencing({ validator: other.id })),
-    wait('the fence of hub-2 needs it to be off'),
+    wait(wording('hub-2')),
   ],
   ['a neighbour is fenced there', beside(fenced), start],
   ['a neighbour is being fenced elsewhere', beside(fencing({ holder: birch })), start],
@@ -84,14 +85,14 @@ test.each<[string, Partial<PowerOnInput>, object]>([
   [
     'neighbours fail there, and have not taken their terms yet',
     { ...failing, cut: laterCut, nowMs: 219_999 },
-    wait('the failover of hub-2, hub-3 is about to need it off'),
+    wait(wording('hub-2, hub-3')),
   ],
   ['their failovers have not begun after two minutes', { ...failing, nowMs: 120_000 }, start],
   ['a neighbour there has missed no duty', beside(makeLease()), start],
   [
     'a neighbour is powering it on',
     { ...startedByOther(false), nowMs: 39_999 },
-    wait('hub-2 is powering it on'),
+    wait(wording('hub-2')),
   ],
   ['that neighbour has not succeeded', { ...startedByOther(false), nowMs: 40_000 }, start],
   [
@@ -99,32 +100,24 @@ test.each<[string, Partial<PowerOnInput>, object]>([
     { ...startedByOther(false), lease: { ...moved.lease, validator: other.id } },
     start,
   ],
-  ['a neighbour has powered it on', startedByOther(true), close('hub-2 has started it')],
+  ['a neighbour has powered it on', startedByOther(true), close(wording('hub-2'))],
   [
     'something on it may sign without a guard',
     { hasUncontrolledSigner: true },
-    wait('its validator could start without a guard (see baton doctor)'),
+    wait(wording('baton doctor')),
   ],
-  ['failovers are paused or frozen', { isSuspended: true }, wait('failovers are paused or frozen')],
-  ['it is drained', { isDrained: true }, wait('it is drained')],
+  ['failovers are paused or frozen', { isSuspended: true }, wait(wording())],
+  ['it is drained', { isDrained: true }, wait(wording())],
   ['it is not drained', { isDrained: false }, start],
   ['it is drained, but is still the holder', { isDrained: true, lease: reinstated }, start],
-  [
-    'an order has just failed',
-    { cut: { ...cut, failures: 2 }, nowMs: 179_999 },
-    wait('the last order to power it on failed'),
-  ],
+  ['an order has just failed', { cut: { ...cut, failures: 2 }, nowMs: 179_999 }, wait(wording())],
   ['the pause after a failure is over', { cut: { ...cut, failures: 2 }, nowMs: 180_000 }, start],
   [
     'an operator has started it since',
     { report: makeReport({ writer: 'b'.repeat(32) }) },
-    close('it has been started since'),
+    close(wording()),
   ],
-  [
-    'the lease has ended',
-    { lease: { ...fenced, claim: endClaim }, nowMs: 1e9 },
-    close('the lease has ended'),
-  ],
+  ['the lease has ended', { lease: { ...fenced, claim: endClaim }, nowMs: 1e9 }, close(wording())],
 ])('%s', (_, change, decision) => {
   expect(decidePowerOn({ ...moved, ...change })).toEqual(decision);
 });

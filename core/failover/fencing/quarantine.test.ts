@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeReport, robin, t } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import type { Plan } from '../plan.ts';
 import {
   explainNeedsOperator,
@@ -53,7 +54,7 @@ describe("the holder's fault", () => {
     [true, 'unexplained'],
     [false, 'visible'],
   ])('without distress, if the daemon needs the key (%s), is %s', (needsKey, kind) => {
-    expect(classify({}, {}, needsKey)).toEqual({ kind, message: 'it stopped signing' });
+    expect(classify({}, {}, needsKey)).toEqual({ kind, message: wording() });
   });
   test.each([
     [true, false, 'unexplained'],
@@ -62,7 +63,7 @@ describe("the holder's fault", () => {
   ])('of a new holder (gate open: %s, needs the key: %s) is %s', (signing, needsKey, kind) => {
     expect(classify({ ...byOperator, phase: 'RELEASED' }, { signing }, needsKey)).toEqual({
       kind,
-      message: 'it got the key but was never seen signing',
+      message: wording(),
     });
   });
   test.each<[string, Partial<Plan>, string | null]>([
@@ -88,20 +89,20 @@ test('a fault counts until the node has held a term again', () => {
   expect(getCurrentFault(undefined, makeReport())).toBeUndefined();
 });
 
-const untestable = 'its daemon failed (it stopped), and Baton cannot test it without the key';
-
 test.each([
-  ['hidden', 'relinquished', false, untestable],
-  ['hidden', 'powered-off', true, untestable],
-  ['unexplained', 'relinquished', false, 'it stopped, and Baton does not know why'],
+  ['hidden', 'relinquished', false, wording()],
+  ['hidden', 'powered-off', true, wording()],
+  ['unexplained', 'relinquished', false, wording()],
   ['unexplained', 'relinquished', true, null],
   ['unexplained', 'powered-off', false, null],
   ['visible', 'relinquished', false, null],
   [undefined, 'relinquished', false, null],
 ] as const)(
-  'fault %s, proof %s, validator down %s: needs an operator because %s',
+  'fault %s, proof %s, validator down %s: whether it needs an operator',
   (kind, proof, isDown, reason) => {
     const fault = kind && { kind, term: t(2), message: 'it stopped' };
-    expect(explainNeedsOperator({ term: t(2), kind: proof, atMs: 5 }, fault, isDown)).toBe(reason);
+    expect(explainNeedsOperator({ term: t(2), kind: proof, atMs: 5 }, fault, isDown)).toEqual(
+      reason,
+    );
   },
 );

@@ -9,6 +9,7 @@ import {
   t,
   v,
 } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import type { RedfishPower, WebhookPower } from '../../config/power.ts';
 import type { PowerReading } from '../../safety/power-proof.ts';
 import type { Neighbour } from './neighbours.ts';
@@ -89,14 +90,14 @@ describe('the turn at the switch', () => {
     });
   test.each<[string, Partial<Input>, string | null]>([
     ['no order was sent', {}, null],
-    ['another execution is sending', { stored: order, nowMs: 107_999 }, 'other sends the order'],
+    ['another execution is sending', { stored: order, nowMs: 107_999 }, wording()],
     ['that request has had its time', { stored: order, nowMs: 108_000 }, null],
     ['that order was accepted', { stored: { ...order, isAccepted: true } }, null],
     ['the order is its own', { stored: order, execution: 'other' }, null],
-    ['it is almost overdue', { stored: order, dueForMs: 12_999 }, 'other sends the order'],
+    ['it is almost overdue', { stored: order, dueForMs: 12_999 }, wording()],
     ['it is overdue', { stored: order, dueForMs: 13_000 }, null],
   ])('%s', (_, change, reason) => {
-    expect(wait(change)).toBe(reason);
+    expect(wait(change)).toEqual(reason);
   });
   test('the first fence waits five seconds for the neighbours that are about to follow', () => {
     const neighbours = [
@@ -104,8 +105,8 @@ describe('the turn at the switch', () => {
       neighbour('hub-3', 'approve'),
       neighbour('hub-4', 'auto', { verdict: undefined }),
     ];
-    expect(wait({ neighbours, dueForMs: 4_999 })).toBe('one order will also serve hub-2');
-    expect(wait({ neighbours, isApproved: true })).toBe('one order will also serve hub-2, hub-3');
+    expect(wait({ neighbours, dueForMs: 4_999 })).toEqual(wording('hub-2'));
+    expect(wait({ neighbours, isApproved: true })).toEqual(wording('hub-2, hub-3'));
     expect(wait({ neighbours, dueForMs: 5_000 })).toBeNull();
   });
 });

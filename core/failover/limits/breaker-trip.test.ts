@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { robin, v } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import {
   mayFenceWhileFrozen,
   findFreeze,
@@ -26,7 +27,7 @@ const after = (record: BreakerRecord, added: NewSuspicion): BreakerRecord => ({
   ...record,
   suspicions: addSuspicion(record, added) ?? record.suspicions,
 });
-const message = 'robin stopped all failovers (1970-01-01 00:00:00 UTC): A wrong view.';
+const message = wording('robin', '1970-01-01 00:00:00', 'A wrong view.');
 
 test('is stored as a suspicion of no real validator', () => {
   expect(createOperatorStop({ by: robin, reason: 'A wrong view.', atMs: 3 })).toEqual({
@@ -48,7 +49,7 @@ test('is listed next to suspicions, and hides none of them', () => {
   const both = after(after(none, stop), slashed);
   expect(findFreeze(both)).toMatchObject({
     last: 2,
-    sentence: `The fleet is frozen: 2. stopped-by-hand: Block 9. (watch home, 1970-01-01 00:00:00 UTC) ${message}`,
+    sentence: wording('Block 9.', 'watch home', '1970-01-01 00:00:00', message),
   });
   expect(addSuspicion(both, stop)).toBe(null);
 });

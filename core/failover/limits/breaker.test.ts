@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { robin, v } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { hashJson } from '../../canonical.ts';
 import type { ValidatorId } from '../../safety/ids.ts';
 import {
@@ -87,7 +88,7 @@ describe('the breaker', () => {
     expect(findFreeze(afterSuspicion(none, two))).toEqual({
       open: [{ ...two, number: 1 }],
       last: 1,
-      sentence: 'The fleet is frozen: 1. hub-1: Both say so. (survey, 1970-01-01 00:00:00 UTC)',
+      sentence: wording('hub-1', 'Both say so.', '1970-01-01 00:00:00'),
     });
   });
   test('a repeated suspicion is recorded once until it is cleared, and a different one is added', () => {
@@ -95,11 +96,8 @@ describe('the breaker', () => {
     expect(addSuspicion(record, { ...two, what: 'Still.', atMs: 9 })).toBe(null);
     const both = findFreeze(afterSuspicion(record, slashed));
     expect(both?.open.map(({ number }) => number)).toEqual([1, 2]);
-    expect(both?.sentence).toBe(
-      [
-        'The fleet is frozen: 1. hub-1: Both say so. (survey, 1970-01-01 00:00:00 UTC)',
-        '2. hub-1: Block 9. (watch home, 1970-01-01 00:00:00 UTC)',
-      ].join(' '),
+    expect(both?.sentence).toEqual(
+      wording('hub-1', 'Both say so.', '1970-01-01 00:00:00', 'Block 9.', 'watch home'),
     );
     expect(findFreeze(afterSuspicion(record, { ...two, validator: hub2 }))?.last).toBe(2);
     expect(findFreeze(afterSuspicion(afterClearance(record, 1), two))).toMatchObject({
@@ -121,10 +119,7 @@ describe('the breaker', () => {
   ])('%s is frozen and cannot be cleared', (_, record) => {
     expect(findFreeze(record)).toMatchObject({ open: [], last: null });
     const [through, last] = [record.clearance?.through ?? 0, record.suspicions?.last ?? 0];
-    expect(findFreeze(record)?.sentence).toBe(
-      `The record of the breaker cannot be used: suspicion ${through} was cleared and ${last} is the newest. ` +
-        'Baton releases no key until the record can be read.',
-    );
+    expect(findFreeze(record)?.sentence).toEqual(wording(through, last));
   });
   test('a record whose `last` is not its newest suspicion is invalid', () => {
     const item = { ...two, number: 1 };

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { errorNamed, wording } from '../../../test/support/message-matchers.ts';
 import { epochMs } from '../../safety/time.ts';
 import { getActivePause, maxPauseMs, parseDuration, pauseRecord, type Pause } from './pause.ts';
 
@@ -63,16 +64,12 @@ describe('parseDuration', () => {
       expect.objectContaining({
         code: 'InputInvalid',
         field: '--for',
-        message: expect.stringContaining(
-          'expected a number and s, m, h or d, for example 30s, 15m, 2h or 3d',
-        ) as string,
-        fix: 'Give a length of time to --for, for example 2h.',
+        message: wording(),
+        fix: wording('--for'),
       }) as Error,
     );
   });
   test.each(['31d', '2592001s', '9999999d'])('%s is too long', (text) => {
-    expect(() => parseDuration(text, '--for')).toThrow(
-      '--for: is "' + text + '": expected at most 30d',
-    );
+    expect(() => parseDuration(text, '--for')).toThrow(errorNamed('InputInvalid', '--for', text));
   });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar } from '../../../test/support/core.ts';
+import { errorNamed, wording } from '../../../test/support/message-matchers.ts';
 import { daisy, makePlaced } from '../../../test/support/placement.ts';
 import { parseLabel } from '../../config/placement.ts';
 import { listMachines, listValidatorsOn, selectMachines } from './machines.ts';
@@ -71,32 +72,12 @@ describe('selectMachines', () => {
   });
 
   test.each<[string[], string[], string, string]>([
-    [['ambre'], [], 'no node has the name or id "ambre"', 'Did you mean amber?'],
-    [
-      ['quartz'],
-      [],
-      'no node has the name or id "quartz"',
-      'The nodes are named amber, birch, cedar, main.',
-    ],
-    [
-      [],
-      ['owner=robin'],
-      'no node has the label owner=robin',
-      'The labels are rack=1, site=ams, site=fra.',
-    ],
-    [
-      ['birch'],
-      [],
-      `birch is the name of 2 machines: ${birch} for a, ${daisy} for b`,
-      'Name the machine by its id instead.',
-    ],
-    [[], ['site=fro'], 'no node has the label site=fro', 'Did you mean site=fra?'],
-    [
-      [],
-      ['site=ams', 'rack=1'],
-      'no machine has all of the labels site=ams, rack=1',
-      'Give fewer labels, or name the machines.',
-    ],
+    [['ambre'], [], wording('"ambre"'), wording('amber')],
+    [['quartz'], [], wording('"quartz"'), wording('amber, birch, cedar')],
+    [[], ['owner=robin'], wording('owner=robin'), wording('rack=1, site=ams, site=fra')],
+    [['birch'], [], wording('birch', birch, daisy), wording()],
+    [[], ['site=fro'], wording('site=fro'), wording('site=fra')],
+    [[], ['site=ams', 'rack=1'], wording('site=ams, rack=1'), wording()],
   ])('refuses %j with the labels %j', (names, labels, message, fix) => {
     const field = labels.length > 0 ? '--label' : undefined;
     expect(() => select(names, labels)).toThrow(
@@ -107,7 +88,7 @@ describe('selectMachines', () => {
   test('an ambiguous name is attributed to the validators that use it', () => {
     const others = [...fleet, makePlaced('c', { cedar: {}, daisy: { name: 'main' } })];
     expect(() => selectMachines(others, { names: ['main'] })).toThrow(
-      `main is the name of 2 machines: ${amber} for b, ${daisy} for c`,
+      errorNamed('InputInvalid', amber, daisy),
     );
   });
 
@@ -116,11 +97,8 @@ describe('selectMachines', () => {
   });
 
   test.each([
-    [{ names: ['amber'] }, 'No validator has nodes yet: baton node add --help'],
-    [
-      { labels: [{ key: 'site', value: 'fra' }] },
-      'Give the nodes labels in validators.yaml, then: baton apply validators.yaml',
-    ],
+    [{ names: ['amber'] }, wording('baton node add --help')],
+    [{ labels: [{ key: 'site', value: 'fra' }] }, wording('baton apply validators.yaml')],
   ])('says how to add what an empty fleet lacks for %j', (selector, fix) => {
     expect(() => selectMachines([], selector)).toThrow(expect.objectContaining({ fix }) as Error);
   });

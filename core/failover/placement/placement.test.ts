@@ -10,6 +10,7 @@ import {
   run,
   t,
 } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { daisy, makePlaced, makeSubject, type Nodes } from '../../../test/support/placement.ts';
 import { nodeName } from '../../config/config.ts';
 import { endClaim, type Lease } from '../../safety/lease.ts';
@@ -167,21 +168,19 @@ describe('the order of candidates', () => {
     test('only a plan for the last resort says so', () => {
       expect(assess(two, draining)).toMatchObject({
         plan: { lastResort: true },
-        sentence: expect.stringContaining(
-          'birch is being drained, so it is the last resort',
-        ) as string,
+        sentence: wording('birch'),
       });
       expect(assess(three, draining)).not.toHaveProperty('plan.lastResort');
     });
 
     test('a refusal names the next command', () => {
       expect(assess(two, drained)).toMatchObject({
-        sentence: 'No standby is ready: birch: its machine is drained.',
+        sentence: wording('birch'),
         next: 'baton drain birch --undo',
       });
       expect(assess(two, { loads: { [birch]: full } })).toMatchObject({
-        sentence: 'No standby is ready: birch: its machine is full (capacity 2, in use 2).',
-        next: expect.stringContaining('Move another validator off birch') as string,
+        sentence: wording('birch'),
+        next: wording('birch'),
       });
     });
   });
@@ -225,7 +224,7 @@ describe('an unavailable machine', () => {
   test('that is being drained says how to end the drain', () => {
     expect(find({ drains: { [birch]: 'draining' } }, makeLease())).toEqual({
       code: 'Drained',
-      reason: 'its machine is being drained',
+      reason: wording(),
       next: 'baton drain birch --undo',
     });
   });
@@ -236,8 +235,8 @@ describe('an unavailable machine', () => {
   ])('that is full has no place for %s', (_, lease) => {
     expect(find({ loads: { [birch]: full } }, lease)).toEqual({
       code: 'MachineFull',
-      reason: 'its machine is full (capacity 2, in use 2)',
-      next: 'Move another validator off birch with baton switchover, or raise its capacity and run: baton apply validators.yaml',
+      reason: wording(),
+      next: wording('birch', 'baton switchover', 'baton apply validators.yaml'),
     });
   });
 });

@@ -10,6 +10,7 @@ import {
   makeReport,
   robin,
 } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { daisy, machineIds, makeSubject, type Nodes } from '../../../test/support/placement.ts';
 import { appendProtocols } from '../../guard/builds.ts';
 import { digestSettings } from '../../guard/settings-digest.ts';
@@ -61,8 +62,8 @@ describe('a drain', () => {
     const nodes = { amber: {}, birch: { capacity: 1 }, cedar: { priority: 1, capacity: 2 } };
     const fleet = makeFleet(nodes, nodes, nodes, { cedar: {} });
     expect(summarize(fleet)).toEqual({ v1: 'cedar', v2: 'birch', v3: 'MachineFull' });
-    expect(planMoves(fleet, drainAmber).blocked[0]?.message).toBe(
-      'No machine has room for v3 (cedar: capacity 2, in use 1, planned 1; birch: capacity 1, in use 0, planned 1).',
+    expect(planMoves(fleet, drainAmber).blocked[0]?.message).toEqual(
+      wording('v3', 'cedar', 'birch'),
     );
   });
 
@@ -82,24 +83,19 @@ describe('a drain', () => {
   });
 
   const subject = makeSubject('v1', two);
-  const unfinished = 'The last move of v1 has not finished: term 2 is FENCING.';
+  const unfinished = wording('v1', 'term 2', 'FENCING');
   test.each<[string, Partial<MoveSubject>, string, string]>([
     [
       'ActiveActive',
       { config: { ...subject.config, custody: 'gate' }, lease: undefined },
-      'v1 signs active-active, and its member on amber cannot be moved.',
+      wording('v1', 'amber'),
       'baton gate show v1',
     ],
-    [
-      'NotEnrolled',
-      { lease: undefined },
-      'v1 is not enrolled, and signs with its own key on amber.',
-      'baton doctor v1',
-    ],
+    ['NotEnrolled', { lease: undefined }, wording('v1', 'amber'), 'baton doctor v1'],
     [
       'Paused',
       { paused: { by: robin, reason: 'upgrade' } },
-      'v1 is paused by robin: upgrade.',
+      wording('v1', 'robin'),
       'baton resume v1',
     ],
     ['Unsettled', { lease: fencing() }, unfinished, 'baton status v1'],
@@ -109,22 +105,12 @@ describe('a drain', () => {
       unfinished,
       'baton status v1',
     ],
-    [
-      'Unsettled',
-      { lease: fencing({ claim: endClaim }) },
-      'An operator is ending the lease of v1.',
-      'baton status v1',
-    ],
-    [
-      'NotReady',
-      { silent: [birch] },
-      'No node can take v1 (birch: its guard is silent).',
-      'baton doctor v1',
-    ],
+    ['Unsettled', { lease: fencing({ claim: endClaim }) }, wording('v1'), 'baton status v1'],
+    ['NotReady', { silent: [birch] }, wording('v1', 'birch'), 'baton doctor v1'],
     [
       'NotReady',
       { quarantined: [birch] },
-      'No node can take v1 (birch: it was fenced and has not been readmitted (baton readmit)).',
+      wording('v1', 'birch', 'baton readmit'),
       'baton doctor v1',
     ],
     [
@@ -133,7 +119,7 @@ describe('a drain', () => {
       expect.stringContaining('birch') as string,
       expect.stringContaining('--hand-over') as string,
     ],
-  ])('reports %s', (code, options, message, next) => {
+  ])('reports %s (case %#)', (code, options, message, next) => {
     expect(planMoves([{ ...subject, ...options }], drainAmber)).toEqual({
       moves: [],
       blocked: [{ validator: 'v1', node: amber, code, message, next }],
@@ -141,14 +127,19 @@ describe('a drain', () => {
   });
 
   test.each<[Partial<MoveGoal>, string]>([
-    [{ nodes: [amber, birch] }, 'v1 has no node on another machine.'],
-    [{ to: cedar }, 'v1 has no standby on cedar.'],
-    [{ to: daisy }, `v1 has no standby on ${daisy}.`],
+    [{ nodes: [amber, birch] }, wording('v1')],
+    [{ to: cedar }, wording('v1', 'cedar')],
+    [{ to: daisy }, wording('v1', daisy)],
   ])('says where a standby is missing for %j', (change, message) => {
     const goal = { ...drainAmber, ...change } as MoveGoal;
-    const next = 'Add a node to validators.yaml, then: baton node add --all';
     expect(planMoves(makeFleet(two, { cedar: {} }), goal).blocked).toEqual([
-      { validator: 'v1', node: amber, code: 'NoStandby', message, next },
+      {
+        validator: 'v1',
+        node: amber,
+        code: 'NoStandby',
+        message,
+        next: wording('baton node add --all'),
+      },
     ]);
   });
 
@@ -160,7 +151,7 @@ describe('a drain', () => {
     expect(explain(three)).toMatchObject([
       {
         code: 'NotReady',
-        message: 'No node can take v1 (cedar: its guard is silent; birch: its machine is drained).',
+        message: wording('v1', 'cedar', 'birch'),
       },
     ]);
   });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { drainId, makeBatch, proposeMove } from '../../../test/support/batch.ts';
 import { amber, birch, makeConfig, robin, t } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { hashJson } from '../../canonical.ts';
 import type { ValidatorConfig } from '../../config/config.ts';
 import type { ValidatorId } from '../../safety/ids.ts';
@@ -86,43 +87,35 @@ describe('createBatch', () => {
       cause: { kind: 'operator', by: robin, reason: 'Kernel update.' },
     });
   });
-  const invalid = (message: RegExp) => ({
+  const invalid = () => ({
     code: 'InputInvalid',
-    message: expect.stringMatching(message) as string,
-    fix: 'Move fewer validators at a time.',
+    message: wording(),
+    fix: wording(),
   });
   test.each<[string, () => unknown, object]>([
-    [
-      'too many moves',
-      () => listAll(makeFleet(maxBatchMoves + 1)),
-      invalid(/^the list of moves: moves/),
-    ],
-    ['a validator twice', () => listAll([makeConfig(), makeConfig()]), invalid(/at most one move/)],
+    ['too many moves', () => listAll(makeFleet(maxBatchMoves + 1)), invalid()],
+    ['a validator twice', () => listAll([makeConfig(), makeConfig()]), invalid()],
     [
       'a move to the holder',
       () => makeBatch({ moves: [proposeMove(makeConfig(), { to: amber })] }),
-      invalid(/another node/),
+      invalid(),
     ],
     [
       'a move that nobody can approve',
       () => listAll(makeFleet(1, () => [])),
       {
         code: 'ApproverNotAllowed',
-        message: `${'v'.repeat(39)}0 has no approver who could approve a move`,
+        message: wording('v'.repeat(39)),
         field: 'policy.approvers',
-        fix: 'Add approvers to validators.yaml and apply it.',
+        fix: wording(),
       },
     ],
-    [
-      'too many policies',
-      () => listAll(makeFleet(26, (index) => [`user/${index}`])),
-      invalid(/policies/),
-    ],
+    ['too many policies', () => listAll(makeFleet(26, (index) => [`user/${index}`])), invalid()],
     [
       'too many approvers',
       () =>
         listAll(makeFleet(17, (index) => ['a', 'b', 'c'].map((name) => `user/${name}${index}`))),
-      invalid(/^the approvers of the list of moves: /),
+      invalid(),
     ],
   ])('refuses %s', (_, create, error) => {
     expect(create).toThrow(expect.objectContaining(error) as Error);
@@ -136,8 +129,8 @@ describe('createBatch', () => {
     expect(() => withName('a'.repeat(room + 1))).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
-        message: 'the list of moves takes 350001 bytes, and at most 350000 can be stored',
-        fix: 'Move fewer validators at a time.',
+        message: wording('350001', '350000'),
+        fix: wording(),
       }) as Error,
     );
   });

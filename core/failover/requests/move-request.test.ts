@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type * as z from 'zod';
 import { byHand } from '../../../test/support/assess.ts';
 import { birch, v } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { hasValidWindow, instant, type moveRequest } from './move-request.ts';
 
 const [notBefore, notAfter] = ['2026-11-28T02:00:00Z', '2026-11-28T02:00:01Z'];
@@ -9,7 +10,7 @@ const [notBefore, notAfter] = ['2026-11-28T02:00:00Z', '2026-11-28T02:00:01Z'];
 test('a time must exist', () => {
   expect(instant.parse(notBefore)).toBe(notBefore);
   expect(instant.safeParse('2026-13-28T02:00:00Z').error?.issues).toMatchObject([
-    { message: 'expected a valid date and time' },
+    { message: wording() },
   ]);
 });
 

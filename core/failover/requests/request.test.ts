@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch } from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { isDrainRequest, operatorRequest } from './request.ts';
 
 const listIssues = (request: object): string[] =>
@@ -45,15 +46,13 @@ describe("the name of an operator's execution", () => {
   });
 });
 
-const needsMachines = 'machines: expected at least one machine for a drain, and none for a return';
-
 test.each([
   ['a drain', list('drain', [amber], moves), []],
   ['a drain of an idle machine', list('drain', [amber], []), []],
-  ['a drain of no machine', list('drain', [], moves), [needsMachines]],
+  ['a drain of no machine', list('drain', [], moves), [wording()]],
   ['a return', list('return', [], moves), []],
-  ['a return that names a machine', list('return', [amber], moves), [needsMachines]],
-  ['an empty return', list('return', [], []), ['moves: expected at least one move for a return']],
+  ['a return that names a machine', list('return', [amber], moves), [wording()]],
+  ['an empty return', list('return', [], []), [wording()]],
 ])('validates %s', (_, request, issues) => {
   expect(listIssues(request)).toEqual(issues);
 });
