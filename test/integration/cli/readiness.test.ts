@@ -68,8 +68,7 @@ const checkFailover = async () => {
 };
 
 test('doctor fails a validator whose standby is ready, but whose silent holder cannot be fenced', async () => {
-  const nodes = formatNodes({ amber: { power: false }, birch: { power: true } });
-  await cli.enrolled({ nodes, policy: { evidence: ['relinquished', 'powered-off'] } });
+  await cli.enrolled({ policy: { approvers: ['role/approver'], evidence: ['relinquished'] } });
   cli.alive([amber, birch]);
   expect(await checkFailover()).toEqual({ exitCode: exitCodes.done, state: 'ok' });
   cli.alive([birch]);

@@ -69,7 +69,7 @@ describe('banned calls', () => {
     expect(grep(simulated, /\bMath\.random\(|\brandomBytes\(|\brandomUUID\(/)).toEqual([]);
   });
   test('no table scan, transaction or TTL, except the scan that admits a key', () => {
-    const exempt = /^(local|test\/safety\/fuzz)\/|^adapters\/aws\/key-claims\.ts$/;
+    const exempt = /^(local|test\/safety\/fuzz)\/|^adapters\/aws\/stores\/key-claims\.ts$/;
     expect(
       grep(
         nonTests.filter((file) => !exempt.test(file)),

@@ -33,6 +33,9 @@ import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
 import { createHealthyStack } from '../../support/cli/healthy-stack.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { makeAssessInput } from '../../support/assess.ts';
+import { uncheckedFences } from '../../../core/failover/fencing/proof-outlook.ts';
+import { checkFailover } from '../../../cli/operations/checks/check-failover.ts';
 
 /** docs/reference/doctor.md explains exactly the checks that exist. */
 
@@ -52,15 +55,11 @@ const reading: ValidatorReading = {
   caller: { value: robin },
   config: { value: makeConfig() },
   lease: { value: makeLease() },
-  claimRunning: { value: true },
-  pause: { value: undefined },
-  history: { value: [] },
+  state: makeAssessInput(),
+  verdict: 'healthy',
   fenceTest: { value: undefined },
   vault: null,
-  quarantined: { value: [] },
-  placement: { value: { drains: {}, loads: {} } },
   head: null,
-  outage: undefined,
   reports: { value: { before: makeReportsAt(1), after: makeReportsAt(2) } },
 };
 const stack = checkFleet(
@@ -128,6 +127,7 @@ test('names every check, in order', async () => {
       { ...reading, reports: { unknown: 'x' } },
       { nowMs: epochMs(1), chains: registry },
     ),
+    ...checkFailover(makeAssessInput(), uncheckedFences),
     ...checkOutage(config, () => true),
     ...checkMachines(machines, config),
     ...checkCompanions(config, { [amber]: null }),

@@ -73,7 +73,7 @@ export const leavingBugs: readonly Bug[] = [
   {
     name: 'state-exported-while-it-signs',
     story: 'export-state takes a guard that does not report for a holder that does not sign.',
-    edits: [edit('cli/commands/export-state/export-state.ts', 'await requireSilence(lease);', '')],
+    edits: [edit('cli/operations/final-watermark.ts', 'await requireSilence(lease);', '')],
     catchers,
   },
 ];
