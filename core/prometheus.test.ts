@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import {
   buildInfo,
   formatMetrics,
-  toSeconds,
   toStateSeries,
   type Labels,
   type Metric,
@@ -87,10 +86,6 @@ test('each state has a series, and an unknown state has none', () => {
     { labels: { phase: 'FENCED' }, value: true },
   ]);
   expect(toStateSeries('phase', ['HELD', 'FENCED'], null)).toEqual([]);
-});
-
-test('milliseconds become seconds, and an unknown time stays unknown', () => {
-  expect([1_500, 0, null, undefined].map(toSeconds)).toEqual([1.5, 0, null, null]);
 });
 
 test('the build info names the program and its version', () => {

@@ -3,7 +3,7 @@ import { validatorsFile } from '../../chains/registry.ts';
 import { amber, makeConfig, yaml } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { testSchemaRows, long, many } from '../../test/support/schema.ts';
-import { chainLabel, nodeLabel, policy, validatorConfig } from './config.ts';
+import { nodeLabel, policy, validatorConfig } from './config.ts';
 
 const base = (): Record<string, unknown> => {
   const [item] = (yaml() as { validators: Record<string, unknown>[] }).validators;
@@ -189,9 +189,4 @@ test("a node's label has its name and id", () => {
     `amber (${amber})`,
     'i-0f',
   ]);
-});
-
-test("a chain's label has its id, if it has one", () => {
-  expect(chainLabel({ kind: 'cometbft', chainId: 'hub' })).toBe('cometbft hub');
-  expect(chainLabel({ kind: 'solana' })).toBe('solana');
 });

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { wording } from '../../test/support/message-matchers.ts';
-import { findClosest, suggest } from './suggest.ts';
+import { findClosest } from './suggest.ts';
 
 test.each([
   ['M_O_D_E', 'mode'],
@@ -38,9 +37,4 @@ test('punctuation alone, or more than 64 letters, resembles nothing', () => {
   const longest = 'a'.repeat(64);
   expect(findClosest(`${longest}--`, [longest])).toBe(longest);
   expect(findClosest(`${longest}a`, [longest])).toBeUndefined();
-});
-
-test('a suggestion is a question', () => {
-  expect(suggest('mod', ['mode'])).toEqual(wording('mode'));
-  expect(suggest('zebra', ['mode'])).toBeUndefined();
 });

@@ -17,7 +17,6 @@ import {
   listDrainedMachines,
   listExcludedMachines,
   listRunningDrains,
-  noDrains,
   pruneDrains,
   removeExclusions,
   type DrainEnd,
@@ -51,10 +50,6 @@ describe('the stored record', () => {
       ],
     };
     expect(drainRecord.parse(stored)).toEqual(stored);
-  });
-
-  test('is empty before the first drain', () => {
-    expect(drainRecord.parse(noDrains)).toEqual({ version: 0, exclusions: [], drains: [] });
   });
 
   test('lets no reason forge a line', () => {

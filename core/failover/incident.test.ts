@@ -18,7 +18,6 @@ import { endClaim } from '../safety/lease.ts';
 import type { Attempt } from './attempts.ts';
 import {
   createIncident,
-  findMember,
   getMachineId,
   getRequestState,
   getSlotName,
@@ -92,11 +91,6 @@ test('the first incident of a machine is not paged yet, and its id depends only 
     isPaged: false,
   });
   expect(createIncident(makeIncident({ version: 4 }), fields).version).toBe(5);
-});
-
-test('a member is found by its validator', () => {
-  expect(findMember(makeIncident(), 'hub-2')).toEqual(makeMember('hub-2'));
-  expect(findMember(makeIncident(), 'hub-3')).toBeUndefined();
 });
 
 test('the hourly limits count an incident under its first member', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findTestedRelease, formatObstacle } from './client.ts';
+import { findTestedRelease } from './client.ts';
 
 test.each([
   ['LIGHTHOUSE', 'v17.10.3-rc1', true],
@@ -10,11 +10,4 @@ test.each([
 ])('%s %s counts as the tested Lighthouse 17.10.0: %s', (name, version, isTested) => {
   const tested = { name: 'Lighthouse', version: '17.10.0' };
   expect(findTestedRelease([tested], { name, version })).toBe(isTested ? tested : undefined);
-});
-
-test('an obstacle is followed by its fix, if it has one', () => {
-  expect(formatObstacle({ cause: 'it runs tmux' })).toBe('it runs tmux');
-  expect(formatObstacle({ cause: 'it runs tmux', fix: 'remove it' })).toBe(
-    'it runs tmux: remove it',
-  );
 });

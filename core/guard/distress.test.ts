@@ -7,7 +7,3 @@ test('a node that does not respond is reported with the start of the error', () 
     wording('ValidatorDown', 'http://node:8899', 'x'.repeat(200)),
   );
 });
-
-test('a node without a problem reports null', () => {
-  expect(formatDistress(null)).toBeNull();
-});

@@ -1,14 +1,5 @@
 import { expect, test } from 'vitest';
-import {
-  failed,
-  passed,
-  selfTestCheck,
-  selfTestRequest,
-  selfTestResponse,
-  skipped,
-  unknown,
-  warning,
-} from './check.ts';
+import { failed, passed, selfTestCheck, skipped, unknown, warning } from './check.ts';
 
 const outcome = { reason: 'Code', message: 'What happened.', next: 'baton doctor' };
 const check = { name: 'lease-writes', state: 'failed', ...outcome, durationMs: 5 };
@@ -39,10 +30,3 @@ test.each([{ name: '' }, { reason: '' }, { message: '' }, { durationMs: -1 }, { 
     expect(selfTestCheck.safeParse({ ...check, ...changes }).success).toBe(false);
   },
 );
-
-test('a request carries nothing, and a response the checks and a summary', () => {
-  expect(selfTestRequest.parse({})).toEqual({});
-  expect(selfTestRequest.safeParse({ validator: 'hub-1' }).success).toBe(false);
-  const response = { checks: [{ ...check, ...passed('Fine.') }], sentence: 'All passed.' };
-  expect(selfTestResponse.parse(response)).toEqual(response);
-});

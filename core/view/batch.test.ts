@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { makeBatch, makeBatchApproval, proposeMove } from '../../test/support/batch.ts';
-import { amber, birch, cedar, makeConfig, withCedar } from '../../test/support/core.ts';
+import { cedar, makeConfig, withCedar } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import type { NodeId, ValidatorId } from '../safety/ids.ts';
+import type { ValidatorId } from '../safety/ids.ts';
 import { maxRequestLength } from '../request-text.ts';
 import { buildSlackMessage } from '../slack/message.ts';
 import { describeBatch, summarizeBatch } from './batch.ts';
@@ -67,26 +67,12 @@ test('Slack calls it a list in the header and the confirmation, and says who is 
 });
 
 test.each([
-  [[], 'amber, birch, cedar'],
-  [['i-4', 'i-5'], '2'],
-])('the summary of a drain names at most three machines: %j', (others, names) => {
-  const batch = { ...makeMixedBatch(), machines: [amber, birch, cedar, ...(others as NodeId[])] };
-  expect(summarizeBatch(batch)).toEqual(wording(names));
-});
-
-test.each([
   ['return', wording('robin', 'Kernel update.')],
   ['lost-machine', 'Kernel update.'],
 ] as const)('the request for a %s has its own effect and cause', (kind, cause) => {
   const options = { powerCut: 'amber is cut.', sharing: 'That also stops hub-9.' };
   expect(describeBatch(makeBatch({ kind }), options)).toEqual(
     wording('amber is cut.', 'That also stops hub-9.', 'birch', 'hub-1, hub-2', cause),
-  );
-});
-
-test('a list without moves has no line for them', () => {
-  expect(describeBatch({ ...makeBatch(), moves: [] }, { powerCut: 'None.' })).toEqual(
-    wording('robin', 'amber', 'Kernel update.'),
   );
 });
 

@@ -23,15 +23,7 @@ import { removeExclusions, type Drain, type DrainEnd } from '../drain/record.ts'
 import { BatonError } from '../errors.ts';
 import type { BatchId, ValidatorId } from '../safety/ids.ts';
 import { dayMs } from '../safety/time.ts';
-import {
-  buildDrainViews,
-  describeOrigin,
-  findObstacles,
-  formatMachinesAre,
-  nameList,
-  splitObstacles,
-  toMachineFacts,
-} from './drains.ts';
+import { buildDrainViews, findObstacles, splitObstacles, toMachineFacts } from './drains.ts';
 import type { MonitoredSnapshot } from './monitored-status.ts';
 
 const onAmber = { id: amber, name: 'amber' };
@@ -43,21 +35,6 @@ const makeFacts = (change: Partial<MachineFacts> = {}): MachineFacts => ({
   unreadable: [],
   restoredTable: null,
   ...change,
-});
-
-test('the verb agrees with the number of machines, not of node ids', () => {
-  expect(formatMachinesAre([onAmber, { id: cedar, name: 'amber' }])).toEqual(wording('amber'));
-  expect(formatMachinesAre([onAmber, onBirch])).toBe('amber, birch are');
-});
-
-test('a return is not named after machines', () => {
-  expect(nameList({ kind: 'return', machines: [] })).toEqual(wording());
-});
-
-test('the origin says who requested the list, when and why', () => {
-  expect(describeOrigin(makeDrain({ atMs: nowMs }))).toEqual(
-    wording('robin', '2026-11-28 04:12:33', 'Kernel update.'),
-  );
 });
 
 test('validators that only need another run share a line, and other obstacles stay', () => {

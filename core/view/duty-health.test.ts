@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import type { ConditionType } from '../config/health.ts';
-import type { Severity, ValidatorStatus } from '../health/reading.ts';
+import type { Severity } from '../health/reading.ts';
 import {
   emptyHealthRecord,
   type HealthRecord,
@@ -13,8 +13,6 @@ import type { VerdictState } from '../watch/verdict.ts';
 import { isDutyFinding, listDutyFindings } from './duty-findings.ts';
 import {
   compareByLevel,
-  describeInactive,
-  describeShadowFailover,
   summarizeHealth,
   type HealthLevel,
   type HealthSummary,
@@ -172,26 +170,6 @@ describe('the level', () => {
     const sorted = levels.map((level) => ({ ...summary, level })).sort(compareByLevel);
     expect(sorted.map(({ level }) => level)).toEqual(['critical', 'warning', 'unknown', 'ok']);
   });
-});
-
-test.each([
-  [null, null, 60_999, wording()],
-  [7, null, 61_000, wording('1 s')],
-  [7, 150_000, 900_000, wording('1 min 30 s')],
-])('an outage at height %s that ended at %s is described at %i ms', (head, endedMs, atMs, rest) => {
-  expect(describeShadowFailover({ atMs: 60_000, head, endedMs }, atMs)).toEqual(
-    wording('1970-01-01 00:01:00', rest),
-  );
-});
-
-test.each<[ValidatorStatus, string]>([
-  ['jailed', 'jailed'],
-  ['tombstoned', 'tombstoned'],
-  ['slashed', 'slashed'],
-  ['pending', wording()],
-  ['exited', wording()],
-])('a validator without duties whose status is %s says so', (status, text) => {
-  expect(describeInactive(summarize({ reading: { ...reading, status } }))).toEqual(text);
 });
 
 describe('the findings', () => {

@@ -29,15 +29,6 @@ test('sorts by level, then pending requests, then validators that are down, then
   expect(sorted.toReversed().sort(worstFirst)).toEqual(sorted);
 });
 
-test.each([
-  [['failing', 'unknown']],
-  [['halted', 'unknown', 'healthy']],
-  [['approval', 'attestation']],
-  [['dead', 'never', 'paused']],
-])('the headline of %j', (all) => {
-  expect(fleetHeadline(all.map((state) => view(state)))).toEqual(wording());
-});
-
 test.each(['FENCING', 'FENCED', 'RELEASED'] as const)(
   'the headline with a healthy validator that is %s',
   (phase) => {

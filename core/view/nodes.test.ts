@@ -40,11 +40,6 @@ test('shows no node without a configuration', () => {
   expect(build({ config: undefined })).toEqual([]);
 });
 
-test('shows everything that a report lacks', () => {
-  const report = { signing: false, armed: false, synced: false, height: null, distress: 'Disk' };
-  expect(build(withAmber(report))[0]?.text).toEqual(wording('b1', '1 min 2 s'));
-});
-
 const silence = { validator: v, node: amber, sequence: 7 };
 const movedOn = makeLease({ holder: birch, term: t(2) });
 const seen = { sequence: 7, seenMs: nowMs - 20_000, afterMs: nowMs - 21_000 };

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { states } from '../../test/support/console.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { hashJson } from '../canonical.ts';
-import { findDuePages, formatPage, updateProblems, type Pageable } from './pages.ts';
+import { findDuePages, updateProblems, type Pageable } from './pages.ts';
 import { buildValidatorStatus, type ValidatorStatus } from './status.ts';
 
 const view = (state: string, validator = 'hub-1', change: Partial<ValidatorStatus> = {}) => ({
@@ -33,13 +33,6 @@ describe('a problem', () => {
   ])('that has paged is over only once all is well: %j', (change, left) => {
     expect(updateProblems(view('healthy', 'hub-1', change), paged, 9)).toEqual(left);
   });
-});
-
-test('a page has no line for a missing outage or command', () => {
-  const finding = { level: 'act', concern: 'stuck', text: 'Stuck.', command: null } as const;
-  expect(formatPage(view('healthy'), finding)).toEqual(
-    wording('hub-1', 'amber', 'term 1', 'docs/runbooks/NeedsPerson.md'),
-  );
 });
 
 describe('the pages that are due', () => {

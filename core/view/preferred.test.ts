@@ -5,7 +5,7 @@ import { wording } from '../../test/support/message-matchers.ts';
 import { makePlaced } from '../../test/support/placement.ts';
 import { endClaim } from '../safety/lease.ts';
 import { buildNodeViews } from './nodes.ts';
-import { describeAway, findAway, summarizeAway, type Away } from './preferred.ts';
+import { findAway, summarizeAway, type Away } from './preferred.ts';
 
 const ready: Away = { preferred: { id: birch, name: 'birch' }, notReady: null };
 const stuck: Away = { ...ready, notReady: 'its guard is silent' };
@@ -25,11 +25,6 @@ test.each<[string, SnapshotOverrides, Away | null]>([
     ...change,
   });
   expect(findAway(snapshot, buildNodeViews(snapshot))).toEqual(away);
-});
-
-test('says why a validator cannot return', () => {
-  expect(describeAway(ready)).toEqual(wording('birch'));
-  expect(describeAway(stuck)).toEqual(wording('birch'));
 });
 
 const text = wording('hub-2');

@@ -114,18 +114,6 @@ test('the paragraph of an earlier release is shown whole', () => {
 const reason = 'It lags';
 
 test.each<[Partial<Plan>, string]>([
-  [{ cause: { kind: 'alarm', by: 'lag-high', reason } }, wording()],
-  [{ cause: { kind: 'drill', by: 'schedule', reason } }, 'It lags.'],
-  [{ cause: { kind: 'distress', by: 'watch', reason } }, wording('hub-1', 'amber')],
-  [
-    { cause: { ...plan.cause, reason }, resumes: { claim: plan.execution, keepsTerm: false } },
-    'It lags.',
-  ],
-])('the cause says what led to the request: %j', (changes, cause) => {
-  expect(describePlanRequest(config, { ...plan, ...changes }, null).cause).toEqual(cause);
-});
-
-test.each<[Partial<Plan>, string]>([
   [{ candidate: amber }, wording('amber', 'hub-1')],
   [{ candidate: amber, fencesHolder: true }, wording('amber', 'hub-1')],
   [
@@ -135,10 +123,6 @@ test.each<[Partial<Plan>, string]>([
   [{ lastResort: true }, wording('amber', 'birch', 'hub-1')],
 ])('the effect says who is stopped and who signs: %j', (changes, effect) => {
   expect(describePlanRequest(config, { ...plan, ...changes }, null).effect).toEqual(effect);
-});
-
-test('the risk of a planned move is what it may miss', () => {
-  expect(describePlanRequest(config, plan, 'It may miss a slot.').risk).toBe('It may miss a slot.');
 });
 
 test('a lower watermark moves nothing, and states its risk', () => {

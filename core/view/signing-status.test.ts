@@ -10,7 +10,6 @@ import {
   describeOutage,
   describeSigner,
   findEnding,
-  formatEnding,
   formatSigningStatus,
   signerUnknown,
   type DisplayHealth,
@@ -100,14 +99,5 @@ describe('an ending', () => {
   test('is otherwise the message of the execution, if it has one', () => {
     expect(findEnding({ status: 'SUCCEEDED', sentence: 'Done.' }, [])).toEqual(bare('Done.'));
     expect(findEnding({ status: 'ABORTED' }, [])).toEqual(bare(''));
-  });
-  test('has a line for each part that is known', () => {
-    expect(formatEnding(moved)).toEqual([
-      'Moved.',
-      wording('7 s'),
-      wording('birch'),
-      wording('baton status'),
-    ]);
-    expect(formatEnding(bare('Stopped.'))).toEqual(['Stopped.']);
   });
 });

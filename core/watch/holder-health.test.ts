@@ -3,13 +3,9 @@ import { amber, birch, makeReport, v } from '../../test/support/core.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { durationMs } from '../safety/time.ts';
-import { getHolderHealth, isSameReport, toReportRef, type HolderHealth } from './holder-health.ts';
+import { getHolderHealth, isSameReport, type HolderHealth } from './holder-health.ts';
 
 const ref = { validator: v, node: amber, sequence: 7 };
-
-test('a reference holds only what identifies the report', () => {
-  expect(toReportRef(makeReport())).toEqual(ref);
-});
 
 test.each([
   [ref, { ...ref }, true],

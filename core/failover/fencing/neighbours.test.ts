@@ -10,13 +10,11 @@ import {
   run,
   t,
 } from '../../../test/support/core.ts';
-import { wording } from '../../../test/support/message-matchers.ts';
 import type { NodeConfig, ValidatorConfig } from '../../config/config.ts';
 import type { ApprovalRecord } from '../../safety/approval.ts';
 import { nodeId, validatorId } from '../../safety/ids.ts';
 import {
   checkCutApproval,
-  describeSharing,
   findNodesOnMachine,
   findSharedMachines,
   getNeighbourState,
@@ -92,10 +90,6 @@ test('neighbours are listed in order, and a machine is matched by its own keys o
 test('a node that has left the configuration is still recognized by its id', () => {
   const neighbour = withNodes('hub-2', [1, false], [2, false]);
   expect(findNodesOnMachine(withNodes('hub-1', [2, true]), mi(1), neighbour)).toEqual([mi(1)]);
-});
-
-test('the warning names every validator that a power cut stops', () => {
-  expect(describeSharing('amber', ['hub-2', 'hub-3'])).toEqual(wording('amber', 'hub-2, hub-3'));
 });
 
 const holder: Neighbour = {

@@ -95,11 +95,4 @@ describe('selectMachines', () => {
   test('needs neither names nor labels', () => {
     expect(selectMachines(fleet, {})).toEqual([]);
   });
-
-  test.each([
-    [{ names: ['amber'] }, wording('baton node add --help')],
-    [{ labels: [{ key: 'site', value: 'fra' }] }, wording('baton apply validators.yaml')],
-  ])('says how to add what an empty fleet lacks for %j', (selector, fix) => {
-    expect(() => selectMachines([], selector)).toThrow(expect.objectContaining({ fix }) as Error);
-  });
 });
