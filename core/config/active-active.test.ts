@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { byHand, makeAssessInput } from '../../test/support/assess.ts';
 import { registry } from '../../chains/registry.ts';
 import { checkValidatorReading } from '../../cli/operations/checks/check-validator.ts';
 import {
@@ -8,7 +9,6 @@ import {
   makeLease,
   makeReport,
   robin,
-  run,
   systemdChain,
   v,
 } from '../../test/support/core.ts';
@@ -85,29 +85,7 @@ describe('the configuration', () => {
 test('there is nothing to move, whatever is in the table', () => {
   for (const lease of [undefined, makeLease()]) {
     expect(
-      assessRequest({
-        config: activeActive(),
-        configHash: 'c'.repeat(64),
-        lease,
-        reports: {},
-        silent: [],
-        quarantined: [],
-        verdict: 'failing',
-        head: 101,
-        paused: null,
-        frozen: null,
-        history: [],
-        nowMs: epochMs(1),
-        request: {
-          execution: run('one'),
-          kind: 'failover',
-          cause: { kind: 'operator', by: robin, reason: 'Asked.' },
-        },
-        window: null,
-        claimRunning: false,
-        dryRun: false,
-        approvalAlways: false,
-      }),
+      assessRequest(makeAssessInput({ config: activeActive(), lease, request: byHand })),
     ).toEqual({
       decision: 'refused',
       code: 'NothingToMove',
@@ -131,15 +109,11 @@ test('doctor expects no lease, drill or fence, and checks each guard', () => {
       caller: { value: robin },
       config: { value: activeActive() },
       lease: { value: undefined },
-      claimRunning: { value: false },
-      pause: { value: undefined },
-      history: { value: [] },
+      state: makeAssessInput({ config: activeActive(), lease: undefined }),
+      verdict: 'healthy',
       fenceTest: { value: undefined },
       vault: { value: true },
-      quarantined: { value: [] },
-      placement: { value: { drains: {}, loads: {} } },
       head: null,
-      outage: undefined,
       reports: { value: { before: snapshotAt(1), after: snapshotAt(2) } },
     },
     { nowMs: epochMs(1), chains: registry },

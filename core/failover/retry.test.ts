@@ -28,6 +28,9 @@ const makeFacts = (change: Partial<RetryFacts>): RetryFacts => ({
   reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch }) },
   silent: [],
   quarantined: [],
+  drains: {},
+  loads: {},
+  obstacle: null,
   head: 100,
   ...change,
 });

@@ -23,6 +23,7 @@ const evaluate = (snapshots: ReportSnapshots) =>
       lease: makeLease(),
       claimRunning: true,
       quarantined: [],
+      loads: {},
       open: undefined,
       history: [{ atMs: now }],
       ...snapshots,

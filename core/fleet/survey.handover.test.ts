@@ -155,6 +155,7 @@ const signersIn = (polls: readonly ReportSnapshot[]): readonly NodeId[] =>
       claimRunning: true,
       polls,
       quarantined: [],
+      loads: {},
       open: undefined,
       history: [],
     },

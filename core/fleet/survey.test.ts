@@ -47,6 +47,7 @@ const surveyed = (options: Partial<SurveyedValidator> = {}): SurveyedValidator =
   claimRunning: true,
   polls: [makeReports(1), makeReports(2)],
   quarantined: [],
+  loads: {},
   open: undefined,
   history: [{ atMs: now }],
   ...options,

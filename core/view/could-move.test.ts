@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { makeSnapshot, nowMs, type SnapshotOverrides } from '../../test/support/console.ts';
 import {
   amber,
@@ -13,8 +13,7 @@ import {
   withOneNode,
 } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { hypotheticalCause, simulateAssess } from './could-move.ts';
-import type { DisplayHealth } from './signing-status.ts';
+import { toPredictionState } from './could-move.ts';
 import { buildValidatorStatus } from './status.ts';
 
 const check = (change: SnapshotOverrides) => buildValidatorStatus(makeSnapshot(change)).couldMove;
@@ -78,27 +77,6 @@ test.each([{ drains: null }, { loads: null }])('it is unknown with %o', (change)
   expect(check(change)).toMatchObject({ answer: 'unknown' });
 });
 
-describe('a simulated request', () => {
-  const simulate = (health: DisplayHealth, cause = hypotheticalCause, change = {}) => {
-    const config = makeConfig({ policy: { mode: 'auto' } });
-    const snapshot = makeSnapshot({ config, ...change });
-    return simulateAssess(snapshot, config, { kind: 'failover', health, cause });
-  };
-
-  test('follows the policy, and has a plan that matches no stored configuration', () => {
-    expect(simulate('failing')).toMatchObject({
-      decision: 'proceed',
-      approvalRequired: false,
-      plan: { execution: 'supposed', candidate: birch, config: '' },
-    });
-  });
-  test('is refused during a pause', () => {
-    expect(simulate('failing', hypotheticalCause, { pause })).toMatchObject({ code: 'Paused' });
-  });
-  test.each([
-    ['unknown', 'Unobservable'],
-    ['healthy', 'Recovered'],
-  ] as const)('by Watch is refused if the health is %s', (health, code) => {
-    expect(simulate(health, { kind: 'verdict', by: 'watch', reason: '' })).toMatchObject({ code });
-  });
+test('an unknown health counts as unobservable in a prediction', () => {
+  expect(toPredictionState(makeSnapshot(), makeConfig(), 'unknown').verdict).toBe('unobservable');
 });

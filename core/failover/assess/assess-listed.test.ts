@@ -162,7 +162,7 @@ describe('a drain', () => {
     });
   });
   test.each<[Partial<AssessInput>, string]>([
-    [{ paused: { by: alex, reason: 'No.' } }, 'Paused'],
+    [{ paused: { by: alex, reason: 'No.', atMs: 0 } }, 'Paused'],
     [{ dryRun: true }, 'DryRun'],
     [{ silent: [birch] }, 'CandidateNotReady'],
   ])('an approved list overrides no precondition: %j', (input, code) => {

@@ -70,7 +70,7 @@ describe('refusals', () => {
     ],
     [
       'paused, even requested by an operator',
-      () => ({ paused: { by: robin, reason: 'Upgrade' }, request: byHand }),
+      () => ({ paused: { by: robin, reason: 'Upgrade', atMs: 0 }, request: byHand }),
       refused('Paused', wording('hub-1', 'robin'), 'baton resume hub-1'),
     ],
     [

@@ -74,7 +74,7 @@ const farRecord = {
   duty: { kind: 'consensus' },
 } as const;
 const frozen = { open: [], last: 1, sentence: 'Frozen.' };
-const paused = { by: 'robin', reason: 'Maintenance' };
+const paused = { by: 'robin', reason: 'Maintenance', atMs: 0 };
 const recentMoves = [1, 2, 3].map((age) => ({ execution: `x${age}`, atMs: 100_000_000 - age }));
 
 describe('a move whose execution has ended', () => {

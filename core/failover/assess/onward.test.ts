@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { makeSnapshot } from '../../../test/support/console.ts';
+import { makeAssessInput } from '../../../test/support/assess.ts';
 import {
   amber,
   birch,
@@ -22,7 +22,7 @@ const cause = (kind: 'operator' | 'drill' | 'verdict') => ({ kind, by: 'robin', 
 /** birch has the key and does not sign; amber is further ahead than cedar. */
 const assess = (change: Partial<AssessInput> = {}, request: Partial<AssessInput['request']> = {}) =>
   assessRequest({
-    ...makeSnapshot(),
+    ...makeAssessInput(),
     config,
     configHash: 'c',
     lease: makeLease({ holder: birch, term: t(2), phase: 'RELEASED' }),

@@ -89,7 +89,7 @@ describe('the request', () => {
     ['window', { window: { notAfterMs: epochMs(100_060_000), cancelled: false } }, 'open'],
     ['window', { window: { notAfterMs: epochMs(99_940_000), cancelled: false } }, 'closed'],
     ['window', { window: { notAfterMs: epochMs(100_060_000), cancelled: true } }, 'closed'],
-    ['pause', { paused: { by: robin, reason: 'Upgrade' } }, 'closed', 'robin'],
+    ['pause', { paused: { by: robin, reason: 'Upgrade', atMs: 0 } }, 'closed', 'robin'],
     ['breaker', { frozen }, 'closed'],
     ['breaker', { frozen, request: byHand }, 'waived'],
     ['breaker', { frozen: { ...frozen, open: [] }, request: byHand }, 'closed'],
@@ -323,7 +323,7 @@ describe('lowering the starting watermark', () => {
 
 test("the preconditions fit the state machine's payload, however long their text", () => {
   const long: AssessInput = makeAssessInput({
-    paused: { by: robin, reason: 'x'.repeat(1_000) },
+    paused: { by: robin, reason: 'x'.repeat(1_000), atMs: 0 },
     reports: { [birch]: makeReport({ node: birch, distress: 'y'.repeat(500) }) },
     config: makeConfig({
       policy: {

@@ -48,7 +48,7 @@ test('each execution counts as one unsettled move, unless it has settled since',
     { execution: 'one', atMs: 1_000 },
     { execution: 'two', atMs: 800 },
   ]);
-  expect(listUnsettledMoves({ history }, reinstated)).toEqual([]);
+  expect(listUnsettledMoves({ history, attempts: [] }, reinstated)).toEqual([]);
 });
 
 test.each([

@@ -217,9 +217,14 @@ test('a lease takes a place for its candidate only during the move', () => {
 
 describe('an unavailable machine', () => {
   const find = (facts: Partial<AssessInput>, lease: Lease | undefined) =>
-    findUnavailability({ config: makePlaced('hub-1', three), ...facts }, lease, birch, {
-      isDown: false,
-    });
+    findUnavailability(
+      { config: makePlaced('hub-1', three), drains: {}, loads: {}, ...facts },
+      lease,
+      birch,
+      {
+        isDown: false,
+      },
+    );
 
   test('that is being drained says how to end the drain', () => {
     expect(find({ drains: { [birch]: 'draining' } }, makeLease())).toEqual({

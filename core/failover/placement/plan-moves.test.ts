@@ -29,7 +29,7 @@ const makeFleet = (...fleet: Nodes[]): MoveSubject[] =>
 const summarize = (
   fleet: MoveSubject[],
   goal: MoveGoal = drainAmber,
-  drains?: PlacementFacts['drains'],
+  drains: PlacementFacts['drains'] = {},
 ): Record<string, unknown> => {
   const { moves, blocked } = planMoves(fleet, goal, drains);
   return Object.fromEntries<unknown>([
@@ -44,7 +44,7 @@ describe('a drain', () => {
 
   test('moves only the validators that the machines hold, and to none of those machines', () => {
     const fleet = makeFleet(three, { birch: {}, amber: {}, cedar: {} }, { cedar: {}, amber: {} });
-    expect(planMoves(fleet, { kind: 'drain', nodes: [amber, birch] })).toEqual({
+    expect(planMoves(fleet, { kind: 'drain', nodes: [amber, birch] }, {})).toEqual({
       moves: [
         { validator: 'v1', from: amber, to: cedar, term: 1 },
         { validator: 'v2', from: birch, to: cedar, term: 1 },
@@ -62,7 +62,7 @@ describe('a drain', () => {
     const nodes = { amber: {}, birch: { capacity: 1 }, cedar: { priority: 1, capacity: 2 } };
     const fleet = makeFleet(nodes, nodes, nodes, { cedar: {} });
     expect(summarize(fleet)).toEqual({ v1: 'cedar', v2: 'birch', v3: 'MachineFull' });
-    expect(planMoves(fleet, drainAmber).blocked[0]?.message).toEqual(
+    expect(planMoves(fleet, drainAmber, {}).blocked[0]?.message).toEqual(
       wording('v3', 'cedar', 'birch'),
     );
   });
@@ -120,7 +120,7 @@ describe('a drain', () => {
       expect.stringContaining('--hand-over') as string,
     ],
   ])('reports %s (case %#)', (code, options, message, next) => {
-    expect(planMoves([{ ...subject, ...options }], drainAmber)).toEqual({
+    expect(planMoves([{ ...subject, ...options }], drainAmber, {})).toEqual({
       moves: [],
       blocked: [{ validator: 'v1', node: amber, code, message, next }],
     });
@@ -132,7 +132,7 @@ describe('a drain', () => {
     [{ to: daisy }, wording('v1', daisy)],
   ])('says where a standby is missing for %j', (change, message) => {
     const goal = { ...drainAmber, ...change } as MoveGoal;
-    expect(planMoves(makeFleet(two, { cedar: {} }), goal).blocked).toEqual([
+    expect(planMoves(makeFleet(two, { cedar: {} }), goal, {}).blocked).toEqual([
       {
         validator: 'v1',
         node: amber,
@@ -166,7 +166,7 @@ describe('a drain', () => {
 
   test('lists the validators in order, whatever the order of the fleet', () => {
     const fleet = ['v2', 'v3', 'v1'].map((id) => makeSubject(id, two));
-    expect(planMoves(fleet, drainAmber).moves.map(({ validator }) => validator)).toEqual([
+    expect(planMoves(fleet, drainAmber, {}).moves.map(({ validator }) => validator)).toEqual([
       'v1',
       'v2',
       'v3',
