@@ -3,10 +3,11 @@ import type { RedfishPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
+import { MemoryTable } from '../../test/support/memory-table.ts';
 import { Bmc, chassisPath, uuid } from '../../test/support/power/bmc.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
 import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
-import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
+import { PowerSightings } from '../aws/stores/power-sightings.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
 
@@ -34,12 +35,12 @@ const clock: Clock = {
   timeout: () => new AbortController().signal,
 };
 const never = new AbortController().signal;
-let sightings = new FakePowerOnLog();
+let sightings = new PowerSightings(new MemoryTable().connect());
 const unknownState = (reason: string) => ({ kind: 'unknown', reason });
 const unusable = (how: string) => ({ works: false, code: 'PowerUnusable', how });
 
 beforeEach(async () => {
-  sightings = new FakePowerOnLog();
+  sightings = new PowerSightings(new MemoryTable().connect());
   [nowMs, slept, secret, loopback, onSleep] = [0, [], {}, true, () => undefined];
   bmc = new Bmc();
   await bmc.start();
@@ -248,7 +249,9 @@ describe('a fence', () => {
     expect(
       (await pass(client(), powerRequest(), makeReport({ node: cedar, floor: 2 }))).outcome,
     ).toBe('proof');
-    sightings.broken = true;
+    sightings = new PowerSightings(
+      new MemoryTable().connect(() => Promise.reject(new Error('no answer'))),
+    );
     expect((await pass(client())).outcome).toBe('none');
   });
   test('orders of other failovers in between do not evict this one', async () => {

@@ -2,10 +2,11 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
+import { MemoryTable } from '../../test/support/memory-table.ts';
 import { signWebhook } from '../alerts/webhook.ts';
 import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../../test/support/power/power-hook.ts';
-import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
+import { PowerSightings } from '../aws/stores/power-sightings.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
 
 /**
@@ -25,12 +26,12 @@ const clock: Clock = {
   timeout: () => new AbortController().signal,
 };
 const never = new AbortController().signal;
-let sightings = new FakePowerOnLog();
+let sightings = new PowerSightings(new MemoryTable().connect());
 const unknownState = (reason: string) => ({ kind: 'unknown', reason });
 const unsigned = 'its response is not signed with the secret';
 
 beforeEach(async () => {
-  sightings = new FakePowerOnLog();
+  sightings = new PowerSightings(new MemoryTable().connect());
   [nowMs, count, secrets, broken] = [0, 0, [secretOne], undefined];
   hook = new PowerHook();
   await hook.start();

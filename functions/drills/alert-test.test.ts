@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { alex } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
@@ -26,7 +27,12 @@ describe('the schedule', () => {
   test('sends a test whose code appears only in the message', async () => {
     const [world, sent] = [new FakeWorld(), [] as Notice[]];
     const acknowledged = { code: 'ffffffff', atMs: 1, by: alex };
-    world.alertTest = { code: 'ffffffff', sentAtMs: 0, by: alex, acknowledged };
+    world.table.put(itemKeys.alertTest(), {
+      code: 'ffffffff',
+      sentAtMs: 0,
+      by: alex,
+      acknowledged,
+    });
     expect(await start(world, sent)).toEqual({
       sentence: 'Sent the alert test 0000000000000001; it waits for baton alert-test --ack CODE.',
     });
@@ -39,7 +45,7 @@ describe('the schedule', () => {
         test: '0000000000000001',
       },
     ]);
-    expect(world.alertTest).toEqual({
+    expect(await world.stores.alertTests.read()).toEqual({
       id: '0000000000000001',
       code: '00000002',
       sentAtMs: 1_700_000_000_000,

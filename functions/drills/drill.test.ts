@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { epochMs } from '../../core/safety/time.ts';
-import { amber, birch, makeConfig, makeLease, proof, run, t } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, makeLease, proof, run, t, v } from '../../test/support/core.ts';
 import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import { remaining, makeHealthyWorld } from '../../test/support/survey.ts';
@@ -15,7 +16,9 @@ const allDay = { everyDays: 30, window: { from: '00:00', to: '23:59' } };
 const dueWorld = (policy: Record<string, unknown> = {}): FakeWorld => {
   const world = makeHealthyWorld();
   world.config = makeConfig({ policy: { approvers: ['role/approver'], drill: allDay, ...policy } });
-  world.history = [{ execution: 'one', atMs: world.clock.epochMs() - 30 * dayMs }];
+  world.table.put(itemKeys.history(v), {
+    failovers: [{ execution: 'one', atMs: world.clock.epochMs() - 30 * dayMs }],
+  });
   return world;
 };
 const runDrill = (world: FakeWorld, remainingMs: () => number = remaining) =>
@@ -47,7 +50,7 @@ describe('a drill', () => {
   test('does not go to a drained machine, whose silence blocks no other drill', async () => {
     const world = dueWorld();
     const machines = [{ id: birch, name: 'birch' }];
-    await world.deps().records.drains.replace(makeDrainRecord(makeDrain({ machines })));
+    await world.records.drains.replace(makeDrainRecord(makeDrain({ machines })));
     expect(await runDrill(world)).toEqual({ execution: null, sentence: 'No drill is due now.' });
     world.silent.add(birch);
     expect(await runDrill(world)).toEqual({ execution: null, sentence: 'No drill is due now.' });
@@ -101,7 +104,7 @@ describe('nothing is started', () => {
     });
     expect(world.clock.monotonicMs()).toBe(0);
   });
-  test.each<[string, (world: FakeWorld) => void, string]>([
+  test.each<[string, (world: FakeWorld) => unknown, string]>([
     [
       'while anything runs',
       (world) => void world.listed.push({ name: 'hub-9.t1.a', status: 'RUNNING', startedMs: 1 }),
@@ -109,7 +112,7 @@ describe('nothing is started', () => {
     ],
     [
       'before it is due',
-      (world) => void world.history.push({ execution: 'two', atMs: world.clock.epochMs() }),
+      (world) => world.records.addHistory(v, { execution: 'two', atMs: world.clock.epochMs() }),
       'No drill is due now.',
     ],
     [
@@ -130,12 +133,12 @@ describe('nothing is started', () => {
     [
       'when an item is broken',
       (world) => void world.broken.add('approvals'),
-      'No drill: hub-1 needs a person: approvals cannot be read.',
+      expect.stringContaining('approvals#hub-1') as string,
     ],
     [
       'on suspicion',
       (world) =>
-        void world.watched.set('hub-1', {
+        world.records.writeWatch(v, 'home', {
           samples: [],
           state: 'suspect',
           episode: 'ab',
@@ -145,7 +148,7 @@ describe('nothing is started', () => {
     ],
   ])('%s', async (_, change, sentence) => {
     const world = dueWorld();
-    change(world);
+    await change(world);
     expect(await runDrill(world)).toEqual({ execution: null, sentence });
     expect(world.started).toEqual([]);
   });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { amber, birch, makeConfig, makeLease, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { makeInspectOutput } from '../../test/support/power/remote-power.ts';
@@ -11,8 +12,11 @@ const createWorld = (): FakeWorld => {
   world.lease = makeLease();
   return world;
 };
-const codes = (world: FakeWorld): string[] =>
-  (world.fences.record?.results ?? []).map(({ node, kind, code }) => `${node} ${kind} ${code}`);
+const readRecord = (world: FakeWorld) => world.stores.fenceTests.read(v);
+const codes = async (world: FakeWorld): Promise<string[]> =>
+  ((await readRecord(world))?.results ?? []).map(
+    ({ node, kind, code }) => `${node} ${kind} ${code}`,
+  );
 
 describe('fence-test', () => {
   test('tests every fence of every node, stops nothing, and records the results', async () => {
@@ -22,13 +26,13 @@ describe('fence-test', () => {
       failed: 0,
       sentence: 'Tested the fences of 1 validator: 4 of 4 work.',
     });
-    expect(codes(world)).toEqual([
+    expect(await codes(world)).toEqual([
       `${amber} stopped works`,
       `${amber} powered-off works`,
       `${birch} stopped works`,
       `${birch} powered-off works`,
     ]);
-    expect(world.fences.record).toMatchObject({ validator: v, by: 'the schedule' });
+    expect(await readRecord(world)).toMatchObject({ validator: v, by: 'the schedule' });
     expect([world.powerOffs, world.sent, world.lease]).toEqual([0, [], makeLease()]);
     expect(world.fences.sent.map((item) => item.split('/')[0])).toEqual([amber, birch]);
     expect(new Set(world.fences.sent).size).toBe(2);
@@ -38,13 +42,13 @@ describe('fence-test', () => {
     world.lease = undefined;
     world.fences.powerTest = { works: false, code: 'PowerNotAllowed', how: 'So.' };
     const deps = world.deps();
-    deps.records.readFleet = async () => [];
-    deps.records.readConfig = async () => undefined;
+    world.setFleet([]);
+    world.table.delete(itemKeys.config(v));
     await deps.records.monitored.write(world.config, { over: null, atMs: 0 });
     await deps.records.monitored.addToList([v]);
     const result = await world.clock.run(fenceTest({}, deps, never, () => 500_000));
     expect(result).toMatchObject({ validators: 1, failed: 2 });
-    expect(codes(world)).toContain(`${amber} stopped works`);
+    expect(await codes(world)).toContain(`${amber} stopped works`);
     expect([world.powerOffs, world.sent, world.lease]).toEqual([0, [], undefined]);
   });
   test.each([
@@ -82,7 +86,7 @@ describe('fence-test', () => {
     const world = createWorld();
     world.down.add('ssm');
     expect((await call(world)).failed).toBe(2);
-    expect(codes(world)).toEqual([
+    expect(await codes(world)).toEqual([
       `${amber} stopped CommandNotRun`,
       `${amber} powered-off works`,
       `${birch} stopped CommandNotRun`,
@@ -99,18 +103,18 @@ describe('fence-test', () => {
       };
     });
     await call(world);
-    expect(codes(world)[1]).toBe(`${amber} powered-off PowerUnreachable`);
+    expect((await codes(world))[1]).toBe(`${amber} powered-off PowerUnreachable`);
   });
   test('testing one node keeps the results of the others', async () => {
     const world = createWorld();
     await call(world);
-    const before = world.fences.record?.results;
+    const before = (await readRecord(world))?.results;
     world.fences.powerTest = { works: false, code: 'PowerUnreachable', how: 'No.' };
     expect(await call(world, { validator: v, node: 'birch', by: 'robin' })).toMatchObject({
       failed: 1,
     });
-    expect(world.fences.record?.results.slice(0, 2)).toEqual(before?.slice(0, 2));
-    expect(world.fences.record?.by).toBe('robin');
+    expect((await readRecord(world))?.results.slice(0, 2)).toEqual(before?.slice(0, 2));
+    expect((await readRecord(world))?.by).toBe('robin');
   });
   test.each([
     [
@@ -127,12 +131,12 @@ describe('fence-test', () => {
     const world = createWorld();
     if (!('node' in input)) world.lease = undefined;
     await expect(call(world, input)).rejects.toThrow(message);
-    expect(world.fences.record).toBeUndefined();
+    expect(await readRecord(world)).toBeUndefined();
   });
   test('a record that cannot be read is not overwritten', async () => {
     const world = createWorld();
     world.down.add('fence-tests');
     await expect(call(world)).rejects.toThrow('no fence could be tried');
-    expect(world.fences.record).toBeUndefined();
+    expect(await readRecord(world)).toBeUndefined();
   });
 });

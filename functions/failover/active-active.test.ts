@@ -25,9 +25,7 @@ const activeActive = (): FakeWorld => {
   });
   world.lease = undefined;
   world.silent = new Set();
-  world.reports = new Map(
-    [amber, birch, cedar].map((node) => [node, makeReport({ node, signing: true })]),
-  );
+  for (const node of [amber, birch, cedar]) world.reports.set(node, makeReport({ node }));
   return world;
 };
 

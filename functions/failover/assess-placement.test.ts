@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { itemKeys, putItem } from '../../adapters/aws/stores/items.ts';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { BatchId, NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -24,7 +24,7 @@ const reportLate = (world: FakeWorld): void => {
 };
 
 const drain = (world: FakeWorld, node: NodeId): Promise<boolean> =>
-  world.deps().records.drains.update((record) => ({
+  world.records.drains.update((record) => ({
     ...record,
     exclusions: [{ node, drain: '1a2b3c4d5e6f' as BatchId, strictSinceMs: 1 }],
   }));
@@ -57,7 +57,7 @@ test('a malformed record of drains stops a switchover, and no failover', async (
   const world = failingWorld();
   world.config = makeConfig({ policy: { mode: 'auto' } });
   world.settings = { dryRun: false, approvalRequired: false };
-  await putItem(world.healthTable, itemKeys.drains(), { version: 'one' }, null);
+  world.table.put(itemKeys.drains(), { version: 'one' });
   await expect(
     call(world, assess, { ...verdictRequest, kind: 'switchover' }),
   ).rejects.toMatchObject({

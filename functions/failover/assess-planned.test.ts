@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { PlannedMove } from '../../core/failover/requests/planned-move.ts';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import {
   amber,
   birch,
@@ -13,10 +13,10 @@ import {
   t,
   withCedar,
   withOneNode,
+  v,
 } from '../../test/support/core.ts';
-import { FakeWorld as Plain } from '../../test/support/deps.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
 import { assess as contract, executionInput } from '../contract.ts';
-import type { Deps } from '../middleware/deps.ts';
 import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 
@@ -24,17 +24,6 @@ import { assess } from './assess.ts';
  * A planned move is assessed against the state at the time its window opens, whatever happened
  * since it was planned.
  */
-
-class World extends Plain {
-  planned: PlannedMove | undefined;
-  override deps(): Deps {
-    const deps = super.deps();
-    return {
-      ...deps,
-      records: Object.assign(deps.records, { readPlanned: async () => this.planned }),
-    };
-  }
-}
 
 const openMs = 1_700_000_000_000;
 const iso = (ms: number): string => `${new Date(openMs + ms).toISOString().slice(0, 19)}Z`;
@@ -56,14 +45,14 @@ const move = {
   reason: 'Upgrade.',
 };
 const three = makeConfig(withCedar);
-const world = (change: (world: World) => void = () => undefined): World => {
-  const world = new World();
-  world.planned = move;
+const world = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
+  const world = new FakeWorld();
+  void world.records.writePlanned(v, move, undefined);
   world.config = three;
   change(world);
   return world;
 };
-const runAssess = async (world: World, input = request) =>
+const runAssess = async (world: FakeWorld, input = request) =>
   contract.output.parse(await call(world, assess, input));
 
 describe('a planned move whose window has opened', () => {
@@ -86,14 +75,16 @@ describe('a planned move whose window has opened', () => {
     const moved = world((world) => {
       world.lease = makeLease({ term: t(4), holder: cedar, releasedTerm: t(4) });
       world.reports.set(cedar, makeReport({ node: cedar }));
-      world.history = [{ execution: 'watch', atMs: openMs - 1_000 }];
+      world.table.put(itemKeys.history(v), {
+        failovers: [{ execution: 'watch', atMs: openMs - 1_000 }],
+      });
     });
     expect(await runAssess(moved)).toMatchObject({
       decision: 'proceed',
       plan: { term: 4, holder: cedar, candidate: birch },
     });
   });
-  test.each<[string, (world: World) => void, string]>([
+  test.each<[string, (world: FakeWorld) => void, string]>([
     [
       'after a failover to the very node that it was to',
       (world) => (world.lease = makeLease({ term: t(2), holder: birch })),
@@ -120,15 +111,19 @@ describe('a planned move whose window has opened', () => {
     ],
     [
       'that was cancelled',
-      (world) => (world.planned = { ...move, cancelledBy: robin }),
+      (world) => world.table.put(itemKeys.planned(v), { ...move, cancelledBy: robin }),
       'Cancelled',
     ],
     [
       'that another one replaced',
-      (world) => (world.planned = { ...move, execution: run('planned-two') }),
+      (world) => world.table.put(itemKeys.planned(v), { ...move, execution: run('planned-two') }),
       'Cancelled',
     ],
-    ['of which there is no record', (world) => (world.planned = undefined), 'Cancelled'],
+    [
+      'of which there is no record',
+      (world) => world.table.delete(itemKeys.planned(v)),
+      'Cancelled',
+    ],
     [
       'in a stack that moves nothing',
       (world) => (world.settings = { dryRun: true, approvalRequired: true }),
@@ -157,7 +152,7 @@ test('a move that starts immediately needs no record', async () => {
   const { notBefore: _, notAfter: __, ...now } = request;
   expect(
     await runAssess(
-      world((world) => (world.planned = undefined)),
+      world((world) => world.table.delete(itemKeys.planned(v))),
       now,
     ),
   ).toMatchObject({ decision: 'proceed' });

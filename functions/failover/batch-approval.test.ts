@@ -42,7 +42,7 @@ const setUp = async (role: 'lead' | 'follower') => {
   const other = proposeMove(makeConfig({ id: 'hub-2' }));
   const moves = role === 'lead' ? [own, other] : [other, own];
   const batch = makeBatch({ moves, nowMs: world.clock.epochMs() });
-  const { batches } = world.deps().records;
+  const { batches } = world.records;
   await batches.store(batch);
   const storeRecord = async (options: Partial<ApprovalRecord> = {}): Promise<void> => {
     const approved = { state: 'approved' as const, decisions: approvalsBy(alex), ...options };
@@ -101,7 +101,7 @@ describe('the lead', () => {
         'Moves: From amber to birch: hub-1, hub-2. What happened: robin requested a drain of amber: Kernel update.',
       ) as string,
     });
-    expect(await world.deps().records.batches.readApprovalId(batch.id)).toBe(approvalId);
+    expect(await world.records.batches.readApprovalId(batch.id)).toBe(approvalId);
     await expect(approve(robinAsApprover)).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
     await expect(take({}, approvalId)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
     expect(await approve(alex)).toMatchObject({ state: 'approved' });

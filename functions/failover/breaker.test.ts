@@ -23,21 +23,22 @@ import { takeTerm } from './take-term.ts';
 /** Checks the fleet's breaker at every point that could let a node sign. */
 
 const day = 86_400_000;
-const suspect = (
+const suspect = async (
   world: FakeWorld,
   options: { kind?: 'two-signers' | 'slashed'; validator?: string } = {},
-): void => {
+): Promise<void> => {
   const { kind = 'slashed', validator = 'hub-9' } = options;
-  const found = [
-    { number: 1, kind, validator: validator as ValidatorId, what: 'Seen.', by: 'survey', atMs: 0 },
-  ];
-  world.breaker = { suspicions: { last: 1, found }, clearance: undefined };
+  await world.records.suspect({
+    kind,
+    validator: validator as ValidatorId,
+    what: 'Seen.',
+    by: 'survey',
+    atMs: 0,
+  });
 };
-const clear = (world: FakeWorld): void => {
-  world.breaker = {
-    ...world.breaker,
-    clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] },
-  };
+const clear = async ({ records }: FakeWorld): Promise<void> => {
+  const entry = { through: 1, by: robin, reason: 'Looked.', atMs: 1 };
+  await records.clearBreaker(await records.readBreaker(), entry);
 };
 const manualTrip = {
   ...verdictRequest,
@@ -49,7 +50,7 @@ describe('a frozen fleet: no failover starts', () => {
   test('for any validator or requester', async () => {
     for (const request of [verdictRequest, manualTrip]) {
       const world = failingWorld();
-      suspect(world);
+      await suspect(world);
       expect(await call(world, assess, request)).toMatchObject({
         decision: 'refused',
         code: 'FleetFrozen',
@@ -73,16 +74,16 @@ describe('a frozen fleet: no failover starts', () => {
   });
   test('until an operator clears it, however much time passes', async () => {
     const world = failingWorld();
-    suspect(world);
+    await suspect(world);
     // The suspicion was recorded at the start of the epoch.
     expect(world.clock.epochMs()).toBeGreaterThan(365 * day);
     expect(await call(world, assess, verdictRequest)).toMatchObject({ code: 'FleetFrozen' });
-    clear(world);
+    await clear(world);
     expect(await call(world, assess, verdictRequest)).toMatchObject({ decision: 'proceed' });
   });
   test('except that an operator may fence a validator with two signers', async () => {
     const world = failingWorld();
-    suspect(world, { kind: 'two-signers', validator: v });
+    await suspect(world, { kind: 'two-signers', validator: v });
     expect(await call(world, assess, verdictRequest)).toMatchObject({ code: 'FleetFrozen' });
     expect(await call(world, assess, manualTrip)).toMatchObject({ decision: 'proceed' });
   });
@@ -98,13 +99,13 @@ describe('a frozen fleet: no term is taken', () => {
   test.each(['operator', 'verdict'])('for a plan made before the freeze: %s', async (who) => {
     const world = failingWorld();
     const input = await planned(world, who === 'operator' ? manualTrip : verdictRequest);
-    suspect(world);
+    await suspect(world);
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({
       code: 'FleetFrozen',
       fix: 'baton breaker',
     });
     expect(world.lease).toEqual(makeLease());
-    clear(world);
+    await clear(world);
     await call(world, takeTerm, input);
     expect(world.lease?.phase).toBe('FENCING');
   });
@@ -120,12 +121,12 @@ describe('a frozen fleet: no term is taken', () => {
   });
   test('except to fence one of two signers, and the release still waits', async () => {
     const world = failingWorld();
-    suspect(world, { kind: 'two-signers', validator: v });
+    await suspect(world, { kind: 'two-signers', validator: v });
     const input = await planned(world, manualTrip);
     expect(hashJson(input.plan)).toBe(input.planHash);
     expect(await call(world, takeTerm, input)).toMatchObject({ term: 2, holder: amber });
     const after = fencedWorld();
-    suspect(after, { kind: 'two-signers', validator: v });
+    await suspect(after, { kind: 'two-signers', validator: v });
     await expect(release(after)).rejects.toMatchObject({ code: 'FleetFrozen' });
   });
 });
@@ -138,12 +139,12 @@ describe('a frozen fleet: no key is released', () => {
   ])('when it is %s', async (_, make, code) => {
     const world = fencedWorld();
     const before = world.lease;
-    make(world);
+    await make(world);
     await expect(release(world)).rejects.toMatchObject({ code });
-    expect(world.lease).toBe(before);
+    expect(world.lease).toEqual(before);
     const alive = new FakeWorld();
     alive.lease = fencing();
-    make(alive);
+    await make(alive);
     await expect(call(alive, reinstate, { ...driven, holder: amber })).rejects.toMatchObject({
       code,
     });
@@ -154,7 +155,7 @@ describe('a frozen fleet: no key is released', () => {
     const deps = world.deps();
     const releaseTo = deps.keys.releaseTo.bind(deps.keys);
     deps.keys.releaseTo = async (options, signal) => {
-      suspect(world);
+      await suspect(world);
       return releaseTo(options, signal);
     };
     await expect(
@@ -164,9 +165,9 @@ describe('a frozen fleet: no key is released', () => {
   });
   test('after the breaker is cleared, the same execution releases the key', async () => {
     const world = fencedWorld();
-    suspect(world);
+    await suspect(world);
     await expect(release(world)).rejects.toMatchObject({ code: 'FleetFrozen' });
-    clear(world);
+    await clear(world);
     expect(await release(world)).toMatchObject({ holder: birch });
   });
 });
@@ -176,7 +177,7 @@ describe('what freezes the fleet', () => {
     const world = makeHealthyWorld();
     world.reports.set(birch, makeReport({ node: birch }));
     await runSurvey(world);
-    expect(world.breaker.suspicions).toMatchObject({
+    expect((await world.records.readBreaker()).suspicions).toMatchObject({
       last: 1,
       found: [
         {
@@ -188,7 +189,7 @@ describe('what freezes the fleet', () => {
       ],
     });
     expect((await runSurvey(world)).sentence).toContain('The fleet is frozen: 1. hub-1');
-    expect(world.breaker.suspicions?.last).toBe(1);
+    expect((await world.records.readBreaker()).suspicions?.last).toBe(1);
     expect(world.measured.figures).toContain('NeedsPerson 1');
   });
   test('Survey fails if it cannot write the freeze, so that its alarm fires', async () => {
@@ -207,7 +208,7 @@ describe('what freezes the fleet', () => {
       world.observe = () => observed;
       world.slashed = 'Block 9 holds evidence.';
       await watchUntil(world, 30_000);
-      expect(world.breaker.suspicions?.found).toMatchObject([
+      expect((await world.records.readBreaker()).suspicions?.found).toMatchObject([
         { kind: 'slashed', validator: v, by: 'watch home', what: 'east: Block 9 holds evidence.' },
       ]);
       expect(world.notices.filter((notice) => notice.includes('frozen'))).toEqual([

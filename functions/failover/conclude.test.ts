@@ -74,11 +74,11 @@ test('names no signer if the lease cannot be read', async () => {
 
 test('records the attempt once, and resolves the page of its open approval request', async () => {
   const world = new FakeWorld();
-  world.approvals.set('a', makeApproval());
+  world.approvals.set('a'.repeat(32), makeApproval());
   await end(world, 'Expired');
   expect(world.notices).toEqual(['Baton: approval of hub-1 is closed']);
   await end(world, 'Expired');
-  expect(world.journal.attempts).toMatchObject([
+  expect(await world.records.journal.readAttempts(v)).toMatchObject([
     { askedBy: robin, end: { name: 'Expired', answeredBy: ['alex'], downMs: null } },
   ]);
 });
@@ -95,14 +95,14 @@ test.each([
 ])('stores the code of the ending: %s', async (_, input, code) => {
   const world = new FakeWorld();
   await end(world, 'Refused', input);
-  const [attempt] = await world.deps().records.journal.readAttempts(v);
+  const [attempt] = await world.records.journal.readAttempts(v);
   expect(attempt?.end).toMatchObject({ name: 'Refused' });
   expect(attempt?.end?.code).toBe(code);
 });
 
 test('says when Baton tries again, and marks a retry that ends like the try before it', async () => {
   const world = Object.assign(new FakeWorld(), { lease: fencing() });
-  world.others = { owner: 'w', generation: 1, round: 1, atMs: world.clock.epochMs() };
+  await world.recordRound();
   const cause = { kind: 'verdict', by: 'watch', reason: 'Failing.' } as const;
   const first = await end(world, 'Unfenceable', { cause, next: 'baton failover hub-1' });
   expect(first).toEqual({

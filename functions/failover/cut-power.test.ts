@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { encodeTakeoverWait } from '../../core/guard/takeover-wait.ts';
 import { emptyHealthRecord } from '../../core/health/record.ts';
 import { hashChain, maxHealthAgeMs } from '../../core/health/stored.ts';
@@ -10,8 +11,8 @@ import {
   fencing,
   makeApproval,
   makeConfig,
-  makeLease,
   makeReport,
+  v,
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call, fenceInput } from '../../test/support/failover.ts';
@@ -33,7 +34,7 @@ const getCutMs = async ({ ping, pingAgeMs = 3_000, command, waits }: Machine): P
   world.config = makeConfig({ policy: { approvers: ['role/approver'] } });
   world.lease = fencing();
   const sent = ping && { commandId: 'ping', atMs: clock.epochMs() - pingAgeMs };
-  world.journal.silence = { ...makeReport(), ping: sent };
+  await world.records.journal.recordSilence({ ...makeReport(), ping: sent }, 'home');
   const deps = world.deps();
   deps.fenceCommand.result = async ({ commandId }) =>
     (commandId === 'ping' ? ping : command) ?? { outcome: 'pending' };
@@ -94,32 +95,31 @@ test.each<[string, Machine, number]>([
 test('the power stays on while it is unknown who shares the machine', async () => {
   const world = new FakeWorld();
   world.lease = fencing();
-  world.machines.readNeighbours = () => Promise.reject(new Error('no answer'));
+  world.down.add(itemKeys.neighbours(v));
   await call(world, fence, { ...fenceInput, waitedMs: 60_000 });
   expect(world.powerOffs).toBe(0);
 });
 
+const neighbour = validatorId.parse('hub-2');
+
 /** Another validator holds its term on amber, and its guard is silent. */
-const createSharedWorld = (approvers = ['role/approver']) => {
+const createSharedWorld = async (approvers = ['role/approver']) => {
   const world = new FakeWorld();
   world.config = makeConfig({ policy: { mode: 'auto', approvers } });
   world.lease = fencing();
   world.reports.set(amber, makeReport({ armed: false }));
-  const other = validatorId.parse('hub-2');
-  world.machines.readNeighbours = async () => [other];
+  const other = { ...world.config, id: neighbour };
+  world.enrol(other);
+  await world.records.writeReport(makeReport({ validator: neighbour, armed: false }));
+  await world.records.machines.addNeighbours([world.config, other]);
   const deps = world.deps();
-  deps.records.readConfig = async (id) => ({ config: { ...world.config, id }, hash: '' });
-  const lease = {
-    ...deps.lease,
-    read: async (id: string) => (id === other ? makeLease() : world.lease),
-  };
   const runPass = (waitedMs: number, pass = 1) =>
-    call(world, fence, { ...fenceInput, waitedMs, pass }, { ...deps, lease });
+    call(world, fence, { ...fenceInput, waitedMs, pass }, deps);
   return { world, deps, runPass };
 };
 
 test('approval is requested once an unknown neighbour has had time to turn out stopped', async () => {
-  const { world, runPass } = createSharedWorld();
+  const { world, runPass } = await createSharedWorld();
   expect(await runPass(10_000)).not.toHaveProperty('neighbours');
   expect(await runPass(45_000)).toMatchObject({ state: 'pending', neighbours: ['hub-2'] });
   expect(world.powerOffs).toBe(0);
@@ -132,20 +132,20 @@ test.each([
 ] as const)(
   'past the deadline, a request that is %s leaves the fence %s',
   async (state, result, offs) => {
-    const { world, runPass } = createSharedWorld();
+    const { world, runPass } = await createSharedWorld();
     await runPass(10_000);
     const { claim: execution, term } = fencing();
-    const neighbours = [validatorId.parse('hub-2')];
-    const fields = { execution, term, node: amber, neighbours, state, expiresAtMs: Infinity };
-    world.approvals.set('cut', makeApproval(fields));
+    const neighbours = [neighbour];
+    const fields = { execution, term, node: amber, neighbours, state, expiresAtMs: 2e12 };
+    world.approvals.set('a'.repeat(32), makeApproval(fields));
     expect(await runPass(600_000)).toMatchObject({ state: result });
     expect(world.powerOffs).toBe(offs);
   },
 );
 
 test('a cut that is approved past the deadline outlasts the wait for its turn', async () => {
-  const { world, deps, runPass } = createSharedWorld();
-  deps.records.readWatch = async () => ({
+  const { world, runPass } = await createSharedWorld();
+  await world.records.writeWatch(neighbour, 'home', {
     samples: [],
     state: 'suspect',
     episode: 'e',
@@ -153,9 +153,9 @@ test('a cut that is approved past the deadline outlasts the wait for its turn', 
   });
   await runPass(10_000);
   const { claim: execution, term } = fencing();
-  const neighbours = [validatorId.parse('hub-2')];
+  const neighbours = [neighbour];
   world.approvals.set(
-    'cut',
+    'a'.repeat(32),
     makeApproval({ execution, term, node: amber, neighbours, state: 'approved' }),
   );
   const waiting = await runPass(600_000);
@@ -164,14 +164,14 @@ test('a cut that is approved past the deadline outlasts the wait for its turn', 
 });
 
 test('the wait for a failing neighbour ends even if no progress can be stored', async () => {
-  const { world, deps, runPass } = createSharedWorld();
-  deps.records.readWatch = async () => ({
+  const { world, deps, runPass } = await createSharedWorld();
+  await world.records.writeWatch(neighbour, 'home', {
     samples: [],
     state: 'failing',
     episode: 'e',
     paged: false,
   });
-  world.machines.writeProgress = () => Promise.reject(new Error('no answer'));
+  vi.spyOn(deps.records.machines, 'writeProgress').mockRejectedValue(new Error('no answer'));
   const first = await runPass(10_000);
   expect(world.powerOffs).toBe(0);
   await runPass(first.waitedMs, first.pass);
@@ -188,11 +188,9 @@ test.each([
   world.config = makeConfig({ policy: { mode: 'auto', approvers: ['role/approver'] } });
   world.lease = fencing();
   const other = makeConfig({ id: 'hub-2', holder });
-  world.machines.readNeighbours = async () => [other.id];
+  await world.records.machines.addNeighbours([world.config, other]);
   const deps = world.deps();
   const { records } = deps;
-  records.readConfig = async (id) =>
-    id === other.id ? undefined : { config: world.config, hash: '' };
   await records.monitored.write(other, { over: null, atMs: 0 });
   const atMs = world.clock.epochMs() - ageMs;
   const history = { samples: [], uncounted: [], vantages: {}, memories: {} };
@@ -204,14 +202,14 @@ test.each([
 });
 
 test('without approvers, the fence ends and names the neighbour', async () => {
-  expect(await createSharedWorld([]).runPass(120_000)).toMatchObject({
+  expect(await (await createSharedWorld([])).runPass(120_000)).toMatchObject({
     state: 'exhausted',
     sentence: expect.stringMatching(/also stop hub-2.*policy\.approvers is empty/) as string,
   });
 });
 
 test('a terminated instance needs no approval', async () => {
-  const { world, runPass } = createSharedWorld();
+  const { world, runPass } = await createSharedWorld();
   world.powerState = 'terminated';
   expect(await runPass(10_000)).toMatchObject({ state: 'fenced', kind: 'powered-off' });
 });
@@ -227,7 +225,9 @@ test.each([
     world.lease = fencing();
     world.powerState = state;
     await call(world, fence, { ...fenceInput, waitedMs: 60_000 });
-    expect((await world.machines.readCut(world.config.id, amber)) !== undefined).toBe(isRecorded);
+    expect((await world.records.machines.readCut(world.config.id, amber)) !== undefined).toBe(
+      isRecorded,
+    );
   },
 );
 
@@ -237,5 +237,7 @@ test('a machine on which the fence command failed is not powered on again', asyn
   world.lease = fencing();
   world.commandResult = failed;
   await call(world, fence, { ...fenceInput, waitedMs: 9_000 });
-  expect(await world.machines.readCut(world.config.id, amber)).toMatchObject({ isClosed: true });
+  expect(await world.records.machines.readCut(world.config.id, amber)).toMatchObject({
+    isClosed: true,
+  });
 });

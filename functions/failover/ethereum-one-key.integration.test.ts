@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findFreeze, addClearance } from '../../core/failover/limits/breaker.ts';
+import { findFreeze } from '../../core/failover/limits/breaker.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { estimateWatermark } from '../../core/safety/watermark.ts';
 import { amber, birch, makeLease, makeReport, robin, run, t, v } from '../../test/support/core.ts';
@@ -52,7 +52,7 @@ test('two start a failover, and Assess confirms them in any later slot', async (
   const cause = { kind: 'verdict', by: 'watch', reason: 'It is dead.' } as const;
   const input = { validator: v, execution: run('one'), kind: 'failover', cause } as const;
   while (getNowSlot() < epochSlot(3)) {
-    for (const [node, report] of world.reports) {
+    for (const [node, report] of world.reports.entries()) {
       world.reports.set(node, { ...report, height: getNowSlot() });
     }
     expect(await call(world, assess, input, createDeps())).toMatchObject({ decision: 'proceed' });
@@ -86,7 +86,7 @@ describe('after two misses', () => {
       }
     };
     const assessNow = (): Promise<unknown> => {
-      for (const [node, report] of world.reports) {
+      for (const [node, report] of world.reports.entries()) {
         world.reports.set(node, { ...report, height: getNowSlot() });
       }
       return call(world, assess, input, createDeps());
@@ -161,11 +161,15 @@ test('a slashing freezes the fleet once, and that of another key again', async (
   ]);
   const { world, watch } = setUp({ watched: [10, 11, 12], lives });
   await watch(1);
-  expect(findFreeze(world.breaker)?.sentence).toContain('Key 10 (0xa000000a…) is slashed.');
+  expect(findFreeze(await world.records.readBreaker())?.sentence).toContain(
+    'Key 10 (0xa000000a…) is slashed.',
+  );
   const entry = { through: 1, by: robin, reason: 'That was last week.', atMs: 0 };
-  world.breaker = { ...world.breaker, clearance: addClearance(world.breaker, entry) };
+  await world.records.clearBreaker(await world.records.readBreaker(), entry);
   await watch(3);
-  expect(findFreeze(world.breaker)).toBe(null);
+  expect(findFreeze(await world.records.readBreaker())).toBe(null);
   await watch(4);
-  expect(findFreeze(world.breaker)?.sentence).toContain('2 of 3 keys, 11 (0xa000000b…), 10');
+  expect(findFreeze(await world.records.readBreaker())?.sentence).toContain(
+    '2 of 3 keys, 11 (0xa000000b…), 10',
+  );
 });

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
 import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
-import { amber, makeFenceOutput, fencing, run } from '../../test/support/core.ts';
+import { amber, makeFenceOutput, fencing, run, v, t } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import {
   maxFenceCommands,
@@ -97,7 +97,10 @@ describe('a command that gave no proof', () => {
   });
   test('is queried once per invocation', async () => {
     await poll(2_000);
-    const commands = { sent: [...world.intents], ends: new Map<number, string>() };
+    const commands = {
+      sent: [(await world.records.readFenceIntent(v, t(2)))!],
+      ends: new Map<number, string>(),
+    };
     results['c-1'] = timedOut;
     await poll(3_000, commands);
     results['c-1'] = done(0);
@@ -117,7 +120,9 @@ describe('rate limits', () => {
   test('after a crash between the intent and the command, the same command is sent', async () => {
     world.down.add('ssm');
     await expect(poll(2_000)).rejects.toThrow('ssm');
-    expect(world.intents).toEqual([{ nonce: deriveFenceNonce(fencing()) }]);
+    expect(await world.records.readFenceIntent(v, t(2))).toEqual({
+      nonce: deriveFenceNonce(fencing()),
+    });
     world.down.delete('ssm');
     await poll(60_000);
     await poll(61_000);
@@ -143,7 +148,10 @@ describe('rate limits', () => {
     expect((await poll(13_000)).outcome).toBe('proof');
   });
   test('nothing is sent in a term that another execution is fencing', async () => {
-    world.intents = [{ nonce: deriveFenceNonce(fencing({ claim: run('two') })), commandId: 'c-9' }];
+    await world.records.writeFenceIntent(v, t(2), {
+      nonce: deriveFenceNonce(fencing({ claim: run('two') })),
+      commandId: 'c-9',
+    });
     results['c-9'] = timedOut;
     expect(await poll(500_000)).toEqual({
       outcome: 'none',
@@ -154,7 +162,10 @@ describe('rate limits', () => {
 });
 
 test('a command stored and sent by an earlier release is picked up', async () => {
-  world.intents = [{ nonce: deriveFenceNonce(fencing()), commandId: 'old' }];
+  await world.records.writeFenceIntent(v, t(2), {
+    nonce: deriveFenceNonce(fencing()),
+    commandId: 'old',
+  });
   results['old'] = timedOut;
   expect((await poll(5_000)).outcome).toBe('none');
   expect(world.sent).toEqual([]);

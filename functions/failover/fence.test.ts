@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
@@ -53,7 +54,7 @@ describe('fence', () => {
     ['at the usual pace when the watch saw the guard silent', 120, true, 250],
   ])('sees a relinquish %s', async (_, atMs, isSilent, waitedMs) => {
     const world = createWorld();
-    if (isSilent) world.journal.silence = makeReport();
+    if (isSilent) await world.records.journal.recordSilence(makeReport(), 'home');
     void world.clock.sleep(durationMs(atMs)).then(() => {
       const relinquished = { term: t(2), watermark: null };
       world.reports.set(amber, makeReport({ sequence: 9, relinquished }));
@@ -67,8 +68,8 @@ describe('fence', () => {
     ['holds where the operator has made it longer', {}, { powerOffAfterMs: 10_001 }, 0, true],
   ])('the wait before the power is cut %s', async (_, recorded, timing, offs, sentImmediately) => {
     const world = createWorld();
-    Object.assign(world.config.timing, timing);
-    world.journal.silence = makeReport(recorded);
+    world.config = makeConfig({ timing });
+    await world.records.journal.recordSilence(makeReport(recorded), 'home');
     world.commandResult = { outcome: 'pending', isQueued: true };
     const passing = fence(input, world.deps(), never, remaining);
     await world.clock.run(world.clock.sleep(durationMs(100)));
@@ -86,7 +87,10 @@ describe('fence', () => {
     'a machine that EC2 shows as %s after %i ms, with %j, is %s',
     async (shown, waitedMs, evidence, state) => {
       const world = createWorld();
-      Object.assign(world.config.policy, { evidence });
+      const assumptions = { attested: 'Whoever attests has pulled the plug.' };
+      world.config = makeConfig({
+        policy: { approvers: ['role/approver'], evidence, assumptions },
+      });
       world.powerState = shown;
       expect(await call(world, fence, { ...input, waitedMs })).toMatchObject({ state });
     },
@@ -211,15 +215,9 @@ describe('fence', () => {
       sentence: `No proof yet. lapsed: the guard of ${birch} reports that a promise to the holder may still be valid, so the holder may sign until it expires`,
     });
     world.reports.set(birch, makeReport({ node: birch, floor: 2, promised: false }));
-    const deps = world.deps();
-    const readReport = deps.records.readReport.bind(deps.records);
-    deps.records.readReport = async (validator, node, signal) => {
-      if (node === birch) throw new Error('no answer');
-      return readReport(validator, node, signal);
-    };
-    expect(await call(world, fence, late, deps)).toMatchObject({
-      state: 'pending',
-    });
+    world.down.add(itemKeys.node(v, birch));
+    expect(await call(world, fence, late)).toMatchObject({ state: 'pending' });
+    world.down.clear();
     expect(await call(world, fence, late)).toMatchObject(fencedBy('lapsed'));
   });
   test('at the deadline it reports whether the holder is alive', async () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ReleaseFailure } from '../../core/failover/assess/last-check.ts';
@@ -50,7 +51,7 @@ const attempt = async (
   try {
     return (await call(world, takeTerm, { plan, planHash, approvalId, releaseFailure })).state;
   } catch (error) {
-    expect(world.lease).toBe(before);
+    expect(world.lease).toEqual(before);
     return `${(error as Error).name}: ${(error as Error).message}`;
   }
 };
@@ -120,10 +121,16 @@ describe('a planned move', () => {
       'the holder cannot verify a stop, and its power switch failed its test',
       (world) => {
         const setting = { state: 'on' as const, sentence: `${noProofPrefix}why.`, fix: 'Fix.' };
-        world.clients.set(amber, { release: null, setting });
+        void world.records.writeClient({ validator: v, node: amber }, { release: null, setting });
         const failed = { kind: 'powered-off', code: 'PowerNotAllowed', how: 'No.' } as const;
         const results = [{ ...failed, node: amber, atMs: 1 }];
-        world.fences.record = { validator: v, id: 'a'.repeat(16), by: robin, atMs: 1, results };
+        void world.stores.fenceTests.write({
+          validator: v,
+          id: 'a'.repeat(16),
+          by: robin,
+          atMs: 1,
+          results,
+        });
       },
       'stopped: its guard cannot verify a stop; powered-off: its last fence test failed with PowerNotAllowed',
     ],
@@ -222,7 +229,7 @@ describe('the dry run of the release', () => {
     expect(world.released).toEqual([]);
   });
   test.each<[string, Change]>([
-    ['KeyMissing', (world) => (world.vault = undefined)],
+    ['KeyMissing', (world) => world.table.delete(itemKeys.vault(v))],
     ['CandidateNotReady', standbyReports({ build: buildWith({ keyId: 'key-2' }) })],
     ['KeyServiceFailed', (world) => world.down.add('kms')],
   ])('fails with %s', async (code, change) => {

@@ -1,18 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { hashJson } from '../../core/canonical.ts';
 import type { SharedPower } from '../../core/failover/fencing/shared-power.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { approvalsBy } from '../../test/support/batch.ts';
-import {
-  alex,
-  amber,
-  fencing,
-  makeConfig,
-  makeLease,
-  makeReport,
-  run,
-  v,
-} from '../../test/support/core.ts';
+import { alex, amber, fencing, makeConfig, makeReport, run, v } from '../../test/support/core.ts';
 import { verdictRequest } from '../../test/support/deps.ts';
 import { call, failingWorld, fenceInput } from '../../test/support/failover.ts';
 import { makeIncident } from '../../test/support/lost-machine.ts';
@@ -27,14 +17,10 @@ const other = validatorId.parse('hub-2');
 
 const createLostMachine = async () => {
   const world = failingWorld();
-  world.machines.readNeighbours = async (id) => [id === v ? other : v];
-  const base = world.deps();
-  base.records.readConfig = async (id) => {
-    const config = { ...world.config, id };
-    return { config, hash: hashJson(config) };
-  };
-  const read = async (id: string) => (id === v ? world.lease : makeLease({ validator: other }));
-  const deps = { ...base, lease: { ...base.lease, read } };
+  const neighbour = { ...world.config, id: other };
+  world.enrol(neighbour);
+  await world.records.machines.addNeighbours([world.config, neighbour]);
+  const deps = world.deps();
   await deps.records.incidents.open(makeIncident());
   const assessOwn = () => call(world, assess, verdictRequest, deps);
   /** hub-2 fails first and requests approval of the list, which alex gives. */
@@ -50,7 +36,7 @@ const createLostMachine = async () => {
       token: 't',
     };
     await call(world, requestApproval, contract.input.parse(input), deps);
-    for (const [id, record] of world.approvals) {
+    for (const [id, record] of world.approvals.entries()) {
       world.approvals.set(id, { ...record, state: 'approved', decisions: approvalsBy(alex) });
     }
   };
@@ -98,13 +84,19 @@ describe('the order of a shared machine', () => {
     world.config = makeConfig({
       policy: { mode: 'auto', evidence: ['relinquished', 'powered-off'] },
     });
-    world.watched.set(other, { samples: [], state: 'failing', episode: 'e', paged: false });
+    await world.records.writeConfig({ ...world.config, id: other });
+    await world.records.writeWatch(other, 'home', {
+      samples: [],
+      state: 'failing',
+      episode: 'e',
+      paged: false,
+    });
     const atMs = world.clock.epochMs() - ageMs;
     const start = stored.start && { start: { ...stored.start, atMs } };
     const order = { version: 1, sender: run('other'), atMs, isAccepted: true, terms: [] };
-    await world.machines.writeSharedPower(amber, { ...order, ...stored, ...start });
+    await world.records.machines.writeSharedPower(amber, { ...order, ...stored, ...start });
     const { claim, term } = fencing();
-    await world.machines.writeProgress(v, term, { claim, heartbeats: {}, dueMs: 10_000 });
+    await world.records.machines.writeProgress(v, term, { claim, heartbeats: {}, dueMs: 10_000 });
     await runFence(waitedMs);
     return world.powerOffs;
   };

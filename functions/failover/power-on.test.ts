@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { noProofPrefix, type ClientInfo } from '../../core/guard/client.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { amber, birch, fencing, makeConfig, makeLease, t } from '../../test/support/core.ts';
+import { amber, birch, fencing, makeConfig, makeLease, t, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import { restorePower } from './power-on.ts';
@@ -14,11 +14,11 @@ const createWorld = async (policy: object = { powerOn: true }): Promise<FakeWorl
   world.config = makeConfig({ policy: { approvers: ['role/approver'], ...policy } });
   world.powerState = 'stopped';
   const cut = { term: t(2), atMs: world.clock.epochMs(), failures: 0, isClosed: false };
-  await world.machines.writeCut(world.config.id, amber, cut);
+  await world.records.machines.writeCut(world.config.id, amber, cut);
   return world;
 };
 
-const restore = (
+const restore = async (
   world: FakeWorld,
   lease: Lease = moved,
   node = amber,
@@ -26,7 +26,7 @@ const restore = (
 ): Promise<string | null> => {
   world.lease = lease;
   const deps = world.deps();
-  deps.records.readClient = async () => client;
+  if (client) await world.records.writeClient({ validator: v, node }, client);
   return restorePower(deps, world.config, node, never);
 };
 
@@ -42,10 +42,8 @@ test('leaves a machine off on which a prepared validator would start with its ow
   const world = await createWorld();
   world.lease = moved;
   const other = makeConfig({ id: 'hub-2' });
-  world.machines.readNeighbours = async () => [other.id];
+  await world.records.machines.addNeighbours([world.config, other]);
   const deps = world.deps();
-  deps.records.readConfig = async () => undefined;
-  deps.records.readClient = async () => undefined;
   await deps.records.monitored.write(other, { over: null, atMs: 0 });
   expect(await restorePower(deps, world.config, amber, never)).toContain('without a guard');
   expect(world.powerState).toBe('stopped');
@@ -53,7 +51,7 @@ test('leaves a machine off on which a prepared validator would start with its ow
 
 test('leaves a drained machine off, unless the key is still there', async () => {
   const world = await createWorld();
-  await world.deps().records.drains.replace(makeDrainRecord(makeDrain()));
+  await world.records.drains.replace(makeDrainRecord(makeDrain()));
   expect(await restore(world)).toBe('its power stays off for now, because it is drained');
   expect(await restore(world, makeLease())).toContain('has powered it on');
 });
@@ -87,7 +85,7 @@ test('reports a refused order with its fix, and pauses before the next', async (
 
 test('leaves a machine off whose guard could not prove a stop', async () => {
   const world = await createWorld();
-  const setting = { state: 'on', sentence: noProofPrefix, fix: '' } as const;
+  const setting = { state: 'on', sentence: noProofPrefix, fix: 'Fix.' } as const;
   expect(await restore(world, moved, amber, { release: null, setting })).toContain(
     'without a guard',
   );

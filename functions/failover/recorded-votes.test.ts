@@ -16,6 +16,7 @@ import {
   run,
   t,
   v,
+  makeConfig,
 } from '../../test/support/core.ts';
 import type { FakeWorld } from '../../test/support/deps.ts';
 import {
@@ -35,10 +36,13 @@ import { verify } from './verify.ts';
 
 const haltedWorld = (): FakeWorld => {
   const world = createHaltedWorld();
-  world.config = {
-    ...world.config,
-    policy: { ...world.config.policy, mode: 'auto', evidence: [...evidenceKinds] },
+  const assumptions = {
+    lapsed: 'Clocks run within five percent.',
+    attested: 'Whoever attests has pulled the plug.',
   };
+  world.config = makeConfig({
+    policy: { mode: 'auto', approvers: ['role/approver'], evidence: evidenceKinds, assumptions },
+  });
   return world;
 };
 
@@ -52,10 +56,12 @@ const take = async (world: FakeWorld, candidate: NodeId) => {
   await call(world, takeTerm, input);
 };
 
-const prove = (world: FakeWorld, kind: EvidenceKind, watermark?: Watermark) => {
+const prove = async (world: FakeWorld, kind: EvidenceKind, watermark?: Watermark) => {
   const { holder: node, term } = world.lease!;
   const evidence = proof({ kind, node, term, ...(watermark && { watermark }) });
-  world.write(recordProof(driven(world), { evidence, attempt: attempt(`proof/${term}`) }));
+  await world.stores.lease.mustWrite(
+    recordProof(driven(world), { evidence, attempt: attempt(`proof/${term}`) }),
+  );
 };
 
 const release = async (world: FakeWorld) => {
@@ -71,7 +77,7 @@ const failOver = async (
   watermark?: Watermark,
 ) => {
   await take(world, to);
-  prove(world, kind, watermark);
+  await prove(world, kind, watermark);
   await release(world);
 };
 
@@ -121,7 +127,7 @@ describe.each<[string, (world: FakeWorld) => Promise<unknown>]>([
     'a proof that a retaken term dropped before the release',
     async (world) => {
       await take(world, birch);
-      prove(world, 'stopped', prevote);
+      await prove(world, 'stopped', prevote);
       await failOver(world, birch, 'powered-off');
     },
   ],
@@ -129,7 +135,7 @@ describe.each<[string, (world: FakeWorld) => Promise<unknown>]>([
     'a proof that Reinstate dropped',
     async (world) => {
       await take(world, birch);
-      prove(world, 'stopped', prevote);
+      await prove(world, 'stopped', prevote);
       await reinstateHolder(world);
       await failOver(world, birch, 'powered-off');
     },
@@ -148,7 +154,7 @@ describe.each<[string, (world: FakeWorld) => Promise<unknown>]>([
     async (world) => {
       await failOver(world, birch, 'stopped', prevote);
       await take(world, birch);
-      prove(world, 'stopped', prevote);
+      await prove(world, 'stopped', prevote);
       await reinstateHolder(world);
     },
   ],
@@ -178,7 +184,7 @@ describe('the watermark stays, with no node to fail back to,', () => {
       'for the vote in an imported sign state',
       (world) => {
         world.lease = makeLease({ watermark: estimate });
-        world.vault = { ...world.vault!, watermark: prevote };
+        void world.records.writeVault(v, { box: 'Ym94', dataKey: 'a2V5', watermark: prevote });
       },
     ],
     [
@@ -242,7 +248,7 @@ describe('the watermark may be lowered', () => {
       'when a far record was set aside by another proof',
       async (world) => {
         await take(world, birch);
-        prove(world, 'stopped', at(1_000_000, 0, 2));
+        await prove(world, 'stopped', at(1_000_000, 0, 2));
         await failOver(world, birch, 'powered-off');
         expect(world.lease?.watermark).toEqual(estimate);
       },
@@ -257,7 +263,7 @@ describe('the watermark may be lowered', () => {
 test('a second proof from an older disk does not put the watermark below the first', async () => {
   const world = haltedWorld();
   await take(world, birch);
-  prove(world, 'stopped', prevote);
+  await prove(world, 'stopped', prevote);
   await failOver(world, birch, 'stopped', at(100, 0, 3));
   expect(world.lease?.watermark).toEqual(estimate);
 });

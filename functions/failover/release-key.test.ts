@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { BatonError } from '../../core/errors.ts';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { formatDistress, ownKey } from '../../core/guard/distress.ts';
 import {
   amber,
@@ -10,6 +10,7 @@ import {
   makeReport,
   proof,
   t,
+  v,
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call } from '../../test/support/failover.ts';
@@ -110,21 +111,14 @@ describe('release-key', () => {
     const world = fenced();
     world.reports.delete(amber);
     expect(await call(world, releaseKey, input)).toMatchObject({ watermark: { height: 102 } });
-    for (const [code, released] of [
-      ['LeaseInvalid', true],
-      ['LeaseUnreachable', false],
-    ] as const) {
-      const other = fenced();
-      const deps = other.deps();
-      const readReport = deps.records.readReport.bind(deps.records);
-      deps.records.readReport = async (validator, node, signal) => {
-        if (node === amber) throw new BatonError(code, 'no', { fix: 'Wait.' });
-        return readReport(validator, node, signal);
-      };
-      const result = call(other, releaseKey, input, deps);
-      if (released) expect(await result).toMatchObject({ watermark: { height: 102 } });
-      else await expect(result).rejects.toMatchObject({ name: code });
-    }
+    const malformed = fenced();
+    malformed.broken.add(itemKeys.node(v, amber));
+    expect(await call(malformed, releaseKey, input)).toMatchObject({ watermark: { height: 102 } });
+    const unreachable = fenced();
+    unreachable.down.add(itemKeys.node(v, amber));
+    await expect(call(unreachable, releaseKey, input)).rejects.toMatchObject({
+      code: 'LeaseUnreachable',
+    });
   });
   test('the grant goes to the principal of the candidate', async () => {
     const world = fenced();
@@ -176,7 +170,7 @@ describe('release-key', () => {
     [
       'no key',
       (world) => {
-        world.vault = undefined;
+        world.table.delete(itemKeys.vault(v));
       },
       'KeyMissing',
     ],
@@ -210,7 +204,7 @@ describe('release-key', () => {
     change(world);
     const before = world.lease;
     await expect(call(world, releaseKey, input)).rejects.toMatchObject({ name: code });
-    expect(world.lease).toBe(before);
+    expect(world.lease).toEqual(before);
   });
   test('after a lost response it returns the existing release', async () => {
     const world = fenced();
@@ -257,7 +251,9 @@ describe('after the release', () => {
       sentence: `${birch} holds term 2 of hub-1.`,
     });
     expect(world.lease?.phase).toBe('HELD');
-    expect(world.history).toEqual([{ execution: 'one', atMs: 1_700_000_000_000 }]);
+    expect(await world.records.readHistory(v)).toEqual([
+      { execution: 'one', atMs: 1_700_000_000_000 },
+    ]);
   });
   test('rejoin ends as standby or quarantined, never with an error', async () => {
     const world = released();

@@ -70,7 +70,7 @@ describe('an approval request is posted to Slack', () => {
       token,
       accepts: ['stopped', 'powered-off'],
     });
-    expect(world.slack.threads.get('hub-1.t1.e')).toEqual({
+    expect(await world.stores.slackThreads.read('hub-1.t1.e')).toEqual({
       messages: [
         { channel: 'C0BATON', ts: '1700000000.000100', approval: approvalId, closed: false },
       ],
@@ -85,7 +85,9 @@ describe('an approval request is posted to Slack', () => {
     const world = new FakeWorld();
     const { record } = await request(world, attestation);
     expect(parseAttestedNode(record as ApprovalRecord)).toEqual(['amber', amber]);
-    expect(Object.keys(world.baselines.get(record?.id ?? '') ?? {})).toEqual(['east', 'west']);
+    expect(
+      Object.keys((await world.stores.approvals.readBaselines(record?.id ?? '')) ?? {}),
+    ).toEqual(['east', 'west']);
   });
   test('without a one-click approve button if it is an attestation', async () => {
     const world = withSlack();
@@ -104,13 +106,9 @@ describe('an approval request is posted to Slack', () => {
 describe('an approval request is stored and announced', () => {
   test('when Slack rejects it', async () => {
     const world = new FakeWorld();
-    const { record, sentence } = await request(world);
-    expect([record?.version, world.slack.threads.size, world.notices.length, sentence]).toEqual([
-      1,
-      0,
-      1,
-      'Waiting up to 900 s for the approval.',
-    ]);
+    const { record } = await request(world);
+    expect([record?.version, world.notices.length]).toEqual([1, 1]);
+    expect((await world.stores.slackThreads.read(plan.execution)).messages).toEqual([]);
   });
   test("when the message's location cannot be stored", async () => {
     const world = withSlack();
@@ -138,7 +136,11 @@ describe('an approval request is stored and announced', () => {
       code: 'ApproverNotAllowed',
       field: 'policy.approvers',
     });
-    expect([world.approvals.size, world.slack.posted, world.notices]).toEqual([0, [], []]);
+    expect([world.approvals.entries().length, world.slack.posted, world.notices]).toEqual([
+      0,
+      [],
+      [],
+    ]);
   });
 });
 

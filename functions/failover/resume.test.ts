@@ -63,7 +63,10 @@ describe('Assess', () => {
     world.observe = () => 'failing';
     world.lease = fencing({ phase: 'RELEASED', evidence: proof({ node: birch }) });
     await call(world, assess, input);
-    expect(world.journal.attempts[0]?.move?.unsettled).toEqual({ execution: 'one', atMs: 1 });
+    expect((await world.records.journal.readAttempts(v))[0]?.move?.unsettled).toEqual({
+      execution: 'one',
+      atMs: 1,
+    });
   });
 });
 
@@ -127,7 +130,7 @@ describe('TakeTerm', () => {
     const lease = fencing({ ...world.lease, ...stored });
     world.lease = lease;
     await expect(take(world, changes)).rejects.toMatchObject({ code });
-    expect(world.lease).toBe(lease);
+    expect(world.lease).toEqual(lease);
   });
 });
 

@@ -1,29 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
-import { createRecords } from '../../adapters/aws/stores/records.ts';
+import { PowerSightings } from '../../adapters/aws/stores/power-sightings.ts';
 import { Redfish } from '../../adapters/power/redfish.ts';
 import { redfishSecret } from '../../adapters/power/redfish-session.ts';
 import { WebhookSwitch } from '../../adapters/power/webhook.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { RedfishPower, WebhookPower } from '../../core/config/power.ts';
 import { executionName, validatorId, type ValidatorId } from '../../core/safety/ids.ts';
-import { applyWrite, type Lease } from '../../core/safety/lease.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { Bmc } from '../../test/support/power/bmc.ts';
-import {
-  amber,
-  birch,
-  fencing,
-  makeConfig,
-  makeLease,
-  makeReport,
-  t,
-} from '../../test/support/core.ts';
+import { amber, birch, fencing, makeConfig, makeLease, t } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { fenceInput, remaining } from '../../test/support/failover.ts';
-import { createFakeHealthTable } from '../../test/support/fake-health-table.ts';
-import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
 import { PowerHook, secretOne } from '../../test/support/power/power-hook.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { fence } from './fence.ts';
@@ -45,23 +34,21 @@ const clock: Clock = {
 };
 
 const createMachine = async (power: RedfishPower | WebhookPower, server: Bmc | PowerHook) => {
-  const records = createRecords(createFakeHealthTable(() => undefined));
-  const leases = new Map<ValidatorId, Lease>();
-  const sightings = new FakePowerOnLog();
+  const world = new FakeWorld();
+  const { records } = world;
+  const sightings = new PowerSightings(world.table.connect());
   const base = makeConfig({ policy: { mode: 'auto', evidence: ['powered-off'], powerOn: true } });
   const nodes = base.nodes.map((node) => (node.id === amber ? { ...node, power } : node));
   const getConfig = (id: ValidatorId): ValidatorConfig => ({ ...base, id, nodes });
   for (const id of ids) {
-    await records.writeConfig(getConfig(id));
+    world.enrol(getConfig(id));
     const failing = { samples: [], state: 'failing' as const, episode: 'e', paged: false };
     await records.writeWatch(id, homeVantage, failing);
-    leases.set(id, makeLease({ validator: id }));
   }
   await records.machines.addNeighbours(ids.map(getConfig));
-  records.readReport = async (validator, node) => makeReport({ validator, node });
   let nonces = 0;
   const createDeps = (): Deps => {
-    const deps = new FakeWorld().deps();
+    const deps = world.deps();
     const options = { clock, sightings, loopback: true };
     const login = server instanceof Bmc ? { user: server.user, password: server.password } : {};
     const remotePower = {
@@ -72,18 +59,11 @@ const createMachine = async (power: RedfishPower | WebhookPower, server: Bmc | P
         secret: async () => ({ secrets: [secretOne] }),
       }),
     };
-    const mustWrite: Deps['lease']['mustWrite'] = async (write) => {
-      const result = applyWrite(leases.get(write.validator), write);
-      if (result.outcome !== 'done') throw new Error('the write was refused');
-      leases.set(write.validator, result.lease);
-      return result.lease;
-    };
-    const lease = { ...deps.lease, read: async (id: ValidatorId) => leases.get(id), mustWrite };
-    return { ...deps, clock, records, remotePower, lease };
+    return { ...deps, clock, remotePower };
   };
   const runFence = async (validator: ValidatorId): Promise<void> => {
     const claim = executionName.parse(`${validator}.t1.e`);
-    leases.set(validator, fencing({ validator, claim }));
+    world.lease = fencing({ validator, claim });
     const input = { ...fenceInput, validator, claim, waitedMs: 10_000 };
     const deps = createDeps();
     for (let pass = 0; pass < 20; pass += 1) {
@@ -91,10 +71,10 @@ const createMachine = async (power: RedfishPower | WebhookPower, server: Bmc | P
     }
   };
   const runRejoin = (validator: ValidatorId): Promise<string | null> => {
-    leases.set(validator, makeLease({ validator, holder: birch, term: t(2) }));
+    world.lease = makeLease({ validator, holder: birch, term: t(2) });
     return restorePower(createDeps(), getConfig(validator), amber, never);
   };
-  return { records, leases, runFence, runRejoin };
+  return { records, leases: world.stores.lease, runFence, runRejoin };
 };
 
 const switches = {
@@ -118,7 +98,7 @@ describe.each(Object.entries(switches))('%s', (_, start) => {
     const { leases, runFence, runRejoin, countOrders } = await start();
     await Promise.all(ids.map((id, index) => delay(10 * index).then(() => runFence(id))));
     const proof = { kind: 'powered-off', node: amber, term: 2 };
-    expect([...leases.values()]).toMatchObject(
+    expect(await Promise.all(ids.map((id) => leases.read(id)))).toMatchObject(
       ids.map((validator) => ({ validator, evidence: proof })),
     );
     expect(countOrders()).toBe(1);
@@ -134,6 +114,6 @@ describe.each(Object.entries(switches))('%s', (_, start) => {
     await Promise.all(ids.slice(0, -1).map(runFence));
     expect(countOrders()).toBe(1);
     await runFence(late);
-    expect([leases.get(late)?.phase, countOrders()]).toEqual(['FENCED', 2]);
+    expect([(await leases.read(late))?.phase, countOrders()]).toEqual(['FENCED', 2]);
   });
 });

@@ -31,10 +31,7 @@ const getStartingWatermark = (testCase: Case) => {
     ...makeReport({ node: amber, height: 3_200, floor: 2, ceiling }),
     ...testCase.report,
   });
-  world.identity = {
-    id: 'here',
-    restored: testCase.isRestored === true ? { from: null, atMs: 0 } : null,
-  };
+  if (testCase.isRestored) world.table.restore(world.table.copy(), 0);
   const lease = makeLease({
     term: t(3),
     releasedTerm: t(2),
@@ -61,7 +58,7 @@ describe("the starting watermark's source is the holder's ceiling", () => {
     ],
     [
       'in a restored table that it has reported into',
-      { isRestored: true, report: { rest: { table: 'here', term: 2 } } },
+      { isRestored: true, report: { rest: { table: 'table-2', term: 2 } } },
     ],
   ])('%s', async (_, testCase) => {
     expect(await getStartingWatermark(testCase)).toEqual(mark(3_202, 40, 101));

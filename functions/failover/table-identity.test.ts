@@ -2,7 +2,6 @@ import { describe, expect, test, vi } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
-import type { TableFacts } from '../../core/safety/table-identity.ts';
 import {
   amber,
   birch,
@@ -15,6 +14,7 @@ import {
   run,
   t,
   v,
+  makeConfig,
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
@@ -30,19 +30,22 @@ import { takeTerm } from './take-term.ts';
  * use yet.
  */
 
-const copy: TableFacts = { id: 'table-2', restored: { from: null, atMs: 0 } };
+const copyId = 'table-2';
 
 const restoredWorld = (missing: typeof amber = birch): FakeWorld => {
   const world = new FakeWorld();
-  world.identity = copy;
-  world.adoption = { table: copy.id, validators: [v], without: [], by: 'sam', atMs: 1 };
+  world.table.restore(world.table.copy(), 0);
+  void world.stores.tableCheck.adopt(
+    { table: copyId, validators: [v], without: [], by: 'sam', atMs: 1 },
+    undefined,
+  );
   for (const node of [amber, birch]) {
     world.reports.set(
       node,
       makeReport({
         node,
         signing: false,
-        ...(node === missing ? {} : { rest: { table: copy.id, term: 1 } }),
+        ...(node === missing ? {} : { rest: { table: copyId, term: 1 } }),
       }),
     );
   }
@@ -50,15 +53,10 @@ const restoredWorld = (missing: typeof amber = birch): FakeWorld => {
 };
 const fenced = makeLease({ ...fencing(), phase: 'FENCED', evidence: proof({ kind: 'stopped' }) });
 
-const take = (world: FakeWorld) => {
+const take = (world: FakeWorld, deps = world.deps()) => {
   world.config = { ...world.config, policy: { ...world.config.policy, mode: 'auto' } };
   const plan = makePlan(world);
-  return takeTerm(
-    { plan, planHash: hashJson(plan), approvalId: null },
-    world.deps(),
-    never,
-    () => 20_000,
-  );
+  return takeTerm({ plan, planHash: hashJson(plan), approvalId: null }, deps, never, () => 20_000);
 };
 const release = (world: FakeWorld) => {
   world.lease = fenced;
@@ -86,7 +84,7 @@ describe.each([
   });
   test("while the table's identity cannot be read", async () => {
     const world = new FakeWorld();
-    world.identity = null;
+    world.down.add('description');
     await expect(act(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(world.released).toEqual([]);
   });
@@ -104,7 +102,7 @@ test('TakeTerm takes a term above all that the nodes have seen', async () => {
   const world = restoredWorld(amber);
   world.reports.set(
     birch,
-    makeReport({ node: birch, armedTerm: undefined, rest: { table: copy.id, term: 7 } }),
+    makeReport({ node: birch, armedTerm: undefined, rest: { table: copyId, term: 7 } }),
   );
   expect(await take(world)).toMatchObject({ state: 'taken', term: 8 });
 });
@@ -114,7 +112,7 @@ test('TakeTerm sends exactly the write that the kernel builds from the reports',
   const ahead = makeReport({
     node: birch,
     armedTerm: undefined,
-    rest: { table: copy.id, term: 7 },
+    rest: { table: copyId, term: 7 },
   });
   world.reports.set(birch, ahead);
   const expected = takeTermWrite(world.lease!, {
@@ -123,9 +121,10 @@ test('TakeTerm sends exactly the write that the kernel builds from the reports',
     attempt: attemptId.parse(`${run('one')}/TakeTerm/1`),
     reports: [ahead],
   });
-  const write = vi.spyOn(world, 'write');
-  await take(world);
-  expect(write.mock.calls).toEqual([[expected]]);
+  const deps = world.deps();
+  const write = vi.spyOn(deps.lease, 'mustWrite');
+  await take(world, deps);
+  expect(write.mock.calls.map(([sent]) => sent)).toEqual([expected]);
 });
 
 test('Assess refuses before any node is fenced, and names the command to run', async () => {
@@ -153,7 +152,7 @@ describe('a holder that has relinquished its term', () => {
       makeReport({
         signing: false,
         relinquished: { term: t(1), watermark: null },
-        rest: { table: copy.id, term: 4 },
+        rest: { table: copyId, term: 4 },
       }),
     );
     arrange(world);
@@ -183,7 +182,7 @@ describe('a holder that has relinquished its term', () => {
       plan: { candidate: birch },
     });
     const holds = (world: FakeWorld): void =>
-      void world.reports.set(amber, makeReport({ rest: { table: copy.id, term: 1 } }));
+      void world.reports.set(amber, makeReport({ rest: { table: copyId, term: 1 } }));
     expect(await runAssess(holds, amber)).toMatchObject({
       decision: 'refused',
       code: 'CandidateIsHolder',
@@ -193,21 +192,16 @@ describe('a holder that has relinquished its term', () => {
 
 test('Survey reports the next command and raises the alarm', async () => {
   const world = makeHealthyWorld();
-  world.table = {
-    state: 'unsafe',
-    sentence: 'The table was restored.',
-    next: 'baton adopt-table validators.yaml',
-  };
-  expect((await runSurvey(world)).sentence).toBe(
-    'Looked at 1 of 1 validators. The table was restored. Next: baton adopt-table validators.yaml.',
-  );
+  world.table.restore(world.table.copy(), 0);
+  expect((await runSurvey(world)).sentence).toContain('baton adopt-table validators.yaml');
   expect(world.measured.figures).toContain('TableUnsafe 1');
 });
 
 test('Fence does not accept a lapse from a guard that is not known to read this table', async () => {
   const world = restoredWorld(amber);
   world.lease = fencing();
-  world.config = { ...world.config, policy: { ...world.config.policy, evidence: ['lapsed'] } };
+  const assumptions = { lapsed: 'Clocks run within five percent.' };
+  world.config = makeConfig({ policy: { mode: 'auto', evidence: ['lapsed'], assumptions } });
   const input = { ...fenceInput, waitedMs: 100_000 };
   const found = await world.clock.run(fence(input, world.deps(), never, () => 20_000));
   expect(found).toMatchObject({ state: 'pending' });

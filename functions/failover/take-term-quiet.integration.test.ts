@@ -24,12 +24,16 @@ import { takeTerm } from './take-term.ts';
 
 const openMs = 1_700_000_000_000;
 const iso = (ms: number): string => `${new Date(openMs + ms).toISOString().slice(0, 19)}Z`;
+const waitAtMost = (quietWaitMs: number) => (world: FakeWorld) => {
+  world.config = makeConfig({ policy: { mode: 'auto' }, timing: { quietWaitMs } });
+};
+
 const setUp = async (
   change: (world: FakeWorld) => void = () => undefined,
   kind: 'switchover' | 'failover' = 'switchover',
 ) => {
   const world = new FakeWorld();
-  world.config = makeConfig({ policy: { mode: 'auto' }, timing: { quietWaitMs: 60_000 } });
+  waitAtMost(60_000)(world);
   world.silent.clear();
   change(world);
   const found = await call(world, assess, {
@@ -74,16 +78,8 @@ describe('a switchover', () => {
     ['right after the next block', 75, (world) => (world.heads = [100, 100, 100, 101])],
     ['though no block comes for eight seconds', 8_000, () => undefined],
     ['at once where the chain is not seen', 0, (world) => (world.heads = [null])],
-    [
-      'at once where nothing is to be waited',
-      0,
-      ({ config }) => Object.assign(config.timing, { quietWaitMs: 0 }),
-    ],
-    [
-      'no later than it may',
-      2_000,
-      ({ config }) => Object.assign(config.timing, { quietWaitMs: 2_000 }),
-    ],
+    ['at once where nothing is to be waited', 0, waitAtMost(0)],
+    ['no later than it may', 2_000, waitAtMost(2_000)],
     [
       'at once on a chain that does not sign for each block',
       0,
@@ -156,9 +152,7 @@ describe('a switchover', () => {
   });
   test('starts immediately if the chain gives no schedule, if no wait is configured, or if the workflow passes no wait state', async () => {
     expect(await (await setUp()).take({})).toMatchObject({ state: 'taken' });
-    const off = await setUp(({ config }) => {
-      Object.assign(config.timing, { quietWaitMs: 0 });
-    });
+    const off = await setUp(waitAtMost(0));
     off.world.quietIn = [40_000];
     expect(await off.take({})).toMatchObject({ state: 'taken' });
     const old = await setUp();

@@ -260,7 +260,7 @@ describe('take-term', () => {
     change(world, input);
     const before = world.lease;
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({ name: code });
-    expect(world.lease).toBe(before);
+    expect(world.lease).toEqual(before);
   });
   test('requires approval if the policy does, even when the plan says otherwise', async () => {
     const { world, input } = await setUp();
@@ -297,7 +297,7 @@ test('request-approval stores one record per token and notifies approvers withou
   };
   const first = await call(world, requestApproval, input);
   expect(await call(world, requestApproval, input)).toEqual(first);
-  expect(world.approvals.size).toBe(1);
+  expect(world.approvals.entries().length).toBe(1);
   expect(world.approvals.get(first.approvalId)).toMatchObject({
     state: 'pending',
     planHash,

@@ -17,9 +17,8 @@ const throwaway = validatorId.parse('baton-self-test-1-a');
 const fixed = buildThrowawayConfig(throwaway, 'arn:aws:iam::123456789012:role/baton-self-test');
 
 const withConfig = (world: FakeWorld, config: ValidatorConfig): Deps => {
-  const deps = world.deps();
-  const readConfig = async () => ({ config, hash: hashJson(config) });
-  return { ...deps, records: { ...deps.records, readConfig } };
+  world.config = config;
+  return world.deps();
 };
 
 /** The dependencies that a step gets for this input. */
@@ -65,14 +64,11 @@ describe('a throwaway validator', () => {
   test('gets no key without a proof', async () => {
     const world = new FakeWorld();
     const { first, second } = throwawayNodes;
-    const lease = fencing({ validator: throwaway, holder: first, candidate: second });
+    world.lease = fencing({ validator: throwaway, holder: first, candidate: second });
     const deps = withConfig(world, fixed);
     const input = { ...driven, validator: throwaway, candidate: second };
     await expect(
-      call(world, withThrowawayExceptions(releaseKey), input, {
-        ...deps,
-        lease: { ...deps.lease, read: async () => lease },
-      }),
+      call(world, withThrowawayExceptions(releaseKey), input, deps),
     ).rejects.toMatchObject({ name: 'EvidenceRefused' });
   });
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import type { WorkflowEvent } from '../../adapters/aws/workflow/workflow.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
@@ -95,7 +96,7 @@ describe('a failover that ended', () => {
   });
   test('without an approval request is posted to the channel', async () => {
     const world = done();
-    world.slack.threads.clear();
+    world.table.delete(itemKeys.slack(execution));
     await invokeAnnounce(world, makeEndEvent());
     expect([listPosts(world), world.slack.under, listEdits(world)]).toEqual([
       ['hub-1: failed over'],
@@ -134,12 +135,14 @@ describe('a failover that ended', () => {
       expect(getPostedBlocks(world)).toContain(
         '*Who may sign now* not known; run baton status hub-1',
       );
-      expect(world.slack.threads.get(execution)?.messages).toEqual(makeThread(id, true).messages);
+      expect((await world.stores.slackThreads.read(execution)).messages).toEqual(
+        makeThread(id, true).messages,
+      );
     },
   );
   test('as FAILED without a Slack message is posted only through its notice', async () => {
     const world = makeWaitingWorld();
-    world.slack.threads.clear();
+    world.table.delete(itemKeys.slack(execution));
     expect((await invokeAnnounce(world, makeEndEvent({ status: 'FAILED' }))).posted).toBe(0);
     expect(world.slack.posted).toEqual([]);
   });

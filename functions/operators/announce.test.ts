@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { toJoinedId } from '../../core/approvals/joined.ts';
 import {
   getPostedBlocks,
@@ -55,7 +56,7 @@ describe('a message published to the topic', () => {
     ['the validator is none', () => undefined, { kind: 'test', validator: 'HUB <1>' }],
     [
       'the execution was never shown',
-      (world) => world.slack.threads.clear(),
+      (world) => world.table.delete(itemKeys.slack(execution)),
       { kind: 'ended', validator: 'hub-1', execution },
     ],
   ])('is posted to the channel when %s', async (_, change, attributes) => {
@@ -192,7 +193,7 @@ describe('a decision made on the command line', () => {
     });
     expect([listEdits(world), listPosts(world)]).toEqual([[[message, 'Approved: hub-1']], []]);
     expect(JSON.stringify(world.slack.updated)).toContain('Approved by alex, ');
-    expect(world.slack.threads.get(execution)).toEqual(makeThread(id, true));
+    expect(await world.stores.slackThreads.read(execution)).toEqual(makeThread(id, true));
     expect((await invokeAnnounce(world, answered)).edited).toBe(0);
   });
   test('keeps the buttons if a second approval is needed', async () => {
@@ -201,7 +202,7 @@ describe('a decision made on the command line', () => {
       decisions: [{ by: sam, answer: 'approve', atMs: nowMs }],
     });
     await invokeAnnounce(world, answered);
-    expect([listEdits(world), world.slack.threads.get(execution)]).toEqual([
+    expect([listEdits(world), await world.stores.slackThreads.read(execution)]).toEqual([
       [[message, 'Approve or deny: hub-1']],
       makeThread(),
     ]);
@@ -211,7 +212,7 @@ describe('a decision made on the command line', () => {
     const world = makeWaitingWorld({ state: 'denied' });
     world.slack.up = false;
     expect((await invokeAnnounce(world, answered)).edited).toBe(0);
-    expect(world.slack.threads.get(execution)).toEqual(makeThread());
+    expect(await world.stores.slackThreads.read(execution)).toEqual(makeThread());
     world.slack.up = true;
     world.executions = [execution];
     expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(1);
@@ -252,8 +253,7 @@ describe('each minute', () => {
     ['a request that joins that of its lost machine is not', toJoinedId('b'.repeat(32)), 0],
   ])('%s', async (_, id, posted) => {
     const world = makeWaitingWorld({ id });
-    world.approvals = new Map([...world.approvals.values()].map((record) => [id, record]));
-    world.slack.threads.clear();
+    world.table.delete(itemKeys.slack(execution));
     world.executions = [execution];
     expect(await invokeAnnounce(world, { refresh: true })).toMatchObject({ posted });
   });

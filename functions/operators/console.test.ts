@@ -16,24 +16,19 @@ const context = (remainingMs = 25_000) =>
     invokedFunctionArn: endpoint,
   }) as unknown as Context;
 
-/** A fixture whose watcher runs a round every second. */
-const watched = (): { world: FakeWorld; deps: Deps } => {
+/** A fixture whose watcher has just begun a round. */
+const watched = async (): Promise<{ world: FakeWorld; deps: Deps }> => {
   const world = makeHealthyWorld();
-  const deps = world.deps();
-  deps.records.readWatcher = async () => ({
-    owner: 'w',
-    generation: 3,
-    round: 1,
-    atMs: world.clock.epochMs(),
-  });
-  return { world, deps };
+  await world.recordRound();
+  return { world, deps: world.deps() };
 };
 
 const show = async (
   event: unknown,
-  { world, deps }: { world: FakeWorld; deps: Deps } = watched(),
+  fixture?: { world: FakeWorld; deps: Deps },
   remainingMs?: number,
 ): Promise<string> => {
+  const { world, deps } = fixture ?? (await watched());
   const handler = createWidgetHandler(
     { name: 'Console', ...contract },
     consolePage,
@@ -50,7 +45,7 @@ test('a describe request returns the parameter documentation', async () => {
 
 describe('the fleet', () => {
   test('is read once and shown', async () => {
-    const at = watched();
+    const at = await watched();
     const text = await show({ widgetContext: { theme: 'dark', locale: 'en' } }, at);
     expect(text).toContain('hub-1 signs. Who may sign now: amber, in term 1.');
     expect(text).toContain('data-theme="dark"');
@@ -74,9 +69,8 @@ describe('the fleet', () => {
     );
   });
   test('of a thousand has a bounded page, and is read twenty at a time', async () => {
-    const at = watched();
+    const at = await watched();
     const deps = makeFleetDeps(at.world, 1_000);
-    deps.records.readWatcher = (vantage) => at.deps.records.readWatcher(vantage);
     let [now, peak] = [0, 0];
     const read: Deps['lease']['read'] = (id) => deps.lease.read(id);
     const counted: Deps = {
@@ -107,7 +101,7 @@ describe('secrets never appear on a page', () => {
   test.each(['fleet', 'validator', 'failover'])(
     'a task token, a grant or a sealed key: %s',
     async (page) => {
-      const at = watched();
+      const at = await watched();
       at.world.lease = makeLease({
         evidence: proof(),
         sealed: {
@@ -141,7 +135,7 @@ describe('secrets never appear on a page', () => {
 
 describe('a failover', () => {
   test('is rendered from its history', async () => {
-    const at = watched();
+    const at = await watched();
     at.world.execution = { status: 'SUCCEEDED', sentence: 'birch signs.' };
     at.world.events = makeFailoverEvents(false).map((event, id) => ({ id, ...event }));
     expect(await show({ page: 'failover', execution: run('hub-1.t1.9c2e') }, at)).toContain(
@@ -201,18 +195,18 @@ describe('an error is rendered as a page', () => {
     expect(world.measured.figures).toContain('Failed/Console 1');
   });
   test('an unexpected failure reveals no details', async () => {
-    const at = watched();
+    const at = await watched();
     at.deps.records.readFleet = () => Promise.reject(new Error('SECRET'));
     const text = await show({}, at);
     expect(text).toContain('Unexpected: this page could not be loaded.');
     expect(text).not.toContain('SECRET');
   });
   test('a read error for one validator does not hide the others', async () => {
-    const at = watched();
+    const at = await watched();
     at.world.broken.add('lease');
     const text = await show({}, at);
     expect(text).toContain('hub-1 is in an unknown state.');
-    expect(text).toContain('Cannot be read: lease cannot be read.');
+    expect(text).toContain('lease#hub-1');
   });
   test('an unreadable watcher item is treated as unknown', async () => {
     const world = makeHealthyWorld();
@@ -223,13 +217,10 @@ describe('an error is rendered as a page', () => {
 
 describe('several watchers', () => {
   const withSilent = async (silent: readonly string[], page: object = {}): Promise<string> => {
-    const { world, deps } = watched();
-    deps.records.readWatcher = async (name) => ({
-      owner: 'w',
-      generation: 3,
-      round: 1,
-      atMs: world.clock.epochMs() - (silent.includes(name) ? 30_000 : 29_999),
-    });
+    const { world, deps } = await watched();
+    for (const name of ['home', 'home#1', 'home#2']) {
+      await world.recordRound(name, silent.includes(name) ? 30_000 : 29_999);
+    }
     return show(page, { world, deps: { ...deps, watchShards: 3 } });
   };
   test('all alive: no banner', async () => {

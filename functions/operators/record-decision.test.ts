@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { unobservable } from '../../chains/probe.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { DecisionRequest } from '../../core/approvals/decision.ts';
@@ -159,7 +159,7 @@ describe('refused decisions', () => {
       robin,
       {},
       { approvers: ['role/approver', 'role/requester'] },
-      { code: 'ApproverNotAllowed', fix: 'x' },
+      { code: 'ApproverNotAllowed', fix: 'baton status hub-1' },
     ],
     [
       'the requester in another role',
@@ -213,7 +213,7 @@ describe('refused decisions', () => {
     const world = withOpenRequest(record);
     const before = world.approvals.get(id);
     await expect(submit(world, by, input)).rejects.toMatchObject(failure);
-    expect(world.approvals.get(id)).toBe(before);
+    expect(world.approvals.get(id)).toEqual(before);
     expect([world.sentDecisions, world.measured.figures]).toEqual([[], []]);
   });
   test('a decision for a record other than the pending one is refused, whatever its plan', async () => {
@@ -234,13 +234,11 @@ describe('refused decisions', () => {
   test('a decision that the table rejected sends no notification', async () => {
     const world = withOpenRequest();
     const deps = world.deps();
-    const approvals = Object.assign(Object.create(deps.approvals), {
-      decide: async () => {
-        throw new BatonError('LeaseUnreachable', 'no answer from the table', { fix: 'Again.' });
-      },
-    }) as typeof deps.approvals;
+    vi.spyOn(deps.approvals, 'decide').mockRejectedValue(
+      new BatonError('LeaseUnreachable', 'no answer', { fix: 'Again.' }),
+    );
     await expect(
-      recordDecision({ by: alex, request: approval }, { ...deps, approvals }, never),
+      recordDecision({ by: alex, request: approval }, deps, never),
     ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(world.sentDecisions).toEqual([]);
   });

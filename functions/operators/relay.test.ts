@@ -21,7 +21,7 @@ beforeEach(async () => {
   receivers = new Receivers();
   await receivers.start();
   world = new FakeWorld();
-  world.relay = { hosts: receivers.hosts(), settings: receivers.settings(), taken: new Map() };
+  world.relay = { hosts: receivers.hosts(), settings: receivers.settings() };
   logged = [];
   // The logger writes to the streams directly, bypassing the console that tests usually spy on.
   for (const stream of [process.stdout, process.stderr]) {
@@ -55,7 +55,7 @@ const deliver = async (event: unknown, remainingMs = 28_000): Promise<Delivery> 
     ...logged,
     JSON.stringify(ended),
     String((ended as Error).stack ?? ''),
-    JSON.stringify(world.alertTest ?? null),
+    JSON.stringify([...world.table.items]),
   ].join('\n');
   for (const secret of everySecret) expect(everything).not.toContain(secret);
   expect(logged.length).toBeGreaterThan(0);
@@ -86,12 +86,9 @@ describe('an alert', () => {
         'RelaySent/webhook 1',
       ]),
     );
-    expect(world.relay.taken.get('95df01b4-ee98-5cb9-9903-4c221d41eb5e')).toEqual([
-      'on-call',
-      'ops',
-      'chat',
-      'hook',
-    ]);
+    expect(
+      await world.stores.relayLog.takenBy({ id: '95df01b4-ee98-5cb9-9903-4c221d41eb5e' }),
+    ).toEqual(['on-call', 'ops', 'chat', 'hook']);
   });
   test('from CloudWatch is opened and resolved', async () => {
     await deliver(makeSnsEvent(makeAlarmMessage('baton-ValidatorNeedsHuman')));
@@ -181,8 +178,8 @@ describe('an alert test', () => {
       { kind: 'test', test: id },
     ),
   );
-  beforeEach(() => {
-    world.alertTest = { id, code: '0123abcd', sentAtMs: 1, by: robin };
+  beforeEach(async () => {
+    await world.stores.alertTests.begin({ id, code: '0123abcd', sentAtMs: 1, by: robin });
   });
   const atMs = expect.any(Number) as number;
   test("records each destination's outcome", async () => {
@@ -196,20 +193,25 @@ describe('an alert test', () => {
       chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs },
       hook: { kind: 'webhook', taken: true, how: 'taken', atMs },
     };
-    expect(world.alertTest?.relays).toEqual(first);
+    expect((await world.stores.alertTests.read())?.relays).toEqual(first);
     await deliver(event);
-    expect(world.alertTest?.relays).toMatchObject({
+    expect((await world.stores.alertTests.read())?.relays).toMatchObject({
       chat: { taken: true, how: 'taken' },
       hook: { taken: true, how: 'taken before' },
     });
   });
   test('that is outdated changes nothing', async () => {
-    world.alertTest = { id: 'f'.repeat(16), code: 'ffffffff', sentAtMs: 2, by: robin };
+    await world.stores.alertTests.begin({
+      id: 'f'.repeat(16),
+      code: 'ffffffff',
+      sentAtMs: 2,
+      by: robin,
+    });
     expect(await deliver(event)).toHaveProperty('sentence');
-    expect(world.alertTest.relays).toBeUndefined();
+    expect((await world.stores.alertTests.read())?.relays).toBeUndefined();
   });
   test('that cannot be recorded is still sent', async () => {
-    world.down.add('note');
+    world.down.add('alert-test');
     expect(await deliver(event)).toHaveProperty('sentence');
     expect(deliveryCounts()).toEqual([1, 1, 1, 1]);
   });
@@ -234,14 +236,8 @@ test('the heartbeat is sent only while Watch completes rounds', async () => {
   world.relay = { ...world.relay, settings };
   const ping = async (ageMs: number | undefined): Promise<number> => {
     const deps = world.deps();
-    const watcher = ageMs === undefined ? undefined : { atMs: world.clock.epochMs() - ageMs };
-    const records = { ...deps.records, readWatcher: async () => watcher as never };
-    await relay(
-      { heartbeat: true },
-      { ...deps, records },
-      new AbortController().signal,
-      () => 9_000,
-    );
+    if (ageMs !== undefined) await world.recordRound('home', ageMs);
+    await relay({ heartbeat: true }, deps, new AbortController().signal, () => 9_000);
     return receivers.pings;
   };
   expect([await ping(undefined), await ping(60_000), await ping(5_000)]).toEqual([0, 0, 1]);

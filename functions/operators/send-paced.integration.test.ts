@@ -2,13 +2,9 @@ import { expect, test } from 'vitest';
 import { toAlert, type Alert } from '../../adapters/alerts/alert.ts';
 import { Outbox } from '../../adapters/aws/stores/outbox.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { directWire, nobody } from '../../test/infra/iam/operators.ts';
-import { createClients } from '../../test/safety/sim/cloud/clients.ts';
-import { tableName } from '../../test/safety/sim/node/guard-run.ts';
-import { getScenario } from '../../test/safety/sim/scenarios.ts';
-import { World } from '../../test/safety/sim/world.ts';
 import { RateLimits } from '../../test/support/alerts/chat-services.ts';
 import { makeSnsMessage } from '../../test/support/aws/sns.ts';
+import { MemoryTable } from '../../test/support/memory-table.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { sendPaced, type Delivery } from './send-paced.ts';
 
@@ -17,10 +13,8 @@ import { sendPaced, type Delivery } from './send-paced.ts';
 const { signal } = new AbortController();
 
 const setUp = () => {
-  const { services } = new World({ seed: 1, scenario: getScenario('switchover') });
-  const client = createClients(directWire, services, nobody).dynamo;
   const clock = new VirtualClock();
-  const deps = { clock, outbox: new Outbox({ client, table: tableName }) };
+  const deps = { clock, outbox: new Outbox(new MemoryTable().connect()) };
   const limits = new RateLimits();
   limits.nowMs = () => clock.epochMs();
   const chat = { isUp: true, messages: [] as string[] };

@@ -175,6 +175,6 @@ test.each([
     cause,
     answeredBy: [robinAsApprover],
   });
-  const attempts = await world.deps().records.journal.readAttempts(v);
+  const attempts = await world.records.journal.readAttempts(v);
   expect(attempts.flatMap(formatAttempt)).toContain(line);
 });

@@ -192,28 +192,9 @@ describe('a click on Attest', () => {
   test('returns 503 and tells the user when the table is unreachable', async () => {
     const world = withOpenRequest();
     world.down.add('approvals');
-    const down = {
-      ...world.deps().approvals,
-      read: () => Promise.reject(new BatonError('LeaseUnreachable', 'no answer', { fix: 'Wait.' })),
-    };
-    const deps = { ...world.deps(), approvals: down as never };
-    const handler = createHttpHandler(
-      { name: 'Slack', ...contract },
-      parseEvent,
-      slack,
-      toFactories(deps),
-      getReply,
-    );
-    const body = toFormBody(
-      makeClickPayload({ actions: [{ ...button, action_id: 'baton_attest' }] }),
-    );
-    expect(
-      ((await handler(makeSlackEvent(body, nowMs), lambda, undefined as never)) as HttpResponse)
-        .statusCode,
-    ).toBe(503);
-    expect(replies(world)).toEqual([
-      'Your answer may not have been counted. Send it again; it counts only once: no answer. Wait.',
-    ]);
+    expect((await click(world)).status).toBe(503);
+    expect(replies(world)).toHaveLength(1);
+    expect(replies(world)[0]).toMatchSnapshot();
   });
 });
 

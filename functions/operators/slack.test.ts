@@ -158,23 +158,23 @@ describe('an accepted click', () => {
     expect(headers(world).at(-1)).toEqual([message, 'Approved: hub-1', false]);
   });
   test('also updates the stored message if that is a different one', async () => {
-    const known = (at: typeof message, approval = id) => ({
-      said: [],
-      messages: [{ ...at, approval, closed: false }],
-    });
+    const known = (at: typeof message, approval = id) => ({ ...at, approval });
     const world = withOpenRequest();
-    world.slack.threads.set('one', known({ channel: 'C0OTHER', ts: '1.1' }));
+    await world.stores.slackThreads.add('one', known({ channel: 'C0OTHER', ts: '1.1' }));
     await click(world);
     expect(world.slack.updated.map(({ at }) => at)).toEqual([
       message,
       { channel: 'C0OTHER', ts: '1.1' },
     ]);
     const another = withOpenRequest();
-    another.slack.threads.set('one', known({ channel: 'C0OTHER', ts: '1.1' }, 'b'.repeat(32)));
+    await another.stores.slackThreads.add(
+      'one',
+      known({ channel: 'C0OTHER', ts: '1.1' }, 'b'.repeat(32)),
+    );
     await click(another);
     expect(another.slack.updated.map(({ at }) => at)).toEqual([message]);
     const same = withOpenRequest();
-    same.slack.threads.set('one', known(message));
+    await same.stores.slackThreads.add('one', known(message));
     await click(same);
     expect(same.slack.updated.map(({ at }) => at)).toEqual([message]);
   });
@@ -365,7 +365,7 @@ describe('an unauthorized or late click is explained to the user and not counted
       'who asked for it by IAM',
       { requester: robin },
       { user: 'U0ROBIN' },
-      not('the requester may not approve their own request', 'x'),
+      not('the requester may not approve their own request', 'baton status hub-1'),
     ],
     ['another plan', {}, { value: `${id}.${'e'.repeat(64)}` }, 'Not counted: plan eeee'],
     [
@@ -380,14 +380,24 @@ describe('an unauthorized or late click is explained to the user and not counted
       {},
       not('hub-1 is not waiting for an approval', 'baton status hub-1'),
     ],
-    ['what has expired', { expiresAtMs: nowMs }, {}, not('the time to answer has passed', 'x')],
+    [
+      'what has expired',
+      { expiresAtMs: nowMs },
+      {},
+      not('the time to answer has passed', 'baton status hub-1'),
+    ],
     [
       'what another has approved',
       { state: 'approved', decisions: [{ by: sam, answer: 'approve', atMs: 1 }] },
       {},
-      not('it is approved already', 'x'),
+      not('it is approved already', 'baton status hub-1'),
     ],
-    ['what nobody answered', { state: 'expired' }, {}, not('it is expired already', 'x')],
+    [
+      'what nobody answered',
+      { state: 'expired' },
+      {},
+      not('it is expired already', 'baton status hub-1'),
+    ],
   ])('%s', async (_, record, options, reply) => {
     const world = withOpenRequest(record);
     const before = world.approvals.get(id);
@@ -408,17 +418,16 @@ describe('an unauthorized or late click is explained to the user and not counted
     });
     await click(world);
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      not('alex has answered already', 'x'),
+      not('alex has answered already', 'baton status hub-1'),
     ]);
     expect([decisions(world), world.sentDecisions]).toEqual([[`${alex} approve`], []]);
   });
   test('a click on an old message for the same plan does not count for the new request', async () => {
     const world = withOpenRequest();
     const old = 'c'.repeat(32);
-    world.approvals = new Map([
-      [old, makeApproval({ id: old, expiresAtMs: nowMs + 60_000, approvers: [alexInSlack] })],
-      [id, world.approvals.get(id) ?? makeApproval()],
-    ]);
+    await world.stores.approvals.store(
+      makeApproval({ id: old, expiresAtMs: nowMs + 60_000, approvers: [alexInSlack] }),
+    );
     await click(world, { value: `${old}.${plan}` });
     expect([decisions(world), world.approvals.get(old)?.decisions, world.sentDecisions]).toEqual([
       [],

@@ -23,7 +23,7 @@ test("shows the holder's guard as silent from Watch's note until it reports agai
   };
   expect(await readHolder(report.sequence)).toMatchObject({ guard: 'alive' });
 
-  world.journal.silence = toReportRef(report);
+  await world.records.journal.recordSilence(toReportRef(report), 'home');
   expect(await readHolder(report.sequence)).toMatchObject({
     guard: 'silent',
     current: null,

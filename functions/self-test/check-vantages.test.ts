@@ -1,20 +1,23 @@
 import { expect, test } from 'vitest';
+import { createRecords } from '../../adapters/aws/stores/records.ts';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import type { Chains } from '../../chains/index.ts';
 import { advancedHead, unobservable } from '../../chains/probe.ts';
-import type { MonitoredConfig } from '../../core/config/config.ts';
-import { BatonError } from '../../core/errors.ts';
+import { type ValidatorConfig } from '../../core/config/config.ts';
+import { toMonitored } from '../../core/config/monitored.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig } from '../../test/support/core.ts';
+import { MemoryTable } from '../../test/support/memory-table.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { checkVantages, type VantageDeps } from './check-vantages.ts';
 
 const base = makeConfig();
-const validator = (id: string, ...vantages: object[]): MonitoredConfig =>
-  ({ ...base, id, vantages }) as unknown as MonitoredConfig;
+const validator = (id: string, ...vantages: object[]): ValidatorConfig =>
+  ({ ...base, id, vantages }) as unknown as ValidatorConfig;
 
 /** The probe is a fake, so no address here is contacted. Validators named `solo…` have no nodes. */
 const run = async (
-  configs: MonitoredConfig[],
+  configs: ValidatorConfig[],
   answers: (url: string, attempt: number) => boolean = () => true,
 ) => {
   const clock = new VirtualClock();
@@ -27,17 +30,18 @@ const run = async (
     await clock.sleep(durationMs(2_000));
     return unobservable('no response within 2000 ms', null);
   };
-  const read = async (id: string) => {
-    if (id === 'broken')
-      throw new BatonError('LeaseInvalid', 'config#broken is invalid', { fix: 'baton apply' });
-    return { config: configs.find((config) => config.id === id) };
-  };
+  const table = new MemoryTable();
+  const records = createRecords(table.connect());
   const ids = configs.map(({ id }) => id);
-  const records = {
-    readFleet: async () => ids.filter((id) => !id.startsWith('solo')),
-    readConfig: read,
-    monitored: { list: async () => ids.filter((id) => id.startsWith('solo')), read },
-  };
+  const isSolo = (id: string): boolean => id.startsWith('solo');
+  for (const config of configs) {
+    if (isSolo(config.id))
+      await records.monitored.write(toMonitored(config), { over: null, atMs: 0 });
+    else await records.writeConfig(config);
+  }
+  await records.writeFleet(ids.filter((id) => !isSolo(id)));
+  await records.monitored.addToList(ids.filter(isSolo));
+  table.put(itemKeys.config('broken'), { config: 'by hand' });
   const deps = { clock, records, chains: { probe } } as unknown as VantageDeps;
   const checks = await clock.run(checkVantages(deps, new AbortController().signal));
   return { checks, probed, tookMs: clock.monotonicMs() };

@@ -11,7 +11,6 @@ import {
   type StartRequest,
 } from '../../core/failover/requests/request.ts';
 import type { BatchId, NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import type { Lease } from '../../core/safety/lease.ts';
 import { dayMs, durationMs } from '../../core/safety/time.ts';
 import { drainId } from '../../test/support/batch.ts';
 import {
@@ -51,7 +50,6 @@ const idle: StartRequest = {
 };
 
 class Stack extends WatchedStack {
-  lease: Lease | undefined = onBirch;
   running: string[] = [];
   readonly started: { name: string; input: Record<string, unknown> }[] = [];
   isPeerAlive = true;
@@ -64,7 +62,7 @@ class Stack extends WatchedStack {
     };
     return {
       ...deps,
-      lease: { ...deps.lease, read: async () => this.lease },
+      lease: this.world.stores.lease,
       workflow: {
         ...deps.workflow,
         start: async (execution) => this.started.push(execution) > 0,
@@ -105,6 +103,7 @@ class Stack extends WatchedStack {
 
 const createStack = async (stored: ValidatorConfig = config): Promise<Stack> => {
   const stack = new Stack();
+  stack.world.lease = onBirch;
   await stack.add(stored);
   return stack;
 };
@@ -112,7 +111,7 @@ const createStack = async (stored: ValidatorConfig = config): Promise<Stack> => 
 describe('the request', () => {
   test('takes the requester from the signature, and starts the lead once', async () => {
     const stack = await createStack();
-    stack.lease = makeLease();
+    stack.world.lease = makeLease();
     const request = { ...idle, moves: [move] };
     const list = { id: drainId, attached: false };
     expect(await stack.request(request)).toEqual({ by: robin, list });
@@ -141,7 +140,7 @@ describe('the request', () => {
     ['an unknown machine', { machines: [cedar] }, 'InputInvalid'],
   ])('with %s stores nothing', async (_, change, code) => {
     const stack = await createStack();
-    stack.lease = makeLease();
+    stack.world.lease = makeLease();
     await expect(stack.request({ ...idle, ...change })).rejects.toMatchObject({ code });
     expect((await stack.records.drains.read()).version).toBe(0);
     expect(await stack.records.batches.read(drainId)).toBeUndefined();
@@ -204,7 +203,7 @@ describe('the request', () => {
 describe('the driver', () => {
   const startMove = async (): Promise<Stack> => {
     const stack = await createStack();
-    stack.lease = makeLease();
+    stack.world.lease = makeLease();
     await stack.request({ ...idle, moves: [move] });
     return stack;
   };
@@ -249,7 +248,7 @@ describe('safe to reboot', () => {
     expect(await stack.records.drains.readExcluded()).toEqual({ [amber]: 'drained' });
 
     stack.running = [];
-    stack.lease = makeLease({ term: t(2), claim: contender });
+    stack.world.lease = makeLease({ term: t(2), claim: contender });
     await stack.drive(5);
     expect(await stack.getEnd()).toBe('blocked');
     expect(await stack.records.drains.readExcluded()).toEqual({ [amber]: 'draining' });
@@ -287,7 +286,7 @@ describe('safe to reboot', () => {
     await stack.request(idle);
     stack.beforeCall = (_, keys) => {
       if (keys.includes('history#hub-1'))
-        stack.lease = fencing({ holder: birch, candidate: amber });
+        stack.world.lease = fencing({ holder: birch, candidate: amber });
     };
     await stack.drive(10);
     expect(await stack.getEnd()).toBeUndefined();
@@ -298,7 +297,7 @@ describe('safe to reboot', () => {
     [false, 'blocked'],
   ])('needs a new report from a peer of an active-active member: %s', async (isAlive, end) => {
     const stack = await createStack({ ...config, custody: 'gate' });
-    stack.lease = undefined;
+    stack.world.lease = undefined;
     stack.isPeerAlive = isAlive;
     await stack.request(idle);
     await stack.drive(45);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { amber, birch, makeConfig, fencing, makeReport } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, fencing, makeReport, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { watchUntil } from '../../test/support/failover.ts';
 import { watch } from './watch.ts';
@@ -65,7 +65,9 @@ test.each<[string, (world: FakeWorld) => void, number, string]>([
       { cause: { reason: expect.stringContaining(reason) as string } },
     ]);
     expect(states.slice(states.indexOf('failing'))).toEqual(['failing']);
-    expect(world.journal.silence?.node).toBe(reason === 'did not respond' ? amber : undefined);
+    expect((await world.records.journal.readSilence(v, 'home'))?.node).toBe(
+      reason === 'did not respond' ? amber : undefined,
+    );
   },
 );
 
@@ -84,7 +86,9 @@ test('without a wake-up signal, the first bad round starts the fast probe', asyn
 
 test('the operator’s K of N rule applies to fast probes too', async () => {
   const { afterMs } = await failing((world) => {
-    Object.assign(world.config.policy.verdict, { failing: 6, window: 6 });
+    world.config = makeConfig({
+      policy: { approvers: ['role/approver'], verdict: { failing: 6, window: 6 } },
+    });
     reports({ distress: 'DiskFull: x' })(world);
   });
   expect(afterMs).toBe(150 + 5 * 500);
@@ -113,7 +117,10 @@ test.each<[string, (world: FakeWorld) => void]>([
   ],
   ['it is paused', (world) => (world.paused = { by: 'x', reason: 'x', atMs: 1 })],
   ['the mode is watch', (world) => (world.config = makeConfig({ policy: { mode: 'watch' } }))],
-  ['another watcher has taken over', (world) => (world.watcher.owner = 'next')],
+  [
+    'another watcher has taken over',
+    (world) => void world.records.takeWatcher('home', { owner: 'next', plan: '' }),
+  ],
 ])('a wake-up signal and a dead holder start nothing when %s', async (name, change) => {
   const { world } = await failing((own) => {
     reports({ distress: formatDistress(unitDead) })(own);
@@ -124,7 +131,7 @@ test.each<[string, (world: FakeWorld) => void]>([
 
 test('a wake-up signal from before this watcher started is ignored', async () => {
   const world = new FakeWorld();
-  world.journal.bell = makeReport();
+  await world.records.journal.sendWakeUp(makeReport());
   await watchUntil(world, 30_000);
   expect(world.wakeUps).toEqual([]);
 });

@@ -1,13 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { hashJson } from '../../core/canonical.ts';
 import { chainLabel } from '../../core/config/config.ts';
-import { createOperatorStop, addSuspicion } from '../../core/failover/limits/breaker.ts';
+import { createOperatorStop } from '../../core/failover/limits/breaker.ts';
 import { fleetScope, hourMs, maxRefused } from '../../core/failover/limits/hourly-limit.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { makeConfig, makeLease, makeReport, robin, run } from '../../test/support/core.ts';
+import { makeConfig, robin, run } from '../../test/support/core.ts';
 import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { assess } from '../failover/assess.ts';
@@ -33,36 +32,18 @@ const createChain = (count: number, change: (world: FakeWorld) => void = () => u
   const world = failingWorld();
   change(world);
   const notices: Notice[] = [];
-  const writes: string[] = [];
-  const fleet = { now: names(count) };
-  let reports = 7;
+  world.silent.clear();
+  const setFleet = (ids: readonly ValidatorId[]): void =>
+    world.setFleet(ids.map((id) => ({ ...world.config, id })));
+  setFleet(names(count));
   const deps = (): Deps => {
-    const made = world.deps();
-    made.records.readFleet = async () => fleet.now;
-    made.records.readShardKey = async () => ({ asks: 'the same', probeMs: durationMs(5_000) });
-    made.records.keepWatcher = async () => true;
-    made.records.readConfig = async (id) => {
-      const config = { ...world.config, id };
-      return { config, hash: hashJson(config) };
-    };
-    // Every holder's guard is alive and reports that it signs.
-    made.records.readReport = async (validator, node) =>
-      makeReport({ validator, node, signing: true, sequence: (reports += 1) });
-    const lease: Deps['lease'] = {
-      ...made.lease,
-      read: async (validator) => makeLease({ validator }),
-      mustWrite: async (write) => {
-        writes.push(write.validator);
-        return makeLease();
-      },
-    };
     const send = async (notice: Notice): Promise<boolean> => {
       notices.push(notice);
       return true;
     };
-    return { ...made, lease, notify: { send } };
+    return { ...world.deps(), notify: { send } };
   };
-  return { world, notices, writes, fleet, deps };
+  return { world, notices, setFleet, deps };
 };
 type Chain = ReturnType<typeof createChain>;
 
@@ -77,7 +58,7 @@ describe('two vantages with the same fault', () => {
     const { started } = await chain.world.clock.run(runWatch(chain, 62_000));
     expect(started).toHaveLength(5);
     expect(chain.world.started).toHaveLength(5);
-    expect(chain.writes).toEqual([]);
+    for (const id of names(300)) expect((await chain.world.stores.lease.read(id))?.version).toBe(1);
     expect(chain.notices).toHaveLength(1);
     const [{ subject, message } = { subject: '', message: '' }] = chain.notices;
     expect(subject).toBe(`Baton: failovers of ${hub} are held back`);
@@ -118,6 +99,7 @@ describe('two vantages with the same fault', () => {
     chain.world.config = makeConfig((item) =>
       Object.assign(item['chain'] as object, { chainId: 'other' }),
     );
+    chain.setFleet(names(30));
     await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(10);
   });
@@ -132,17 +114,15 @@ describe('the limit of the whole fleet', () => {
   /** Validators on 60 chains, all of whose vantages are wrong. */
   const createFleet = (count: number, change?: (world: FakeWorld) => void): Chain => {
     const chain = createChain(count, change);
-    const deps = (): Deps => {
-      const made = chain.deps();
-      made.records.readConfig = async (id) => {
-        const chainId = `chain-${Number(id.slice('hub-'.length)) % 60}`;
-        const { config: shared } = chain.world;
-        const config = { ...shared, id, chain: { ...shared.chain, chainId } };
-        return { config, hash: hashJson(config) };
-      };
-      return made;
-    };
-    return { ...chain, deps };
+    const { config } = chain.world;
+    chain.world.setFleet(
+      names(count).map((id, index) => ({
+        ...config,
+        id,
+        chain: { ...config.chain, chainId: `chain-${(index + 1) % 60}` },
+      })),
+    );
+    return chain;
   };
   const countChainSlots = async ({ deps }: Chain): Promise<number> => {
     const records = await Promise.all(
@@ -249,7 +229,7 @@ describe('the failovers of failing validators', () => {
     await clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(30);
     await clock.run(clock.sleep(durationMs(hourMs)));
-    chain.fleet.now = names(60).slice(30);
+    chain.setFleet(names(60).slice(30));
     await clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(35);
   });
@@ -420,15 +400,15 @@ describe('300 simultaneous alarms', () => {
 });
 
 describe('while an operator has stopped all failovers', () => {
-  const stop = (world: FakeWorld): void => {
-    const suspicions = addSuspicion(
-      world.breaker,
-      createOperatorStop({ by: robin, reason: 'The explorer shows every signature.', atMs: 0 }),
-    );
-    if (suspicions) world.breaker = { suspicions, clearance: undefined };
-  };
+  const stop = createOperatorStop({
+    by: robin,
+    reason: 'The explorer shows every signature.',
+    atMs: 0,
+  });
   test('nothing starts, operators are notified once per chain, and failovers resume afterwards', async () => {
-    const chain = createChain(4, stop);
+    const chain = createChain(4);
+    const { records } = chain.world;
+    await records.suspect(stop);
     await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toEqual([]);
     expect(chain.notices.map(({ message }) => message)).toEqual([
@@ -438,10 +418,8 @@ describe('while an operator has stopped all failovers', () => {
         'Next: baton breaker',
       ].join('\n'),
     ]);
-    chain.world.breaker = {
-      ...chain.world.breaker,
-      clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] },
-    };
+    const entry = { through: 1, by: robin, reason: 'Looked.', atMs: 1 };
+    await records.clearBreaker(await records.readBreaker(), entry);
     await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(4);
   });

@@ -1,8 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
-import { BatonError } from '../../core/errors.ts';
 import type { Attempt } from '../../core/failover/attempts.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { birch, fencing, makeApproval, robin, run } from '../../test/support/core.ts';
+import { birch, fencing, makeApproval, robin, run, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { failingWorld, watchUntil } from '../../test/support/failover.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -15,7 +14,7 @@ const watchFor = (world: FakeWorld, lengthMs: number, deps?: Deps): ReturnType<t
 /** Runs Watch, and `change` after `afterMs`. */
 const watchAndChange = async (
   world: FakeWorld,
-  options: { lengthMs: number; afterMs: number; change: () => void; deps?: Deps },
+  options: { lengthMs: number; afterMs: number; change: () => unknown; deps?: Deps },
 ): Promise<void> => {
   const { lengthMs, afterMs, change, deps = world.deps() } = options;
   const endMs = world.clock.monotonicMs() + lengthMs;
@@ -52,7 +51,7 @@ describe('while the verdict is healthy', () => {
       const deps = world.deps();
       const count = vi.spyOn(deps.limits, 'count');
       await watchFor(world, 12_000, deps);
-      expect(world.journal.attempts).toMatchObject([
+      expect(await world.records.journal.readAttempts(v)).toMatchObject([
         { execution: 'one', end: { name: 'Aborted' } },
       ]);
       world.execution = { status: 'RUNNING' };
@@ -72,7 +71,7 @@ describe('while the verdict is healthy', () => {
       by: 'x',
       atMs: 1,
     } as const;
-    await world.deps().records.suspect(suspicion);
+    await world.records.suspect(suspicion);
     await watchFor(world, 60_000);
     expect(world.started).toEqual([]);
   });
@@ -99,16 +98,24 @@ test('retries go on while the journal cannot be read or written', async () => {
 
 describe('when the validator has recovered', () => {
   const execution = run('hub-1.t1.e');
-  const openRequest = (world: FakeWorld, askedBy: string): void => {
+  const openRequest = async (world: FakeWorld, askedBy: string): Promise<void> => {
     const nowMs = world.clock.epochMs();
     const move = { basis: 'b', to: birch, lowersFloor: false, answerByMs: nowMs + 900_000 };
     const attempt: Attempt = { execution, startedMs: nowMs, askedBy, reason: 'x', move };
-    world.journal.attempts = [attempt];
-    world.approvals.set('a', makeApproval({ execution, requester: askedBy, token: 'token' }));
+    await world.records.journal.recordAttempt(v, attempt);
+    world.approvals.set(
+      'a'.repeat(32),
+      makeApproval({ execution, requester: askedBy, token: 'token' }),
+    );
   };
-  const recoveredWorld = (): FakeWorld => {
+  const recoveredWorld = async (): Promise<FakeWorld> => {
     const world = Object.assign(new FakeWorld(), { execution: { status: 'RUNNING' } });
-    world.watched.set('hub-1', { samples: [], state: 'suspect', episode: 'e', paged: false });
+    await world.records.writeWatch(v, 'home', {
+      samples: [],
+      state: 'suspect',
+      episode: 'e',
+      paged: false,
+    });
     return world;
   };
 
@@ -118,7 +125,7 @@ describe('when the validator has recovered', () => {
   ])(
     'a request by %s that opens only afterwards is withdrawn: %s',
     async (askedBy, isWithdrawn) => {
-      const world = recoveredWorld();
+      const world = await recoveredWorld();
       await watchAndChange(world, {
         lengthMs: 60_000,
         afterMs: 22_000,
@@ -129,8 +136,8 @@ describe('when the validator has recovered', () => {
   );
 
   test('the next watcher withdraws what this one could not, and then forgets it', async () => {
-    const world = recoveredWorld();
-    openRequest(world, 'watch');
+    const world = await recoveredWorld();
+    await openRequest(world, 'watch');
     await watchAndChange(world, {
       lengthMs: 70_000,
       afterMs: 0,
@@ -142,39 +149,22 @@ describe('when the validator has recovered', () => {
     expect(world.withdrawn).toEqual(['token']);
     world.execution = { status: 'SUCCEEDED' };
     await watchFor(world, 70_000);
-    expect(world.watched.size).toBe(0);
+    expect(await world.records.readWatch(v, 'home')).toBeUndefined();
   });
 });
 
 describe('an outage of the table', () => {
-  const services = ['fleet', 'config', 'lease', 'pause', 'watch', 'journal', 'breaker', 'limits'];
-  const takeTableAway = (world: FakeWorld): void => {
-    for (const service of services) world.down.add(service);
-  };
-  /** Renewing the watcher's item fails with the rest of the table. */
-  const createDeps = (world: FakeWorld): Deps => {
-    const deps = world.deps();
-    const keep = deps.records.keepWatcher.bind(deps.records);
-    deps.records.keepWatcher = (...call) =>
-      world.down.has('watch')
-        ? Promise.reject(new BatonError('LeaseUnreachable', 'no answer', { fix: 'Wait.' }))
-        : keep(...call);
-    return deps;
-  };
-
   test('does not stop the probes, so the first round after it starts the failover', async () => {
     const world = new FakeWorld();
     world.observe = () => {
       const nowMs = world.clock.monotonicMs();
-      if (nowMs === 5_000) takeTableAway(world);
+      if (nowMs === 5_000) world.down.add('dynamodb');
       return nowMs < 10_000 ? 'signing' : 'failing';
     };
-    const deps = createDeps(world);
     await watchAndChange(world, {
       lengthMs: 56_000,
       afterMs: 43_000,
       change: () => world.down.clear(),
-      deps,
     });
     expect(world.started).toHaveLength(1);
     // WatcherSilent must still fire while no failover can start.
@@ -183,7 +173,7 @@ describe('an outage of the table', () => {
 
   test('delays a new watcher until it ends', async () => {
     const world = failingWorld();
-    takeTableAway(world);
+    world.down.add('dynamodb');
     await watchAndChange(world, {
       lengthMs: 65_000,
       afterMs: 40_000,
@@ -194,14 +184,19 @@ describe('an outage of the table', () => {
 
   test('ends a waiting watcher once the next one has started', async () => {
     const world = failingWorld();
-    takeTableAway(world);
+    world.down.add('dynamodb');
     await expect(watchFor(world, 120_000)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(world.clock.monotonicMs()).toBe(60_000);
   });
 
   test("does not lose the previous watcher's episode", async () => {
     const world = failingWorld();
-    world.watched.set('hub-1', { samples: [], state: 'failing', episode: 'cafe', paged: false });
+    await world.records.writeWatch(v, 'home', {
+      samples: [],
+      state: 'failing',
+      episode: 'cafe',
+      paged: false,
+    });
     world.down.add('watch');
     await watchAndChange(world, {
       lengthMs: 60_000,

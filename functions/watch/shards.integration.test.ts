@@ -33,22 +33,20 @@ const tenEach = (validator: ValidatorId): number => Math.floor(Number(validator.
 /** Watchers over one table and one clock. Every hundredth validator fails. */
 const createHarness = (fleet: readonly ValidatorId[]) => {
   const world = new FakeWorld();
-  const watchers = new Map<
-    string,
-    { owner: string; plan?: string | undefined; generation: number; round: number }
-  >();
   const probes: ProbeRecord[] = [];
   const figures: string[] = [];
   const failing = new Set(fleet.filter((_, index) => index % 100 === 0));
-  const configs = new Map(fleet.map((id) => [id, { ...makeConfig(), id }]));
+  const configs = new Map(fleet.map((id) => [id, { ...world.config, id }]));
   const hash = hashJson(makeConfig());
+  for (const validator of fleet) world.lease = makeLease({ validator });
+  for (const id of failing) world.enrol({ ...world.config, id });
   const start = (
     options: { shard: number; shards: number },
     lastMs: number,
     { fleet: read = fleet, chainOf = tenEach }: FleetAsRead = {},
   ) => {
     const deps = world.deps();
-    deps.lease.read = async (validator) => makeLease({ validator });
+    // Watchers may disagree about the fleet, so each has its own view of it.
     deps.records.readFleet = async () => [...read];
     deps.records.readShardKey = async (id) => {
       const chain = chainOf(id);
@@ -56,21 +54,6 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
       return { asks: `chain-${chain}`, probeMs: durationMs(5_000) };
     };
     deps.records.readConfig = async (id) => ({ config: configs.get(id) ?? makeConfig(), hash });
-    deps.records.readWatcher = async (name) => watchers.get(name);
-    deps.records.takeWatcher = async (name, { owner, plan }) => {
-      watchers.set(name, {
-        owner,
-        plan,
-        generation: (watchers.get(name)?.generation ?? 0) + 1,
-        round: 0,
-      });
-    };
-    deps.records.keepWatcher = async (name, { owner }) => {
-      const found = watchers.get(name);
-      if (found?.owner !== owner) return false;
-      watchers.set(name, { ...found, round: found.round + 1 });
-      return true;
-    };
     const chains: Chains = {
       ...deps.chains,
       probe: async (config, vantage) => {

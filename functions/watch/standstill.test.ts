@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { advancedHead, unchangedHead } from '../../chains/probe.ts';
 import { updateOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import { amber, birch, makeReport, robin, run } from '../../test/support/core.ts';
+import { amber, birch, makeReport, robin, run, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from '../failover/assess.ts';
 import { call, watchUntil } from '../../test/support/failover.ts';
@@ -127,7 +127,7 @@ describe('Assess', () => {
     world.reports.set(birch, makeReport({ node: birch, signing: false, height }));
     const round = { state: 'failing', checks: ['failing'], head: 100, nowMs: 1 } as const;
     const outage = updateOutage(undefined, { ...round, lastSigned: 95 });
-    await world.deps().records.journal.writeOutage(world.config.id, homeVantage, outage);
+    await world.records.journal.writeOutage(world.config.id, homeVantage, outage);
     expect(await runAssess(world, cause)).toBe(code);
   });
   test('trusts Watch about a halt that takes longer to detect than Assess may probe', async () => {
@@ -135,7 +135,12 @@ describe('Assess', () => {
       silent(world);
       // The latest commits keep showing its signature until a new block arrives.
       world.observe = () => 'signing';
-      world.watched.set('hub-1', { samples: [], state, episode: 'e', paged: true });
+      void world.records.writeWatch(v, homeVantage, {
+        samples: [],
+        state,
+        episode: 'e',
+        paged: true,
+      });
     };
     expect(await runAssess(halted(withVerdict('halted')), verdict)).toBe('proceed');
     expect(await runAssess(halted(withVerdict('suspect')), verdict)).toBe('Recovered');

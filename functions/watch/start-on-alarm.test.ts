@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { makeConfig, fencing, makeLease, run, t } from '../../test/support/core.ts';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
+import { makeConfig, fencing, makeLease, run, t, v } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
@@ -127,9 +128,8 @@ describe('nothing is started', () => {
       code: 'LeaseMissing',
       fix: 'baton apply validators.yaml',
     });
-    const deps = world.deps();
-    deps.records.readConfig = async () => undefined;
-    await expect(startOnAlarm(alarmEvent(), deps, never, () => 1)).rejects.toMatchObject({
+    world.table.delete(itemKeys.config(v));
+    await expect(start(world)).rejects.toMatchObject({
       code: 'ValidatorUnknown',
     });
     expect(world.inputs).toEqual([]);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import type { CompanionState } from '../../core/guard/companions.ts';
@@ -16,77 +17,73 @@ const running: CompanionState = { unit, shouldRun: true, isRunning: true, proble
 const stopped: CompanionState = { ...running, shouldRun: false, isRunning: false };
 const down: CompanionState = { ...running, isRunning: false, problem: 'down' };
 
-const createHarness = () => {
+const createHarness = async () => {
   const world = makeHealthyWorld();
   const deps = world.deps();
-  const states = new Map<string, CompanionState | Error>([
-    [amber, running],
-    [birch, stopped],
-  ]);
+  const setState = (node: typeof amber, state: CompanionState): Promise<void> =>
+    world.records.writeCompanions({ validator: v, node }, [state]);
+  await setState(amber, running);
+  await setState(birch, stopped);
   const configure = (companions: string[]): void => {
     const { chain, custody, policy } = world.config;
     const digest = digestSettings({ chain, custody, ...policy, keyId: 'alias/k', companions });
-    for (const [node, report] of world.reports) {
+    for (const [node, report] of world.reports.entries()) {
       world.reports.set(node, { ...report, build: appendProtocols('b1', digest) });
     }
   };
   configure([unit]);
-  deps.records.readCompanions = async (_, node) => {
-    const state = states.get(node);
-    if (state instanceof Error) throw state;
-    return state && [state];
-  };
-  deps.records.readWatcher = async () => ({
-    ...{ owner: 'w', generation: 1, round: 1 },
-    atMs: world.clock.epochMs(),
-  });
   const runForMinutes = async (count: number): Promise<Notice[]> => {
     const sent: Notice[] = [];
     const notify = { send: async (notice: Notice) => sent.push(notice) > 0 };
     for (let minute = 0; minute < count; minute += 1) {
+      await world.recordRound();
       const surveying = survey({}, { ...deps, notify }, never, () => 50_000);
       await world.clock.run(Promise.all([surveying, world.clock.sleep(durationMs(60_000))]));
     }
     return sent;
   };
-  const readStatus = async () => buildValidatorStatus(await readSnapshot(deps, v, never));
-  return { states, configure, runForMinutes, readStatus };
+  const readStatus = async () => {
+    await world.recordRound();
+    return buildValidatorStatus(await readSnapshot(deps, v, never));
+  };
+  return { world, setState, configure, runForMinutes, readStatus };
 };
 
 test("the holder's companion alerts once by unit and node, also while a standby's alert is open", async () => {
-  const { states, runForMinutes } = createHarness();
+  const { setState, runForMinutes } = await createHarness();
   expect(await runForMinutes(3)).toEqual([]);
-  states.set(birch, { ...stopped, problem: 'masked' });
+  await setState(birch, { ...stopped, problem: 'masked' });
   const [standby] = await runForMinutes(3);
   expect(standby?.message).toContain('Companion service feeder.service on birch is masked.');
-  states.set(amber, down);
+  await setState(amber, down);
   const alerts = await runForMinutes(5);
   expect(alerts).toMatchObject([{ subject: 'Baton: hub-1 is missing a companion service' }]);
   expect(alerts[0]?.message).toContain(
     'Companion service feeder.service on amber is not running. Baton keeps trying to start it. ' +
       'This starts no failover. On amber:\nNext: systemctl status feeder.service',
   );
-  states.set(amber, running);
+  await setState(amber, running);
   expect(await runForMinutes(2)).toMatchObject([{ page: alerts[0]?.page, over: true }]);
-  states.set(birch, stopped);
+  await setState(birch, stopped);
   expect(await runForMinutes(2)).toMatchObject([{ page: standby?.page, over: true }]);
 });
 
 test('a failing companion changes neither the health nor the readiness of any node', async () => {
-  const { states, runForMinutes, readStatus } = createHarness();
+  const { setState, runForMinutes, readStatus } = await createHarness();
   await runForMinutes(2);
   const before = await readStatus();
   expect(before).toMatchObject({ level: 'calm', couldMove: { answer: 'yes' } });
-  states.set(amber, down).set(birch, { ...stopped, isRunning: true, problem: 'not-stopping' });
+  await setState(amber, down);
+  await setState(birch, { ...stopped, isRunning: true, problem: 'not-stopping' });
   const { remarks, ...after } = await readStatus();
   expect({ ...after, remarks: [] }).toEqual({ ...before, level: 'act' });
   expect(remarks.map(({ level }) => level)).toEqual(['act', 'look']);
 });
 
 test('a failed read is a finding of its own, and a guard without companions is not read', async () => {
-  const { states, configure, runForMinutes, readStatus } = createHarness();
+  const { world, configure, runForMinutes, readStatus } = await createHarness();
   await runForMinutes(2);
-  states.set(amber, new Error('throttled'));
+  world.down.add(`${itemKeys.node(v, amber)}#companions`);
   expect(await readStatus()).toMatchObject({
     health: 'healthy',
     remarks: [{ text: expect.stringContaining('on amber cannot be read') as string }],

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { BatonError } from '../../core/errors.ts';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { birch, fencing, makeLease, makeReport } from '../../test/support/core.ts';
+import { birch, fencing, makeLease, makeReport, v, t } from '../../test/support/core.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
 import {
   getMetric,
   makeFleetDeps,
   runSurvey,
   makeHealthyWorld,
 } from '../../test/support/survey.ts';
-import type { Deps } from '../middleware/deps.ts';
 
 describe('read errors', () => {
   test.each(['config', 'pause', 'history', 'watch', 'approvals', 'reports'])(
@@ -16,9 +16,7 @@ describe('read errors', () => {
     async (service) => {
       const world = makeHealthyWorld();
       world.broken.add(service);
-      expect((await runSurvey(world)).sentence).toContain(
-        `Needs a person: hub-1 (${service} cannot be read)`,
-      );
+      expect((await runSurvey(world)).sentence).toMatchSnapshot();
       expect([getMetric(world, 'NeedsPerson'), getMetric(world, 'SurveyDone')]).toEqual([1, 1]);
     },
   );
@@ -45,45 +43,21 @@ describe('read errors', () => {
     await runSurvey(world);
     expect(world.measured.figures).toContain('SurveyDone 1');
   });
-  test.each<[string, (deps: Deps) => Deps, string]>([
-    [
-      'lease',
-      (deps) => ({ ...deps, lease: { ...deps.lease, read: async () => undefined } }),
-      'it has no lease',
-    ],
-    [
-      'configuration',
-      (deps) => {
-        deps.records.readConfig = async () => undefined;
-        return deps;
-      },
-      'it has no configuration',
-    ],
-    [
-      'lease that can be read',
-      (deps) => ({
-        ...deps,
-        lease: {
-          ...deps.lease,
-          read: () =>
-            Promise.reject(new BatonError('LeaseInvalid', 'lease#hub-1: term is 0', { fix: 'x' })),
-        },
-      }),
-      'lease#hub-1: term is 0',
-    ],
-  ])('a validator without a %s needs an operator', async (_, change, reason) => {
+  test.each<[string, (world: FakeWorld) => void]>([
+    ['lease', (world) => (world.lease = undefined)],
+    ['configuration', ({ table }) => table.delete(itemKeys.config(v))],
+    ['lease that can be read', (world) => (world.lease = makeLease({ term: t(0) }))],
+  ])('a validator without a %s needs an operator', async (_, change) => {
     const world = makeHealthyWorld();
-    expect((await runSurvey(world, change(world.deps()))).sentence).toContain(
-      `Needs a person: hub-1 (${reason}).`,
-    );
+    change(world);
+    expect((await runSurvey(world)).sentence).toMatchSnapshot();
     expect(getMetric(world, 'NeedsPerson')).toBe(1);
   });
   test('a lease that cannot be read does not hide two signers', async () => {
     const world = makeHealthyWorld();
     world.reports.set(birch, makeReport({ node: birch }));
-    const deps = world.deps();
-    const read = () => Promise.reject(new BatonError('LeaseInvalid', 'x', { fix: 'x' }));
-    await runSurvey(world, { ...deps, lease: { ...deps.lease, read } });
+    world.broken.add('lease');
+    await runSurvey(world);
     expect(['TwoSigners', 'NeedsPerson'].map((name) => getMetric(world, name))).toEqual([1, 1]);
   });
   test('reports that become unreadable during polling are not a finding', async () => {
@@ -113,19 +87,14 @@ describe('read errors', () => {
   test('for one validator do not affect the others', async () => {
     const world = makeHealthyWorld();
     const deps = makeFleetDeps(world, 30);
-    const readPause = deps.records.readPause.bind(deps.records);
-    deps.records.readPause = async (id) => {
-      if (id === 'hub-3') {
-        throw new BatonError('LeaseInvalid', 'pause#hub-3: by is 5', { fix: 'x' });
-      }
-      if (id === 'hub-4') throw new Error('socket hang up');
-      return readPause(id);
-    };
-    expect(await runSurvey(world, deps)).toEqual({
-      validators: 30,
-      sentence:
-        'Looked at 29 of 30 validators. Needs a person: hub-3 (pause#hub-3: by is 5). Could not be checked: hub-4.',
-    });
+    world.broken.add(itemKeys.pause('hub-3'));
+    world.down.add(itemKeys.pause('hub-4'));
+    const { sentence } = await runSurvey(world, deps);
+    expect(sentence.match(/(?<= )hub-\d+/g)).toEqual(['hub-3', 'hub-4']);
+    expect(
+      ['Validators', 'NeedsPerson', 'SurveyDone'].map((name) => getMetric(world, name)),
+    ).toEqual([30, 1, 0]);
+    expect(sentence).toMatchSnapshot();
   });
   test('on the alert test: a malformed item counts as no test, and a failed read throws', async () => {
     const world = makeHealthyWorld();

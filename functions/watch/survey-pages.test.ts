@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { amber, birch, robin } from '../../test/support/core.ts';
+import { amber, birch, robin, v } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
 import { makeIncident } from '../../test/support/lost-machine.ts';
 import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
@@ -12,24 +12,17 @@ const createHarness = async () => {
   const deps = makeFleetDeps(world, 30);
   const fleet = await deps.records.readFleet();
   const state = { silent: new Set<string>(), down: new Set<string>(), takes: true };
-  const report = deps.records.readReport.bind(deps.records);
-  deps.records.readReport = async (id, node) => {
-    const found = await report(id, node);
-    return found && node === birch && state.silent.has(id) ? { ...found, sequence: 0 } : found;
-  };
-  deps.records.readWatch = async (id) =>
-    state.down.has(id) ? { samples: [], state: 'failing', episode: 'e', paged: false } : undefined;
-  deps.records.readWatcher = async () => ({
-    owner: 'w',
-    generation: 1,
-    round: 1,
-    atMs: world.clock.epochMs(),
-  });
+  const failing = { samples: [], state: 'failing' as const, episode: 'e', paged: false };
   /** Returns the notices sent during the next minutes. */
   const runForMinutes = async (count: number): Promise<Notice[]> => {
     const sent: Notice[] = [];
     const notify = { send: async (notice: Notice) => state.takes && sent.push(notice) > 0 };
+    for (const id of fleet) {
+      await world.records.writeWatch(id, 'home', state.down.has(id) ? failing : null);
+      world.silent[state.silent.has(id) ? 'add' : 'delete'](`${id}/${birch}`);
+    }
     for (let minute = 0; minute < count; minute += 1) {
+      await world.recordRound();
       await world.clock.run(
         Promise.all([
           survey({}, { ...deps, notify }, never, () => 50_000),
@@ -95,7 +88,7 @@ test('a short outage and a paused validator cause no page', async () => {
   } = await createHarness();
   state.down.add(first);
   expect(await runForMinutes(1)).toEqual([]);
-  world.paused = { by: robin, reason: 'Work.', atMs: 1 };
+  await world.records.pause(first as typeof v, { by: robin, reason: 'Work.', atMs: 1 });
   expect(await runForMinutes(5)).toEqual([]);
 });
 
@@ -103,7 +96,7 @@ test('the page of a retired validator is resolved', async () => {
   const { deps, fleet, state, minutes: runForMinutes } = await createHarness();
   state.down.add(String(fleet[0]));
   expect(await runForMinutes(8)).toHaveLength(1);
-  deps.records.readFleet = async () => fleet.slice(1);
+  await deps.records.dropFromFleet(fleet[0]!);
   expect(await runForMinutes(2)).toMatchObject([{ over: true }]);
 });
 
@@ -112,12 +105,8 @@ test.each([
   ['could not be paged', false, ['3 validators']],
 ])('the validators of a lost machine that %s', async (_, isPaged, paged) => {
   const { world, deps, state, minutes: runForMinutes } = await createHarness();
-  const report = deps.records.readReport.bind(deps.records);
   const incident = makeIncident({ isPaged });
-  const isMember = (id: string): boolean =>
-    incident.members.some(({ validator }) => validator === id);
-  deps.records.readReport = async (id, node) =>
-    node === amber && isMember(id) ? world.reports.get(amber) : report(id, node);
+  for (const { validator } of incident.members) world.silent.add(`${validator}/${amber}`);
   await deps.records.incidents.open(incident);
   state.down = new Set(['hub-1', 'hub-2', 'hub-3']);
   const subjects = (await runForMinutes(4)).map(({ subject }) => subject);

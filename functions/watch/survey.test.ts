@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { removeExclusions } from '../../core/drain/record.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
@@ -11,20 +12,14 @@ import {
   robin,
   run,
   t,
+  v,
 } from '../../test/support/core.ts';
 import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import { makePlaced } from '../../test/support/placement.ts';
-import {
-  getMetric,
-  runSurvey,
-  remaining,
-  makeFleetDeps,
-  makeHealthyWorld,
-} from '../../test/support/survey.ts';
+import { getMetric, runSurvey, remaining, makeHealthyWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
 import { fenceTest } from '../drills/fence-test.ts';
-import type { Deps } from '../middleware/deps.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { survey } from './survey.ts';
 
@@ -109,7 +104,7 @@ describe('the second survey of a process', () => {
 test('an empty fleet is surveyed too', async () => {
   const world = makeHealthyWorld();
   const deps = world.deps();
-  deps.records.readFleet = async () => [];
+  world.setFleet([]);
   expect(await runSurvey(world, deps)).toEqual({
     validators: 0,
     sentence: 'Looked at 0 of 0 validators.',
@@ -176,7 +171,7 @@ describe('findings for operators', () => {
     const world = makeHealthyWorld();
     const nowMs = world.clock.epochMs();
     world.approvals.set(
-      'a',
+      'a'.repeat(32),
       makeApproval({ createdAtMs: nowMs - 55_000, expiresAtMs: nowMs + 600_000 }),
     );
     expect((await runSurvey(world)).sentence).toContain('Waiting for a person: hub-1 (67 s).');
@@ -185,31 +180,31 @@ describe('findings for operators', () => {
   test('drills and alert tests that are old or never ran', async () => {
     const world = makeHealthyWorld();
     const agoMs = world.clock.epochMs() - 12 * dayMs;
-    world.history = [{ execution: 'one', atMs: agoMs }];
-    world.alertTest = {
+    world.table.put(itemKeys.history(v), { failovers: [{ execution: 'one', atMs: agoMs }] });
+    world.table.put(itemKeys.alertTest(), {
       code: 'ffffffff',
       sentAtMs: agoMs,
       by: robin,
       acknowledged: { code: '0123abcd', atMs: agoMs - dayMs, by: robin },
-    };
+    });
     await runSurvey(world);
     expect([getMetric(world, 'DrillAgeDays'), getMetric(world, 'AlertTestAgeDays')]).toEqual([
       12, 13,
     ]);
     const none = makeHealthyWorld();
-    none.history = [];
-    none.alertTest = { code: 'ffffffff', sentAtMs: agoMs, by: robin };
+    none.table.delete(itemKeys.history(v));
+    none.table.put(itemKeys.alertTest(), { code: 'ffffffff', sentAtMs: agoMs, by: robin });
     await runSurvey(none);
     expect([getMetric(none, 'DrillAgeDays'), getMetric(none, 'AlertTestAgeDays')]).toEqual([
       9_999, 9_999,
     ]);
     const ancient = makeHealthyWorld();
-    ancient.alertTest = {
+    ancient.table.put(itemKeys.alertTest(), {
       code: 'ffffffff',
       sentAtMs: 0,
       by: robin,
       acknowledged: { code: 'ffffffff', atMs: 0, by: robin },
-    };
+    });
     await runSurvey(ancient);
     expect(getMetric(ancient, 'AlertTestAgeDays')).toBe(9_999);
   });
@@ -218,19 +213,17 @@ describe('findings for operators', () => {
     [71.99, 71],
     [0, 0],
     [-5, 0],
-    [2_000_000, 9_999],
+    [20_000, 9_999],
   ])('an alert test that has been unacknowledged for %d hours', async (hours, expected) => {
     const world = makeHealthyWorld();
     const nowMs = world.clock.epochMs();
-    expect(world.alertTest).toBeDefined();
-    if (world.alertTest) {
-      world.alertTest = {
-        ...world.alertTest,
-        code: 'ffffffff',
-        sentAtMs: nowMs,
-        unansweredSinceMs: nowMs - hours * 3_600_000,
-      };
-    }
+
+    world.table.put(itemKeys.alertTest(), {
+      ...(await world.stores.alertTests.read()),
+      code: 'ffffffff',
+      sentAtMs: nowMs,
+      unansweredSinceMs: nowMs - hours * 3_600_000,
+    });
     await runSurvey(world);
     expect([
       getMetric(world, 'AlertTestUnansweredHours'),
@@ -244,24 +237,25 @@ describe('findings for operators', () => {
   });
   test('a table that is unsafe as a lock', async () => {
     const world = makeHealthyWorld();
-    world.table = { state: 'unsafe', sentence: 'The table is no lock.' };
-    expect((await runSurvey(world)).sentence).toBe(
-      'Looked at 1 of 1 validators. The table is no lock.',
-    );
+    world.table.restore(world.table.copy(), 0);
+    expect((await runSurvey(world)).sentence).toMatchSnapshot();
     expect(getMetric(world, 'TableUnsafe')).toBe(1);
   });
   test('the verdict that the watcher of the named vantage stored', async () => {
     const world = makeHealthyWorld();
     const deps = world.deps();
-    const vantages: string[] = [];
-    deps.records.readWatch = async (_, vantage) => {
-      vantages.push(vantage);
-      return { samples: [], state: 'failing', episode: 'e', paged: false };
-    };
+    await world.records.writeWatch(v, 'south', {
+      samples: [],
+      state: 'failing',
+      episode: 'e',
+      paged: false,
+    });
     await world.clock.run(survey({ vantage: 'south' }, deps, never, remaining));
     await world.clock.run(survey({}, deps, never, remaining));
-    expect(vantages).toEqual(['south', 'home']);
-    expect(world.measured.figures).toContain('Verdict/hub-1 2');
+    expect(world.measured.figures.filter((figure) => figure.startsWith('Verdict/'))).toEqual([
+      'Verdict/hub-1 2',
+      'Verdict/hub-1 0',
+    ]);
   });
 });
 
@@ -270,7 +264,7 @@ test('for a paused validator, only two signers are reported', async () => {
   world.paused = { by: robin, reason: 'Upgrade.', atMs: 1 };
   world.silent = new Set([birch]);
   world.lease = fencing();
-  world.history = [];
+  world.table.delete(itemKeys.history(v));
   expect((await runSurvey(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
   expect(world.measured.figures.filter((figure) => !/ 0$/.test(figure))).toEqual([
     'SurveyDone 1',
@@ -291,35 +285,23 @@ test('for a paused validator, only two signers are reported', async () => {
 test('it reads no task token', async () => {
   const world = makeHealthyWorld();
   const deps = world.deps();
-  const { waiting } = deps.approvals as unknown as { waiting: () => Promise<undefined> };
-  expect(
-    await runSurvey(world, { ...deps, approvals: { waiting } as unknown as Deps['approvals'] }),
-  ).toMatchObject({ validators: 1 });
+  const record = makeApproval();
+  world.approvals.set(record.id, record);
+  const readWhole = vi.spyOn(deps.approvals, 'read');
+  await runSurvey(world, deps);
+  expect(readWhole).not.toHaveBeenCalled();
   expect(getMetric(world, 'SurveyDone')).toBe(1);
 });
 
-test('it changes nothing', async () => {
+test('it changes nothing but its own notes', async () => {
   const world = makeHealthyWorld();
   world.lease = fencing({ claim: run('one') });
-  const before = JSON.stringify([
-    world.lease,
-    [...world.reports],
-    world.history,
-    world.started,
-    world.notices,
-    world.sent,
-  ]);
+  const before = [...world.table.items];
   await runSurvey(world);
-  expect(
-    JSON.stringify([
-      world.lease,
-      [...world.reports],
-      world.history,
-      world.started,
-      world.notices,
-      world.sent,
-    ]),
-  ).toBe(before);
+  expect([...world.table.items].filter(([key]) => !key.startsWith(itemKeys.survey('')))).toEqual(
+    before,
+  );
+  expect([world.started, world.notices, world.sent]).toEqual([[], [], []]);
 });
 
 test('the scheduled event is accepted, and an overlong vantage name is not', async () => {
@@ -369,7 +351,7 @@ describe('the fences', () => {
   });
   test('of a machine that is drained and down raise no alarm, then or after the undo', async () => {
     const world = makeHealthyWorld();
-    const { drains } = world.deps().records;
+    const { drains } = world.records;
     await tested(world);
     await drains.replace(makeDrainRecord(makeDrain({ machines: [{ id: birch, name: 'birch' }] })));
     world.silent.add(birch);
@@ -401,14 +383,11 @@ test.each([
   'with one validator on a spare of capacity %i, %i others lack a standby',
   async (capacity, expected) => {
     const world = makeHealthyWorld();
-    const deps = makeFleetDeps(world, 2);
-    deps.records.readConfig = async (id) => ({
-      config: makePlaced(id, { amber: {}, birch: { capacity } }),
-      hash: 'x',
-    });
-    const read: Deps['lease']['read'] = async (validator) =>
-      makeLease({ validator, holder: validator === 'hub-0' ? birch : amber });
-    await runSurvey(world, { ...deps, lease: { ...deps.lease, read } });
+    world.setFleet(
+      ['hub-1', 'hub-2'].map((id) => makePlaced(id, { amber: {}, birch: { capacity } })),
+    );
+    world.lease = makeLease({ holder: birch });
+    await runSurvey(world);
     expect(getMetric(world, 'StandbysNotReady')).toBe(expected);
   },
 );

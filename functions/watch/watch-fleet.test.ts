@@ -1,9 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Chains } from '../../chains/index.ts';
-import { hashJson } from '../../core/canonical.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { makeConfig } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { failingWorld, watchUntil } from '../../test/support/failover.ts';
 import { FleetWatcher } from './watch-fleet.ts';
@@ -18,11 +16,7 @@ const slowWorld = (slow: ReadonlySet<string>, takesMs: number) => {
   const world = new FakeWorld();
   const deps = world.deps();
   const probeCounts = new Map<string, number>();
-  deps.records.readFleet = async () => fleet;
-  deps.records.readConfig = async (id) => {
-    const config = { ...makeConfig(), id };
-    return { config, hash: hashJson(config) };
-  };
+  world.setFleet(fleet.map((id) => ({ ...world.config, id })));
   const probe = deps.chains.probe.bind(deps.chains);
   const chains: Chains = {
     ...deps.chains,
@@ -67,7 +61,7 @@ test('a probe that finishes after the watcher has ended has no effect', async ()
   const over = watching.stop();
   await world.clock.run(over);
   expect(world.clock.monotonicMs()).toBe(60_000);
-  expect([...world.watched.keys()]).toEqual([]);
+  expect(await world.records.readWatch(fleet[3]!, 'home')).toBeUndefined();
   expect(watching.getStates()).toMatchObject([{ probeFailed: true }]);
 });
 

@@ -8,7 +8,6 @@ import {
   notInSet,
   unobservable,
 } from '../../chains/probe.ts';
-import { hashJson } from '../../core/canonical.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig } from '../../test/support/core.ts';
@@ -37,11 +36,7 @@ const watchFor = async (
   const notices: (Notice & { second: number })[] = [];
   const deps = world.deps();
   let refused = 0;
-  deps.records.readFleet = async () => ids.map((id) => validatorId.parse(id));
-  deps.records.readConfig = async (id) => {
-    const config = { ...makeConfig(), id };
-    return { config, hash: hashJson(config) };
-  };
+  world.setFleet(ids.map((id) => makeConfig({ id })));
   const probe: Chains['probe'] = async ({ id, vantages }, vantage) => {
     const second = world.clock.monotonicMs() / 1_000;
     const index = vantages.findIndex(({ name }) => name === vantage);
@@ -109,7 +104,8 @@ describe('a vantage that follows the chain is not blind', () => {
     ['it is jailed, and one vantage is down', (_, __, index) => (index === 0 ? 'jailed' : 'blind')],
   ])('when %s', async (_, observe) => {
     const { notices, started, world } = await watchFor(3, ['one'], observe);
-    expect([notices, started, [...world.watched.keys()]]).toEqual([[], [], []]);
+    expect([notices, started]).toEqual([[], []]);
+    expect(await world.records.readWatch(validatorId.parse('one'), 'home')).toBeUndefined();
     expect(world.measured.figures).not.toContain('FleetUnobservable 1');
   });
 

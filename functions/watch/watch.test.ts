@@ -2,7 +2,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { setFailureLog } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
-import { birch, driven, fencing, makeConfig, robin } from '../../test/support/core.ts';
+import { birch, driven, fencing, makeConfig, robin, v } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { createFakeMetrics, type FakeMetrics } from '../../test/support/aws/fake-metrics.ts';
 import * as contract from '../contract.ts';
@@ -176,11 +176,11 @@ describe('watch', () => {
   test('an unhealthy streak is passed to the next watcher, and deleted when it ends', async () => {
     const world = failingWorld();
     await world.clock.run(runWatch(world, () => 22_000 - world.clock.monotonicMs()));
-    const episode = world.watched.get('hub-1')?.episode;
+    const episode = (await world.records.readWatch(v, 'home'))?.episode;
     expect(episode).toMatch(/^[a-f0-9]{8}$/);
     world.observe = () => 'signing';
     await world.clock.run(runWatch(world, () => 90_000 - world.clock.monotonicMs()));
-    expect(world.watched.size).toBe(0);
+    expect(await world.records.readWatch(v, 'home')).toBeUndefined();
   });
 });
 
@@ -200,7 +200,7 @@ describe('the metrics of a round', () => {
   test('one that cannot be read is not counted as healthy', async () => {
     const world = new FakeWorld();
     const deps = world.deps();
-    deps.records.readConfig = () => Promise.reject(new Error('broken'));
+    world.broken.add('config');
     await watchUntil(world, 12_000, deps);
     expect(world.measured.figures).toEqual(
       expect.arrayContaining(['FleetHealthy 0', 'FleetUnobservable 1']),
@@ -228,7 +228,7 @@ describe('a vantage', () => {
     );
   test('that sees the same streak as home starts the same execution', async () => {
     const world = failingWorld();
-    world.watched.set('hub-1', {
+    await world.records.writeWatch(v, 'home', {
       samples: [],
       state: 'suspect',
       episode: 'feedbeef',
@@ -240,10 +240,15 @@ describe('a vantage', () => {
   test('that sees a failure which home does not see starts one of its own', async () => {
     const world = failingWorld();
     const { started } = await watchFrom(world, 'north');
-    expect(started).toEqual([`hub-1.t1.${world.watched.get('hub-1#north')?.episode}`]);
+    expect(started).toEqual([`hub-1.t1.${(await world.records.readWatch(v, 'north'))?.episode}`]);
     world.started = [];
     const other = failingWorld();
-    other.watched.set('hub-1', { samples: [], state: 'suspect', episode: '', paged: false });
+    await other.records.writeWatch(v, 'home', {
+      samples: [],
+      state: 'suspect',
+      episode: '',
+      paged: false,
+    });
     expect((await watchFrom(other, 'north')).started[0]).toMatch(/^hub-1\.t1\.[a-f0-9]{8}$/);
   });
 });

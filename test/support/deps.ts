@@ -1,109 +1,30 @@
-import type { AlertTest } from '../../adapters/aws/stores/alert-test.ts';
-import { DrainRecords } from '../../adapters/aws/stores/drain-records.ts';
-import type { FenceIntent } from '../../adapters/aws/stores/failover-records.ts';
-import { HealthRecords } from '../../adapters/aws/stores/health-records.ts';
-import { Incidents } from '../../adapters/aws/stores/incidents.ts';
-import { MonitoredRecords } from '../../adapters/aws/stores/monitored-records.ts';
-import { MoveBatches } from '../../adapters/aws/stores/move-batches.ts';
-import type { Records } from '../../adapters/aws/stores/records.ts';
+import { publicHosts, type Hosts, type RelaySettings } from '../../adapters/alerts/index.ts';
 import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
-import type { TableSafety } from '../../adapters/aws/stores/table.ts';
-import type { VoteLog } from '../../adapters/aws/stores/vote-log.ts';
-import type { WatchRecord } from '../../adapters/aws/stores/watch-records.ts';
 import type {
   ExecutionSummary,
   Execution,
   WorkflowEvent,
 } from '../../adapters/aws/workflow/workflow.ts';
-import { hashJson } from '../../core/canonical.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { addSuspicion, type BreakerRecord } from '../../core/failover/limits/breaker.ts';
-import type { Pause } from '../../core/failover/limits/pause.ts';
-import type { Quarantine, QuarantineNotes } from '../../core/failover/fencing/quarantine.ts';
-import type { ClientInfo } from '../../core/guard/client.ts';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
-import {
-  applyWrite,
-  type Lease,
-  type LeaseWrite,
-  type WriteOutcome,
-} from '../../core/safety/lease.ts';
-import {
-  appendVotes,
-  toRecordedVotes,
-  type RecordedVote,
-} from '../../core/safety/recorded-votes.ts';
-import type { ReportWithTable, Adoption, TableFacts } from '../../core/safety/table-identity.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { WaitsFor } from '../../core/watch/halted-chain.ts';
-import type { Baselines } from '../../core/watch/still-signing.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';
 import { LastReports } from '../../functions/cache/last-reports.ts';
 import type { Deps, Factories } from '../../functions/middleware/deps.ts';
-import { alertDeps, noRelay } from './alerts/alert-deps.ts';
-import { createFakeApprovals } from './fake-approvals.ts';
-import { amber, birch, makeConfig, makeLease, makeReport, run, v } from './core.ts';
-import { createFakeHealthTable } from './fake-health-table.ts';
-import { FakeJournal } from './fake-journal.ts';
-import { FakeLimits } from './fake-limits.ts';
-import { createFakeMachines } from './fake-machines.ts';
+import { run, v } from './core.ts';
 import { createFakeMetrics } from './aws/fake-metrics.ts';
 import { FakeFences } from './power/remote-power.ts';
 import { FakeSlackClient } from './alerts/fake-slack-client.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import { StoredWorld } from './stored-world.ts';
 
-const watchKey = (validator: string, vantage: string): string =>
-  vantage === 'home' ? validator : `${validator}#${vantage}`;
-
-/**
- * In-memory fakes of every handler dependency. Lease writes go through core's `applyWrite`, and
- * each service can be made to fail.
- */
-export class FakeWorld {
-  readonly clock = new VirtualClock();
-  config: ValidatorConfig = makeConfig();
-  lease: Lease | undefined = makeLease();
-  reports = new Map<string, ReportWithTable>([
-    [amber, makeReport()],
-    [birch, makeReport({ node: birch, signing: false })],
-  ]);
-  /**
-   * Nodes whose guard is not running, so their reports do not advance. By default that is the
-   * holder.
-   */
-  silent = new Set<string>([amber]);
-  paused: Pause | undefined;
-  breaker: BreakerRecord = { suspicions: undefined, clearance: undefined };
-  readonly journal = new FakeJournal();
-  readonly healthTable = createFakeHealthTable(this.#up.bind(this));
-  readonly machines = createFakeMachines();
+/** Every dependency of a handler: the real stores, and fakes of the other services. */
+export class FakeWorld extends StoredWorld {
   /** Task tokens of the executions whose approval requests were replaced. */
   replaced: string[] = [];
   withdrawn: string[] = [];
-  readonly limits = new FakeLimits();
   slashed: string | undefined;
-  clients = new Map<string, ClientInfo>();
-  quarantineNotes = new Map<string, QuarantineNotes>();
-  quarantines = new Map<string, Quarantine>();
-  approvals = new Map<string, ApprovalRecord>();
-  /** The chain baselines taken when an attestation was requested. */
-  baselines = new Map<string, Baselines>();
-  history: { execution: string; atMs: number }[] = [];
-  watched = new Map<string, WatchRecord>();
-  watcher = { owner: '', rounds: 0 };
-  /** The Watch owner's record, as read-only callers see it. */
-  others: { owner: string; generation: number; round: number; atMs?: number } | undefined;
-  /** One intent for each fence command of the term. */
-  intents: FenceIntent[] = [];
-  /** The vote log. */
-  votes: RecordedVote[] = [];
-  vault: { box: string; dataKey: string; watermark?: Watermark } | undefined = {
-    box: 'Ym94',
-    dataKey: 'a2V5',
-  };
   sent: string[] = [];
   commandResult: CommandResult = { outcome: 'pending' };
   rejoinResult: CommandResult = { outcome: 'pending' };
@@ -137,33 +58,20 @@ export class FakeWorld {
   sentDecisions: { token: string; answer: Record<string, unknown> }[] = [];
   /** Errors that the next attempts to send a decision throw, one each. */
   sendErrors: Error[] = [];
-  table: TableSafety = { state: 'safe', sentence: 'The table is in one Region.' };
-  /** The table's identity; null if DynamoDB does not report it. */
-  identity: TableFacts | null = { id: 'table-1', restored: null };
-  adoption: Adoption | undefined;
   readonly fences = new FakeFences();
-  alertTest: AlertTest | undefined;
-  relay = noRelay();
-  /** Validators whose guards were sent a wake-up signal. */
-  readonly wakeUps: string[] = [];
+  relay: { hosts: Hosts; settings: RelaySettings } = {
+    hosts: publicHosts,
+    settings: { destinations: [] },
+  };
   released: { node: string; term: number }[] = [];
-  /** Names of the services that throw instead of responding. */
-  down = new Set<string>();
-  /** Names of the services that return unusable data. */
-  broken = new Set<string>();
   randoms = 0;
   settings = { dryRun: false, approvalRequired: false };
   singleOperator = false;
   readonly measured = createFakeMetrics();
-  /** If true, the next lease write takes effect but its response is lost. */
-  loseReply = false;
 
   #up(service: string): void {
     if (this.down.has(service)) {
       throw new BatonError('LeaseUnreachable', `${service} gives no answer`, { fix: 'Wait.' });
-    }
-    if (this.broken.has(service)) {
-      throw new BatonError('LeaseInvalid', `${service} cannot be read`, { fix: 'Restore it.' });
     }
   }
 
@@ -172,102 +80,8 @@ export class FakeWorld {
     return value;
   }
 
-  write(write: LeaseWrite): WriteOutcome {
-    const result = applyWrite(this.lease, write);
-    if (result.outcome === 'done') this.lease = result.lease;
-    return result;
-  }
-
-  #mustWrite(write: LeaseWrite): Lease {
-    this.#up('lease');
-    const result = this.write(write);
-    if (this.loseReply) {
-      this.loseReply = false;
-      throw new BatonError('LeaseUnreachable', 'the reply was lost', { fix: 'Again.' });
-    }
-    if (result.outcome === 'done') return result.lease;
-    throw new BatonError('StaleTerm', 'refused', { fix: 'baton status' });
-  }
-
   deps(): Deps {
-    const votes: Pick<VoteLog, keyof VoteLog> = {
-      read: async () => this.#give('votes', this.votes),
-      readImported: async () => toRecordedVotes(null, this.vault?.watermark),
-      append: async (_, added) => {
-        this.votes = appendVotes(this.#give('votes', this.votes), added) ?? this.votes;
-      },
-    };
-    const records: Partial<Records> = {
-      votes: votes as VoteLog,
-      health: new HealthRecords(this.healthTable),
-      monitored: new MonitoredRecords(this.healthTable),
-      incidents: new Incidents(createFakeHealthTable(() => undefined)),
-      batches: new MoveBatches(this.healthTable),
-      drains: new DrainRecords(this.healthTable),
-      machines: this.machines,
-      journal: this.journal.make(this.#up.bind(this)),
-      readConfig: async () => {
-        this.#up('config');
-        return { config: this.config, hash: hashJson(this.config) };
-      },
-      readReport: async (_, node) => {
-        this.#up('reports');
-        const found = this.reports.get(node);
-        if (!found) return undefined;
-        const { rest: _inItsOwnItem, ...report } = found;
-        return {
-          ...report,
-          sequence:
-            report.sequence +
-            (this.silent.has(node) ? 0 : Math.floor(this.clock.monotonicMs() / 1_000)),
-        };
-      },
-      readPlaced: async (_, node) => {
-        this.#up('reports');
-        return this.reports.get(node);
-      },
-      readClient: async (_, node) => this.clients.get(node),
-      readPause: async () => this.#give('pause', this.paused),
-      readQuarantine: async (_, node) => this.#give('quarantine', this.quarantines.get(node)),
-      readQuarantineNotes: async (_, node) => this.quarantineNotes.get(node),
-      writeQuarantineNotes: async (_, node, notes) => void this.quarantineNotes.set(node, notes),
-      writeQuarantine: async (_, node, record) => {
-        this.#up('quarantine');
-        const newer = (this.quarantines.get(node)?.term ?? 0) > record.term;
-        if (!newer) this.quarantines.set(node, record);
-        return !newer;
-      },
-      readBreaker: async () => this.#give('breaker', this.breaker),
-      suspect: async (seen) => {
-        const suspicions = this.#give('breaker', addSuspicion(this.breaker, seen));
-        if (suspicions) this.breaker = { ...this.breaker, suspicions };
-        return suspicions !== null;
-      },
-      readVault: async () => this.vault,
-      readHistory: async () => this.#give('history', this.history),
-      addHistory: async (_, item) => {
-        this.history.push(item);
-      },
-      readFleet: async () => this.#give('fleet', [this.config.id]),
-      readWatcher: async () => this.#give('watcher', this.others),
-      readFenceIntent: async (_, __, ___, attempt = 0) => this.intents[attempt],
-      writeFenceIntent: async (_, __, intent, ___, attempt = 0) => {
-        this.intents[attempt] = intent;
-      },
-      readWatch: async (id, vantage) =>
-        this.#give('watch', this.watched.get(watchKey(id, vantage))),
-      writeWatch: async (id, vantage, record) => {
-        if (record === null) this.watched.delete(watchKey(id, vantage));
-        else this.watched.set(watchKey(id, vantage), record);
-      },
-      takeWatcher: async (_, { owner }) => {
-        this.watcher = { owner, rounds: 0 };
-      },
-      keepWatcher: async (_, { owner }) => {
-        this.watcher.rounds += this.watcher.owner === owner ? 1 : 0;
-        return this.watcher.owner === owner;
-      },
-    };
+    const { lease, ...stores } = this.connect();
     const mustBeUp = this.#up.bind(this);
     return {
       clock: this.clock,
@@ -282,20 +96,13 @@ export class FakeWorld {
       lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       metrics: this.measured,
-      records: records as Records,
-      limits: this.limits.make(mustBeUp),
-      approvals: createFakeApprovals(this.approvals, mustBeUp, this.baselines),
+      ...stores,
+      // Bound, so that a test can spread it to replace one method.
       lease: {
-        read: async () => {
-          this.#up('lease');
-          return this.lease;
-        },
-        write: async (write) => this.write(write),
-        mustWrite: async (write) => this.#mustWrite(write),
-        sendWakeSignal: async (validator) => {
-          this.wakeUps.push(validator);
-          return true;
-        },
+        read: lease.read.bind(lease),
+        write: lease.write.bind(lease),
+        mustWrite: lease.mustWrite.bind(lease),
+        sendWakeSignal: lease.sendWakeSignal.bind(lease),
       },
       fenceCommand: {
         sendOnce: async ({ node, nonce }) => {
@@ -388,14 +195,12 @@ export class FakeWorld {
       ...this.slack.parts(mustBeUp),
       stateMachine: 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover',
       chains: createFakeChains(this),
-      tableCheck: {
-        safety: async () => this.table,
-        identity: async () => this.identity,
-        adoption: async () => this.#give('table', this.adoption),
+      relay: {
+        stack: 'baton',
+        hosts: this.relay.hosts,
+        reach: 'loopback',
+        settings: async () => this.#give('relay', this.relay.settings),
       },
-      ...alertDeps(this, (service) => {
-        this.#up(service);
-      }),
       alarmPrefix: 'baton-failover-',
       validatorsMeasured: 50,
       watchShards: 1,

@@ -5,7 +5,7 @@ import { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import type { FullEvent } from '../../adapters/aws/workflow/workflow.ts';
 import { checkBundle, type BundleRecord } from '../../cli/operations/bundle/format.ts';
 import { hashJson } from '../../core/canonical.ts';
-import { putPendingApproval } from './fake-approvals.ts';
+import { putPendingApproval } from './approvals.ts';
 import { baton, client, dir, enrolled, executions, hub, records } from './cli/cli-harness.ts';
 import { alex, amber, birch, makeApproval, robin, run } from './core.ts';
 

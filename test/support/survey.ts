@@ -1,7 +1,8 @@
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { survey } from '../../functions/watch/survey.ts';
-import { makeConfig, makeLease, robin } from './core.ts';
+import { robin, v } from './core.ts';
 import { never, FakeWorld } from './deps.ts';
 
 /** Fixtures for the tests of `survey`. */
@@ -12,13 +13,13 @@ export const makeHealthyWorld = (): FakeWorld => {
   const world = new FakeWorld();
   world.silent.clear();
   const atMs = world.clock.epochMs();
-  world.history = [{ execution: 'one', atMs }];
-  world.alertTest = {
+  world.table.put(itemKeys.history(v), { failovers: [{ execution: 'one', atMs }] });
+  world.table.put(itemKeys.alertTest(), {
     code: '0123abcd',
     sentAtMs: atMs,
     by: robin,
     acknowledged: { code: '0123abcd', atMs, by: robin },
-  };
+  });
   return world;
 };
 export const runSurvey = (
@@ -33,9 +34,7 @@ export const getMetric = (world: FakeWorld, name: string): number =>
 
 /** Dependencies for a fleet of `count` validators that differ only in their ids. */
 export const makeFleetDeps = (world: FakeWorld, count: number): Deps => {
-  const deps = world.deps();
-  deps.records.readFleet = async () =>
-    Array.from({ length: count }, (_, index) => validatorId.parse(`hub-${index}`));
-  deps.records.readConfig = async (id) => ({ config: { ...makeConfig(), id }, hash: 'x' });
-  return { ...deps, lease: { ...deps.lease, read: async (id) => makeLease({ validator: id }) } };
+  const ids = Array.from({ length: count }, (_, index) => validatorId.parse(`hub-${index}`));
+  world.setFleet(ids.map((id) => ({ ...world.config, id })));
+  return world.deps();
 };

@@ -1,16 +1,27 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../../core/safety/time.ts';
 import { run } from '../../../test/support/core.ts';
-import { FakeLimits } from '../../../test/support/fake-limits.ts';
+import { Limits } from './hourly-limit.ts';
+import { MemoryTable } from '../../../test/support/memory-table.ts';
 
 const nowMs = epochMs(1_700_000_000_000);
 const names = (from: number, count: number) =>
   Array.from({ length: count }, (_, index) => run(`run-${from + index}`));
 
+/** The store of one process. Its requests yield, so that those of others can interleave. */
+const createLimits = (table: MemoryTable, onRequest?: () => unknown): Limits =>
+  new Limits(
+    table.connect(async (_, serve) => {
+      await onRequest?.();
+      return serve();
+    }),
+    5,
+  );
+
 describe('the count of a chain', () => {
   test('grants no more slots to concurrent processes than to a single one', async () => {
-    const world = new FakeLimits();
-    const processes = Array.from({ length: 20 }, () => world.make(() => undefined));
+    const table = new MemoryTable();
+    const processes = Array.from({ length: 20 }, () => createLimits(table));
     const places = await Promise.all(
       processes.flatMap((limits, index) =>
         names(10 * index, 10).map((execution) => limits.count('hub', { execution, nowMs })),
@@ -19,9 +30,9 @@ describe('the count of a chain', () => {
     expect(places.filter((place) => place !== null)).toHaveLength(5);
   });
   test("handles one process's concurrent requests with one read", async () => {
-    const world = new FakeLimits();
+    const table = new MemoryTable();
     let calls = 0;
-    const limits = world.make(() => (calls += 1));
+    const limits = createLimits(table, () => (calls += 1));
     await Promise.all(names(0, 300).map((execution) => limits.count('hub', { execution, nowMs })));
     expect(calls).toBe(2);
     await Promise.all(
@@ -30,9 +41,9 @@ describe('the count of a chain', () => {
     expect(calls).toBe(3);
   });
   test('recovers after the table was unreachable', async () => {
-    const world = new FakeLimits();
+    const table = new MemoryTable();
     let down = true;
-    const limits = world.make(() => {
+    const limits = createLimits(table, () => {
       if (down) throw new Error('no answer');
     });
     await expect(limits.count('hub', { execution: run('one'), nowMs })).rejects.toMatchObject({
@@ -44,11 +55,11 @@ describe('the count of a chain', () => {
     });
   });
   test('gives up under constant contention, and counts nothing', async () => {
-    const world = new FakeLimits();
+    const table = new MemoryTable();
     let version = 1;
-    const limits = world.make(() => {
+    const limits = createLimits(table, () => {
       version += 1;
-      world.table.set(
+      table.set(
         {
           pk: { S: 'breaker#starts#hub' },
           version: { N: String(version) },
@@ -65,11 +76,11 @@ describe('the count of a chain', () => {
 });
 
 test('lets only one of two concurrent callers notify operators', async () => {
-  const world = new FakeLimits();
-  const limits = world.make(() => undefined);
+  const table = new MemoryTable();
+  const limits = createLimits(table);
   await Promise.all(names(0, 5).map((execution) => limits.count('hub', { execution, nowMs })));
   const markNotified = (id: string) =>
-    world.make(() => undefined).markNotified('hub', { notification: { id, by: 'limit' }, nowMs });
+    createLimits(table).markNotified('hub', { notification: { id, by: 'limit' }, nowMs });
   expect(
     (await Promise.all(['one', 'two', 'three'].map(markNotified))).filter(Boolean),
   ).toHaveLength(1);

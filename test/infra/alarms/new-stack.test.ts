@@ -21,8 +21,7 @@ const minutes = 40;
 
 const createStack = (): WatchedStack => {
   const stack = new WatchedStack();
-  stack.world.identity = { id: 'table-1', restored: null, createdMs: stack.clock.epochMs() };
-  stack.world.alertTest = undefined;
+  stack.world.table.createdAt = new Date(stack.clock.epochMs());
   return stack;
 };
 
@@ -60,7 +59,14 @@ const listFiring = (metrics: Record<string, number>, stack: Stack = home): strin
 
 const enrol = async (stack: WatchedStack): Promise<void> => {
   const atMs = stack.clock.epochMs();
-  const evidence = { kind: 'attested', node: amber, term: t(1), by: 'kim', how: '', atMs } as const;
+  const evidence = {
+    kind: 'attested',
+    node: amber,
+    term: t(1),
+    by: 'kim',
+    how: 'New.',
+    atMs,
+  } as const;
   stack.world.lease = makeLease({ evidence });
   await stack.add(makeConfig());
 };

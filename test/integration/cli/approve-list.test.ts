@@ -17,7 +17,7 @@ import {
   useCli,
 } from '../../support/cli/cli-harness.ts';
 import { alex, amber, birch, makeConfig } from '../../support/core.ts';
-import { putPendingApproval } from '../../support/fake-approvals.ts';
+import { putPendingApproval } from '../../support/approvals.ts';
 
 useCli();
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import { createOutput } from '../../../cli/io/output.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { putPendingApproval } from '../../support/fake-approvals.ts';
+import { putPendingApproval } from '../../support/approvals.ts';
 import {
   answers,
   baton,

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../../core/safety/lease.ts';
-import { putPendingApproval } from '../../support/fake-approvals.ts';
+import { putPendingApproval } from '../../support/approvals.ts';
 import {
   baton,
   client,

@@ -9,7 +9,7 @@ import type { Decision } from '../../../core/safety/approval.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { meetsReportCondition, type ReportCondition } from '../../../core/safety/sole-writer.ts';
-import { putPendingApproval } from '../../support/fake-approvals.ts';
+import { putPendingApproval } from '../../support/approvals.ts';
 import {
   alex,
   amber,

@@ -8,7 +8,7 @@ import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import { attemptId, batchId, executionName, nodeId } from '../../../core/safety/ids.ts';
-import { putPendingApproval } from '../../support/fake-approvals.ts';
+import { putPendingApproval } from '../../support/approvals.ts';
 import {
   client,
   createTestContext,

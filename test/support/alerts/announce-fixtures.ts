@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { announce as contract } from '../../../functions/contract.ts';
 import { createHandler } from '../../../functions/middleware/handler.ts';
@@ -21,8 +22,11 @@ export const makeThread = (approval = id, closed = false) => ({
 export const makeWaitingWorld = (options: Partial<ApprovalRecord> = {}): FakeWorld => {
   const world = new FakeWorld();
   world.slack.up = true;
-  world.approvals.set(id, makeApproval({ execution, expiresAtMs: nowMs + 900_000, ...options }));
-  world.slack.threads.set(execution, makeThread());
+  world.approvals.set(
+    options.id ?? id,
+    makeApproval({ execution, expiresAtMs: nowMs + 900_000, ...options }),
+  );
+  world.table.put(itemKeys.slack(execution), { ...makeThread(), version: 1, attempt: 'seed' });
   return world;
 };
 /** Invokes Announce through the real middleware, which validates its input and output. */

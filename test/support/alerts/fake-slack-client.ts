@@ -1,11 +1,8 @@
 import type { ModalView } from '@slack/types';
 import type { SlackSettings } from '../../../adapters/aws/secrets/slack-settings.ts';
-import type { Thread } from '../../../adapters/aws/stores/slack-threads.ts';
 import type { SlackMessageRef } from '../../../core/config/slack-names.ts';
 import type { SlackMessage } from '../../../core/slack/message.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
-
-const empty: Thread = { messages: [], said: [] };
 
 /** An in-memory Slack client for handlers. It records calls, and accepts none while it is down. */
 export class FakeSlackClient {
@@ -17,19 +14,11 @@ export class FakeSlackClient {
   updated: { at: SlackMessageRef; message: SlackMessage }[] = [];
   opened: { trigger: string; view: ModalView }[] = [];
   replies: { url: string; text: string }[] = [];
-  /** The table's thread records, by execution. */
-  threads = new Map<string, Thread>();
   /** Called while an edit is in flight. */
   editing: (() => void) | undefined;
 
-  #thread(execution: string): Thread {
-    return this.threads.get(execution) ?? empty;
-  }
-
   /** @param mustBeUp throws if the test has taken the named service down. */
-  parts(
-    mustBeUp: (service: string) => void,
-  ): Pick<Deps, 'slack' | 'slackSettings' | 'slackThreads'> {
+  parts(mustBeUp: (service: string) => void): Pick<Deps, 'slack' | 'slackSettings'> {
     return {
       slack: {
         post: async (message, _, under) => {
@@ -55,37 +44,6 @@ export class FakeSlackClient {
         read: async () => {
           mustBeUp('slack');
           return this.settings;
-        },
-      },
-      slackThreads: {
-        read: async (execution) => {
-          mustBeUp('threads');
-          return this.#thread(execution);
-        },
-        add: async (execution, at) => {
-          mustBeUp('threads');
-          const { messages, said } = this.#thread(execution);
-          this.threads.set(execution, { said, messages: [...messages, { ...at, closed: false }] });
-        },
-        close: async (execution, ts) => {
-          const { messages, said } = this.#thread(execution);
-          this.threads.set(execution, {
-            said,
-            messages: messages.map((message) =>
-              message.ts === ts ? { ...message, closed: true } : message,
-            ),
-          });
-        },
-        claim: async (execution, eventKey) => {
-          mustBeUp('threads');
-          const { messages, said } = this.#thread(execution);
-          if (said.includes(eventKey)) return false;
-          this.threads.set(execution, { messages, said: [...said, eventKey] });
-          return true;
-        },
-        forget: async (execution, eventKey) => {
-          const { messages, said } = this.#thread(execution);
-          this.threads.set(execution, { messages, said: said.filter((item) => item !== eventKey) });
         },
       },
     };

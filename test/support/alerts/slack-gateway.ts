@@ -12,7 +12,7 @@ import { parseEvent, getReply, slack } from '../../../functions/operators/slack.
 import { startApprovalsApi, type ApprovalsApi } from '../../../local/aws/approvals-api.ts';
 import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import { putPendingApproval } from '../fake-approvals.ts';
+import { putPendingApproval } from '../approvals.ts';
 import { toFactories, FakeWorld } from '../deps.ts';
 import { botToken, channel, signRequest, signingSecret, FakeSlack, team } from './slack.ts';
 

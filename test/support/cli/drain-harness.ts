@@ -18,7 +18,7 @@ import { validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { batonTable, records, set } from './cli-harness.ts';
 import { amber, makeApproval, makeConfig, makeLease, makeReport, t, withCedar } from '../core.ts';
-import { putPendingApproval } from '../fake-approvals.ts';
+import { putPendingApproval } from '../approvals.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
 /** For tests of the command line: a fleet on shared machines, and what the stack writes in a drain. */

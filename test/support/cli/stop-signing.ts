@@ -10,6 +10,6 @@ export const makeBaselines = (nowMs = 1_700_000_000_000): Baselines => {
 /** Makes the chain advance without the validator since the attestation was requested. */
 export const stopSigning = (world: FakeWorld, approval = 'a'.repeat(32)): FakeWorld => {
   world.observe = () => 'failing';
-  world.baselines.set(approval, makeBaselines());
+  void world.stores.approvals.saveBaselines(approval, makeBaselines());
   return world;
 };

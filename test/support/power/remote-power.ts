@@ -1,5 +1,5 @@
 import type { CommandResult } from '../../../adapters/aws/fencing/ssm-command.ts';
-import type { FenceTestRecord, PowerTest } from '../../../core/fleet/fence-test.ts';
+import type { PowerTest } from '../../../core/fleet/fence-test.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
 
 /** Remote power control that reaches no machine, and reports that to every caller. */
@@ -21,7 +21,6 @@ export const noRemotePower = (): Deps['remotePower'] => {
 /** Fakes for the fence test: the `inspect` document and EC2. Both are healthy by default. */
 export class FakeFences {
   powerTest: PowerTest = { works: true, code: 'works', how: 'EC2 would take the order.' };
-  record: FenceTestRecord | undefined;
   /** The command's result, given its nonce. */
   inspect: (nonce: string) => CommandResult = (nonce) => ({
     outcome: 'done',
@@ -30,9 +29,7 @@ export class FakeFences {
   /** Every command sent, as NODE/NONCE. */
   readonly sent: string[] = [];
 
-  parts(
-    mustBeUp: (what: string) => void,
-  ): Pick<Deps, 'remotePower' | 'inspectCommand' | 'fenceTests'> {
+  parts(mustBeUp: (what: string) => void): Pick<Deps, 'remotePower' | 'inspectCommand'> {
     return {
       remotePower: noRemotePower(),
       inspectCommand: {
@@ -42,15 +39,6 @@ export class FakeFences {
           return nonce;
         },
         result: async ({ commandId }) => this.inspect(commandId),
-      },
-      fenceTests: {
-        read: async () => {
-          mustBeUp('fence-tests');
-          return this.record;
-        },
-        write: async (record) => {
-          this.record = record;
-        },
       },
     };
   }

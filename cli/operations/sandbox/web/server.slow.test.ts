@@ -11,7 +11,6 @@ afterEach(async () => {
 
 const start = async (): Promise<{ url: string; world: FakeWorld }> => {
   const world = new FakeWorld();
-  world.history = [];
   const page = await startWeb({ ...world.deps(), clock: systemClock });
   pages.push(page);
   return { url: page.url, world };

@@ -46,8 +46,6 @@ const event = target<{ event: unknown }>({
   run: async ({ event: given }): Promise<Outcome> => {
     const world = new FakeWorld();
     const deps = world.deps();
-    deps.records.readConfig = async (id) =>
-      id === world.config.id ? { config: world.config, hash: '' } : undefined;
     const handler = createHandler(
       { name: 'StartOnAlarm', ...contract },
       startOnAlarm,
