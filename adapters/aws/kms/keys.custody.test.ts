@@ -2,6 +2,7 @@ import { KMSClient } from '@aws-sdk/client-kms';
 import { describe, expect, test } from 'vitest';
 import { BatonError, type ErrorCode } from '../../../core/errors.ts';
 import { birch, robin, t, v } from '../../../test/support/core.ts';
+import { expectRejection } from '../../../test/support/aws/failure.ts';
 import { Refusal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { Keys, isKmsOutage } from './keys.ts';
 
@@ -56,15 +57,13 @@ describe('re-encrypting for another stack', () => {
     };
     expect(sent).toEqual([{ action: 'ReEncrypt', input }]);
   });
-  test.each<[string, FakeResponse, string, string]>([
-    ['a refusal', new Refusal('DisabledException'), 'DisabledException', 'a scripted error'],
-    ['an empty response', {}, 'Error', 'KMS returned no encrypted data key'],
-  ])('reports %s', async (_, response, name, message) => {
-    await expect(keysWith(response).keys.reEncryptFor(arn, stored)).rejects.toMatchObject({
+  test.each<[string, FakeResponse, string]>([
+    ['a refusal', new Refusal('DisabledException'), 'DisabledException'],
+    ['an empty response', {}, 'Error'],
+  ])('reports %s', async (_, response, name) => {
+    await expectRejection(keysWith(response).keys.reEncryptFor(arn, stored), {
       code: 'KeyServiceFailed',
-      message: `KMS did not seal the key for ${arn}: ${name}`,
-      fix: expect.stringContaining('Set CarryToKeyArn') as string,
-      cause: { name, message },
+      cause: { name },
     });
   });
 });

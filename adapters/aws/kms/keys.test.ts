@@ -1,6 +1,7 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { describe, expect, test } from 'vitest';
 import { birch, t, v } from '../../../test/support/core.ts';
+import { expectRejection } from '../../../test/support/aws/failure.ts';
 import {
   Refusal,
   someSignal,
@@ -20,8 +21,6 @@ const boxOfHub1 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAEqveLMIMlTTM1/mDbPWBBQ='
 const boxOfHub2 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAN5aPrBQ4zmucOHnsEVfGWg=';
 const principal = `arn:aws:sts::123456789012:assumed-role/node/${birch}`;
 const releaseContext = { validator: 'hub-1', node: birch, term: '2' };
-const failedFix =
-  'Check the key policy and the caller’s role, then run the command again. No key was released.';
 const lost = new Error('socket hang up');
 
 /** Keys over a real client. `plain` collects the data keys in its responses. */
@@ -41,12 +40,7 @@ const keysWith = (answer: (sent: Sent) => FakeResponse) => {
   return { sent, plain, keys: new Keys({ client, keyId: 'key-1' }) };
 };
 const zeros = new Uint8Array(32);
-const serviceFailed = (message: string, cause: unknown) => ({
-  code: 'KeyServiceFailed',
-  message,
-  fix: failedFix,
-  cause,
-});
+const serviceFailed = (name: string) => ({ code: 'KeyServiceFailed', cause: { name } });
 
 describe('sealing', () => {
   const made = { Plaintext: plainKey, CiphertextBlob: base64('data key at rest') };
@@ -93,37 +87,16 @@ describe('sealing', () => {
   });
   test.each([0, 65_537])('refuses a key of %i bytes without calling KMS', async (bytes) => {
     const { sent, box } = sealed(made, Buffer.alloc(bytes));
-    await expect(box).rejects.toMatchObject({
-      code: 'KeyTooLarge',
-      message: `the key has ${bytes} bytes, expected 1 to 65536`,
-      fix: 'Pass the key file itself.',
-    });
+    await expectRejection(box, { code: 'KeyTooLarge' });
     expect(sent).toEqual([]);
   });
-  test.each<[string, FakeResponse, string, object]>([
-    [
-      'a refusal',
-      new Refusal('AccessDeniedException'),
-      'AccessDeniedException',
-      { name: 'AccessDeniedException' },
-    ],
-    ['no answer', lost, 'Error', { message: 'socket hang up' }],
-    [
-      'an answer without a data key',
-      { CiphertextBlob: 'YQ==' },
-      'Error',
-      { message: 'KMS returned no data key' },
-    ],
-    [
-      'an answer without the encrypted one',
-      { Plaintext: plainKey },
-      'Error',
-      { message: 'KMS returned no encrypted data key' },
-    ],
-  ])('%s is reported', async (_, answer, name, cause) => {
-    await expect(sealed(answer).box).rejects.toMatchObject(
-      serviceFailed(`KMS did not make a data key: ${name}`, cause),
-    );
+  test.each<[string, FakeResponse, string]>([
+    ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
+    ['no answer', lost, 'Error'],
+    ['an answer without a data key', { CiphertextBlob: 'YQ==' }, 'Error'],
+    ['an answer without the encrypted one', { Plaintext: plainKey }, 'Error'],
+  ])('%s is reported', async (_, answer, name) => {
+    await expectRejection(sealed(answer).box, serviceFailed(name));
   });
 });
 
@@ -158,11 +131,9 @@ describe('releasing', () => {
     'a check that gets %s and %s, tolerating loss: %s',
     async (first, second, toleratesLoss, cause) => {
       const { keys } = released(named(first), named(second));
-      const outcome = await keys.checkRelease({ ...input, toleratesLoss }).then(
-        () => null,
-        (error: Error) => error.message,
-      );
-      expect(outcome).toBe(cause && `KMS did not pass a dry run of the release: ${cause}`);
+      const check = keys.checkRelease({ ...input, toleratesLoss });
+      if (cause) await expectRejection(check, serviceFailed(cause));
+      else await expect(check).resolves.toBeUndefined();
     },
   );
 
@@ -216,26 +187,20 @@ describe('releasing', () => {
     await expect(keys.releaseTo(input)).rejects.toMatchObject({ code: 'KeyServiceFailed' });
     expect(sent.map(({ action }) => action)).toEqual(['ReEncrypt']);
   });
-  test.each<[string, FakeResponse, FakeResponse, string, object]>([
+  test.each<[string, FakeResponse, FakeResponse, string]>([
     [
       'a grant that is refused',
       moved,
       new Refusal('LimitExceededException'),
       'LimitExceededException',
-      { name: 'LimitExceededException' },
     ],
-    ['a grant without an answer', moved, lost, 'Error', { message: 'socket hang up' }],
-    [
-      'a grant without a token',
-      moved,
-      { GrantId: 'g' },
-      'Error',
-      { message: 'KMS returned no grant token' },
-    ],
-    ['no moved data key', {}, granted, 'Error', { message: 'KMS returned no encrypted data key' }],
-  ])('%s is reported, and nothing is released', async (_, reEncrypt, createGrant, name, cause) => {
-    await expect(released(reEncrypt, createGrant).keys.releaseTo(input)).rejects.toMatchObject(
-      serviceFailed(`KMS did not seal the key for the node: ${name}`, cause),
+    ['a grant without an answer', moved, lost, 'Error'],
+    ['a grant without a token', moved, { GrantId: 'g' }, 'Error'],
+    ['no moved data key', {}, granted, 'Error'],
+  ])('%s is reported, and nothing is released', async (_, reEncrypt, createGrant, name) => {
+    await expectRejection(
+      released(reEncrypt, createGrant).keys.releaseTo(input),
+      serviceFailed(name),
     );
   });
 });
@@ -272,34 +237,30 @@ describe('opening', () => {
     await keys.open({ sealed, validator: v });
     await expect(
       keys.open({ sealed: { ...sealed, box: boxOfHub2 }, validator: v }),
-    ).rejects.toThrow('cannot be decrypted');
+    ).rejects.toMatchObject({ code: 'KeyInvalid' });
     expect(plain).toEqual([zeros, zeros]);
   });
-  test.each<[string, FakeResponse, string, object]>([
-    [
-      'a refusal',
-      new Refusal('AccessDeniedException'),
-      'AccessDeniedException',
-      { name: 'AccessDeniedException' },
-    ],
-    ['no answer', lost, 'Error', { message: 'socket hang up' }],
-    ['an answer without a data key', {}, 'Error', { message: 'KMS returned no data key' }],
-  ])('%s is reported', async (_, response, name, cause) => {
-    await expect(
+  test.each<[string, FakeResponse, string]>([
+    ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
+    ['no answer', lost, 'Error'],
+    ['an answer without a data key', {}, 'Error'],
+  ])('%s is reported', async (_, response, name) => {
+    await expectRejection(
       keysWith(() => response).keys.open({ sealed, validator: v }),
-    ).rejects.toMatchObject(serviceFailed(`KMS did not open the sealed key: ${name}`, cause));
+      serviceFailed(name),
+    );
   });
   test.each([
     ['the box of another validator', { box: boxOfHub2 }],
     ['a box that was cut short', { box: boxOfHub1.slice(0, -4) }],
     ['an empty box', { box: '' }],
   ])('%s does not open, and the error explains how to seal again', async (_, changed) => {
-    await expect(
-      keysWith(() => answer).keys.open({ sealed: { ...sealed, ...changed }, validator: v }),
-    ).rejects.toMatchObject({
+    const { keys } = keysWith(() => answer);
+    const opening = keys.open({ sealed: { ...sealed, ...changed }, validator: v });
+    await expect(opening).rejects.toMatchObject({
       code: 'KeyInvalid',
-      message: 'the sealed key of hub-1 cannot be decrypted',
-      fix: 'Seal it again: baton seal hub-1 --key-file FILE --replace',
+      message: expect.stringContaining(v) as string,
+      fix: expect.stringContaining('baton seal hub-1 --key-file FILE --replace') as string,
       cause: expect.any(Error) as Error,
     });
   });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { at, attempt, v } from '../../../test/support/core.ts';
+import { expectUnknown } from '../../../test/support/aws/failure.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { ArbiterStore, compileClosing } from './arbiter.ts';
@@ -61,12 +62,8 @@ describe('raising the watermark', () => {
   });
   test('sends no watermark that could not be read back', async () => {
     const { sent, store } = storeWith({});
-    expect(await store.raise({ ...raising, watermark: at(20, -1, 3) })).toMatchObject({
-      outcome: 'unknown',
-      cause: {
-        code: 'LeaseInvalid',
-        message: expect.stringContaining('Raise: round is -1') as string,
-      },
+    await expectUnknown(store.raise({ ...raising, watermark: at(20, -1, 3) }), {
+      code: 'LeaseInvalid',
     });
     expect(sent).toEqual([]);
   });

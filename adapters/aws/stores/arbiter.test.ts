@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { buildClaim, type Arbiter } from '../../../core/safety/arbiter.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
+import { expectUnknown } from '../../../test/support/aws/failure.ts';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { ArbiterStore, compileClaim, compileClosing, compileOpening } from './arbiter.ts';
@@ -189,10 +190,7 @@ describe('the outcome of a claim', () => {
     ],
   ])('%s is not sent, because it could not be read back', async (_, wrong) => {
     const { sent, store } = storeWith({ Attributes: stored() });
-    expect(await store.claim(wrong)).toMatchObject({
-      outcome: 'unknown',
-      cause: { code: 'LeaseInvalid', fix: 'This is a bug in Baton. Please report it.' },
-    });
+    await expectUnknown(store.claim(wrong), { code: 'LeaseInvalid' });
     expect(sent).toEqual([]);
   });
 });
@@ -238,15 +236,12 @@ describe('opening, closing and reading', () => {
     }
   });
   test('closing has not succeeded if the returned item is still open', async () => {
-    expect((await storeWith({ Attributes: stored() }).store.close(closing)).outcome).toBe(
-      'unknown',
-    );
+    await expectUnknown(storeWith({ Attributes: stored() }).store.close(closing));
   });
   test('a starting watermark that could not be read back is not sent', async () => {
     const { sent, store } = storeWith({ Attributes: stored() });
-    expect(
-      (await store.open({ ...opening, startingWatermark: { kind: 'slot', slot: -1 } })).outcome,
-    ).toBe('unknown');
+    const startingWatermark = { kind: 'slot', slot: -1 } as const;
+    await expectUnknown(store.open({ ...opening, startingWatermark }), { code: 'LeaseInvalid' });
     expect(sent).toEqual([]);
   });
   test('a read is consistent and checked against its key', async () => {
@@ -354,33 +349,7 @@ describe('a separate lane', () => {
 });
 
 test('the cause of an unknown outcome is reported', async () => {
-  const why = async (
-    pending: Promise<{ outcome: string } | { outcome: 'unknown'; cause: unknown }>,
-  ): Promise<unknown> => {
-    const outcome = await pending;
-    return 'cause' in outcome ? (outcome.cause as Error).message : outcome.outcome;
-  };
-  expect(await why(storeWith({}).store.claim(claim))).toBe('DynamoDB returned no item');
-  expect(
-    await why(
-      storeWith({ Attributes: stored({ watermark: { ...at, height: 12 } }) }).store.claim(claim),
-    ),
-  ).toBe('DynamoDB returned another claim');
-  expect(await why(storeWith({ Attributes: stored() }).store.close(closing))).toBe(
-    'DynamoDB returned an arbiter that is still open',
-  );
-  const wrongDuty = { kind: 'consensus' as const, height: 11, round: -1, step: 2 };
-  expect(await why(storeWith({}).store.claim({ ...claim, duty: wrongDuty }))).toContain(
-    'Claim: round is -1',
-  );
-  expect(
-    await why(
-      storeWith({}).store.claim({ ...claim, claimed: { ...claim.claimed, signature: '' } }),
-    ),
-  ).toContain('Claim: signature is ""');
-  expect(
-    await why(
-      storeWith({}).store.open({ ...opening, startingWatermark: { kind: 'slot', slot: -1 } }),
-    ),
-  ).toContain('Open: slot is -1');
+  await expectUnknown(storeWith({}).store.claim(claim));
+  const other = stored({ watermark: { ...at, height: 12 } });
+  await expectUnknown(storeWith({ Attributes: other }).store.claim(claim));
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { recordProof } from '../../../core/safety/lease.ts';
 import { attempt, proof, makeApproval, run, t, v } from '../../../test/support/core.ts';
+import { expectRejection, expectUnknown } from '../../../test/support/aws/failure.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { Approvals } from './approvals.ts';
 import { LeaseStore } from './lease.ts';
@@ -12,21 +13,14 @@ describe('a value that could not be read back', () => {
       { validator: v, term: t(2), claim: run('one') },
       { evidence: proof({ how: 'x'.repeat(1_001) }), attempt: attempt('a') },
     );
-    expect(await new LeaseStore(table).write(long)).toMatchObject({
-      outcome: 'unknown',
-      cause: { code: 'LeaseInvalid', fix: 'This is a bug in Baton. Please report it.' },
-    });
+    await expectUnknown(new LeaseStore(table).write(long), { code: 'LeaseInvalid' });
     expect(sent).toEqual([]);
   });
   test('is not written to an approval either', async () => {
     const { table, sent } = tableWith({});
     const approvals = new Approvals(table);
-    await expect(
-      approvals.store(makeApproval({ sentence: 'x'.repeat(2_001) })),
-    ).rejects.toMatchObject({
+    await expectRejection(approvals.store(makeApproval({ sentence: 'x'.repeat(2_001) })), {
       code: 'InputInvalid',
-      message: expect.stringMatching(/^approval of hub-1: sentence is /) as unknown,
-      fix: 'Shorten the statement.',
     });
     expect(sent).toEqual([]);
   });

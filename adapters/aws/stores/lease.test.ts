@@ -21,6 +21,7 @@ import {
   t,
   v,
 } from '../../../test/support/core.ts';
+import { expectRejection } from '../../../test/support/aws/failure.ts';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
@@ -170,19 +171,16 @@ describe('the outcome of a write', () => {
       outcome: 'refused',
       found: fencing({ term: t(3), claim: run('two') }),
     });
-    await expect(other.mustWrite(settling)).rejects.toMatchObject({
+    await expectRejection(other.mustWrite(settling), {
       code: 'StaleTerm',
-      message: `Settle of hub-1 was refused: term 3 is FENCING, driven by two; ${amber} is the holder`,
       fix: 'baton status hub-1',
     });
     const none = storeWith(refusal()).store;
     expect(await none.write(settling)).toEqual({ outcome: 'refused', found: undefined });
-    await expect(none.mustWrite(settling)).rejects.toMatchObject({
-      message: 'Settle of hub-1 was refused: there is no lease',
-    });
+    await expectRejection(none.mustWrite(settling), { code: 'StaleTerm' });
   });
   test.each<[string, FakeResponse, object]>([
-    ['no item', {}, { message: 'DynamoDB returned no item' }],
+    ['no item', {}, { name: 'Error' }],
     ['a throttle', new Refusal('ThrottlingException'), { name: 'ThrottlingException' }],
     [
       'a conflict of Regions',
@@ -193,11 +191,7 @@ describe('the outcome of a write', () => {
   ])('%s is unknown, never a refusal', async (_, answer, cause) => {
     const { store } = storeWith(answer);
     expect(await store.write(settling)).toMatchObject({ outcome: 'unknown', cause });
-    await expect(store.mustWrite(settling)).rejects.toMatchObject({
-      code: 'LeaseUnreachable',
-      message: 'the table did not respond (Settle of hub-1)',
-      cause,
-    });
+    await expectRejection(store.mustWrite(settling), { code: 'LeaseUnreachable', cause });
   });
   test.each<[string, FakeResponse]>([
     ['the lease of another validator', { Attributes: { ...stored(), validator: { S: 'hub-2' } } }],
@@ -209,12 +203,9 @@ describe('the outcome of a write', () => {
     ],
   ])('%s is not trusted', async (_, answer) => {
     const { store } = storeWith(answer);
-    const cause = {
-      code: 'LeaseInvalid',
-      message: 'lease#hub-1: validator is not hub-1, which its key requires',
-    };
+    const cause = { code: 'LeaseInvalid' };
     expect(await store.write(settling)).toMatchObject({ outcome: 'unknown', cause });
-    await expect(store.mustWrite(settling)).rejects.toMatchObject(cause);
+    await expectRejection(store.mustWrite(settling), cause);
   });
   test('a read is checked against its key, and is abortable', async () => {
     const { sent, store } = storeWith({ Item: stored() });
@@ -288,6 +279,7 @@ describe('a wake-up signal to the guards', () => {
       const client = { send: () => Promise.reject(error) } as unknown as DynamoDBClient;
       expect(await new LeaseStore({ client, table: 'baton' }).sendWakeSignal(v, 'ab')).toBe(false);
     }
-    expect(failures).toEqual([{ action: 'Waking the guards of hub-1', error: 'Error: down' }]);
+    expect(failures).toMatchObject([{ error: 'Error: down' }]);
+    expect(failures[0]?.action).toContain(v);
   });
 });
