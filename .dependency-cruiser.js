@@ -26,6 +26,7 @@ const subfolders = {
     'health',
     'slack',
     'failover',
+    'admission',
     'drain',
     'reconcile',
     'fleet',

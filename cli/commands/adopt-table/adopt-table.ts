@@ -18,11 +18,8 @@ import {
 import { durationMs } from '../../../core/safety/time.ts';
 import { formatDuty } from '../../../core/safety/watermark.ts';
 import { readPlacedReports } from '../../../functions/queries/table-identity.ts';
-import {
-  checkAdmission,
-  requireSilentKeys,
-  type AdmissionRequest,
-} from '../../operations/admission/admit.ts';
+import { checkAdmission, requireSilentKeys } from '../../operations/admission/admit.ts';
+import type { AdmissionRequest } from '../../../core/admission/plan.ts';
 import { requireNoKeyOnNodes } from '../../operations/admission/handed-over.ts';
 import { explainsSignatures } from '../../operations/admission/own-signer.ts';
 import { adviseUnconfirmed, type ChainNotSeenOption } from '../../operations/admission/silence.ts';

@@ -1,31 +1,28 @@
+import type { KeyIndex } from '../../../core/admission/owners.ts';
+import {
+  areSameKeys,
+  classifyChange,
+  planAllKeys,
+  planChangedKeys,
+  type AdmissionRequest,
+  type KeyPlan,
+} from '../../../core/admission/plan.ts';
+import { requireSafeTable } from '../../../core/admission/table.ts';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { getChain } from '../../../chains/registry.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { toRecordedVotes } from '../../../core/safety/recorded-votes.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { Context } from '../context.ts';
 import { requireSilence } from './silence.ts';
 import { HeldClaims } from './claims.ts';
 import { requireNoKeyOnNodes, requireRemovable } from './handed-over.ts';
-import {
-  isDaemon,
-  listKeys,
-  narrowToKeys,
-  withoutKeys,
-  withoutPublicKeys,
-  type ChainKey,
-} from './keys.ts';
-import {
-  indexKeys,
-  readClaims,
-  requireNoOtherOwner,
-  type KeyIndex,
-  type OwnerQuery,
-} from './owners.ts';
+import { listKeys } from './keys.ts';
+import { indexKeys, readClaims, requireNoOtherOwner } from './owners.ts';
 import { isMatch, selectKey, type SelectedKey } from './select-key.ts';
-import { requireSafeTable } from './table.ts';
 
 /**
  * The admission check. Every command that can lead a key to a node, revive a lease or take a key out
@@ -35,31 +32,11 @@ import { requireSafeTable } from './table.ts';
  *     table, key, owners             the chain             owners again, conditional writes
  */
 
-export interface AdmissionRequest {
-  readonly config: ValidatorConfig;
-  /**
-   * - `enrol`: all keys are new.
-   * - `change`: only what differs from `stored` is checked.
-   * - `restore`: a retired validator comes back. A staged key replaces only a wrong one.
-   * - `export`: a retired validator's sealed key leaves the stack.
-   * - `use`: a validator in service gives its sealed key to a member.
-   * - `adopt`: a validator is in service in a restored table that is about to be adopted.
-   */
-  readonly purpose: 'enrol' | 'change' | 'restore' | 'export' | 'use' | 'adopt';
-  readonly stored?: ValidatorConfig | undefined;
-  /** From `explainsSignatures`: the keys that it already has need not be silent. */
-  readonly maySignHere?: boolean;
-}
-
-export interface Admission extends SelectedKey {
-  readonly config: ValidatorConfig;
-  readonly purpose: AdmissionRequest['purpose'];
-  readonly query: OwnerQuery;
-  readonly removed: readonly ChainKey[];
-  /** The validator, narrowed to the keys that must be silent, or null if there are none. */
-  readonly mustBeSilent: ValidatorConfig | null;
+export interface Admission extends SelectedKey, KeyPlan {
   readonly index: KeyIndex;
 }
+
+const tableMs = durationMs(10_000);
 
 type AdmissionPlan = Omit<Admission, 'index'>;
 
@@ -101,46 +78,28 @@ const planChange = async (
   reclaim: readonly string[],
 ): Promise<AdmissionPlan | null> => {
   const { vaults } = context.records;
-  const oldKeys = listKeys(stored);
-  const newKeys = listKeys(config);
-  const hasSameSource = config.kmsKey === stored.kmsKey && config.chain.kind === stored.chain.kind;
-  const hasSameCount = oldKeys.length === newKeys.length;
-  const hasSameKeys = hasSameSource && hasSameCount && withoutKeys(newKeys, oldKeys).length === 0;
+  const change = classifyChange(
+    { config: stored, keys: listKeys(stored) },
+    { config, keys: listKeys(config) },
+  );
   const hasStaged = (await vaults.readStaged(config.id)) !== undefined;
-  if (hasSameKeys && !hasStaged) return null;
-  // Only the network's name or a daemon's vantages change. The vantages may not have followed yet.
-  const isRenamed =
-    hasSameSource &&
-    (isDaemon(config) || (hasSameCount && withoutPublicKeys(newKeys, oldKeys).length === 0));
+  if (change === 'none' && !hasStaged) return null;
   const sealed = await vaults.read(config.id);
   const selected =
-    isRenamed && !hasStaged
+    change === 'rename' && !hasStaged
       ? { vault: sealed, staged: undefined }
       : await selectKey(context, config, { mayPromote: true });
   const { staged } = selected;
-  if (hasSameKeys && !staged) return null;
+  if (change === 'none' && !staged) return null;
 
   const admitted = staged ? await findAdmittedConfig(context, stored, sealed) : stored;
   const before = listKeys(admitted, sealed);
   const keys = listKeys(config, selected.vault);
-  const added = withoutKeys(keys, before);
-  const removed = withoutKeys(before, keys);
-  // A key that only moves to a renamed network is the one that the holder signs with, and a daemon's
-  // counter shows the holder whatever its key.
-  const unseenKeys = isDaemon(config) ? [] : withoutPublicKeys(added, before);
   const isRotated =
     staged !== undefined &&
-    removed.length + added.length === 0 &&
+    areSameKeys(before, keys) &&
     (await isKeyRotated(context, config, sealed, staged));
-  const silentKeys = isRotated ? keys : unseenKeys;
-  return {
-    ...selected,
-    config,
-    purpose: 'change',
-    query: { validator: config.id, keys: isRotated ? keys : added, isInService: false, reclaim },
-    removed,
-    mustBeSilent: silentKeys.length === 0 ? null : narrowToKeys(config, silentKeys),
-  };
+  return { ...selected, ...planChangedKeys(config, { before, keys, reclaim, isRotated }) };
 };
 
 const hasMatchingKey = async (context: Context, config: ValidatorConfig): Promise<boolean> => {
@@ -148,11 +107,12 @@ const hasMatchingKey = async (context: Context, config: ValidatorConfig): Promis
   return sealed !== undefined && isMatch(context, config, sealed);
 };
 
-const planAllKeys = async (
+const planValidator = async (
   context: Context,
-  { config, purpose, stored, maySignHere }: AdmissionRequest,
+  request: AdmissionRequest,
   reclaim: readonly string[],
 ): Promise<AdmissionPlan> => {
+  const { config, purpose, stored } = request;
   const mayPromote =
     purpose === 'enrol' || (purpose === 'restore' && !(await hasMatchingKey(context, config)));
   const selected = await selectKey(context, config, {
@@ -160,15 +120,9 @@ const planAllKeys = async (
     isEnrolling: purpose === 'enrol',
   });
   const keys = listKeys(config, selected.vault);
-  const isInService = purpose === 'use' || purpose === 'adopt';
-  return {
-    ...selected,
-    config,
-    purpose,
-    query: { validator: config.id, keys, isInService, reclaim },
-    removed: stored ? withoutKeys(listKeys(stored), keys) : [],
-    mustBeSilent: maySignHere === true && !selected.staged ? null : config,
-  };
+  const before = stored ? listKeys(stored) : [];
+  const isStaged = selected.staged !== undefined;
+  return { ...selected, ...planAllKeys(request, { before, keys, reclaim, isStaged }) };
 };
 
 /** A node with its own key would block every failover if it joined, and go unseen if it left. */
@@ -187,8 +141,8 @@ const checkOwners = async (
   context: Context,
   plans: readonly AdmissionPlan[],
 ): Promise<KeyIndex> => {
-  const needsAdoption = plans.some(({ purpose }) => ['enrol', 'export', 'use'].includes(purpose));
-  await requireSafeTable(context, { needsAdoption });
+  const purposes = plans.map(({ purpose }) => purpose);
+  requireSafeTable(await context.tableCheck.safety(context.clock.timeout(tableMs)), purposes);
   const index = await indexKeys(context);
   for (const { query } of plans) await requireNoOtherOwner(context, index, query);
   return index;
@@ -212,7 +166,7 @@ export const checkAdmission = async (
     const plan =
       purpose === 'change' && stored
         ? await planChange(context, config, stored, reclaim)
-        : await planAllKeys(context, request, reclaim);
+        : await planValidator(context, request, reclaim);
     if (plan) plans.push(plan);
   }
   if (plans.length === 0) return [];
@@ -225,7 +179,7 @@ export const checkExistingKeys = async (
   context: Context,
   request: AdmissionRequest & { readonly purpose: 'restore' | 'export' | 'use' },
 ): Promise<Admission> => {
-  const plan = await planAllKeys(context, request, []);
+  const plan = await planValidator(context, request, []);
   return { ...plan, index: await checkOwners(context, [plan]) };
 };
 

@@ -1,10 +1,10 @@
+import { describeKeys } from '../../../core/admission/keys.ts';
 import { KeyClaims, type KeyClaim } from '../../../adapters/aws/stores/key-claims.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import type { Context } from '../context.ts';
-import { describeKeys } from './keys.ts';
 import { maxConcurrentRequests, type ClaimedKey } from './owners.ts';
 
 /** The claims that one command holds. Of two commands that read the same claim, only one gets it. */

@@ -1,4 +1,5 @@
-import { readEpochSilence, type EpochSilence } from '../../../chains/ethereum/epoch-silence.ts';
+import { combineVantages, type VantageSilence } from '../../../core/admission/silence.ts';
+import { readEpochSilence } from '../../../chains/ethereum/epoch-silence.ts';
 import { openEndpoint, RoundCache } from '../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -15,13 +16,12 @@ const maxAttempts = 4;
 const blocksPerProgressLine = 16;
 
 type SilenceContext = Pick<Context, 'chains' | 'clock' | 'output'>;
-type VantageResult = EpochSilence & { readonly vantage: string };
 
 const readVantages = (
   { chains, clock, output }: SilenceContext,
   config: ValidatorConfig,
   round: RoundCache,
-): Promise<VantageResult[]> =>
+): Promise<VantageSilence[]> =>
   Promise.all(
     config.vantages.map(async (vantage) => {
       const endpoint = openEndpoint(chains, { config, vantage, round }, clock.timeout(readMs));
@@ -33,31 +33,17 @@ const readVantages = (
     }),
   );
 
-/** One signature outweighs any silence, and silence needs a majority of the vantages. */
-const combine = (results: readonly VantageResult[]): SigningCheck => {
-  const signing = results.find(({ state }) => state === 'signs');
-  if (signing) {
-    const sentence = `${signing.vantage}: ${signing.reason} Every key must miss an attestation first, which takes up to two epochs.`;
-    return { state: 'signs', sentence };
-  }
-  const sentence = results.map(({ vantage, reason }) => `${vantage}: ${reason}`).join(' ');
-  const isMajority = (...states: EpochSilence['state'][]): boolean =>
-    2 * results.filter(({ state }) => states.includes(state)).length > results.length;
-  if (isMajority('silent')) return { state: 'stopped', sentence };
-  return { state: isMajority('silent', 'pending') ? 'open' : 'unseen', sentence };
-};
-
 /** @param shared lets the validators of one command read each block once. */
 export const checkEpochSilence = async (
   context: SilenceContext,
   config: ValidatorConfig,
   shared: RoundCache,
 ): Promise<SigningCheck> => {
-  let signs = combine(await readVantages(context, config, shared));
+  let signs = combineVantages(await readVantages(context, config, shared));
   for (let attempt = 1; attempt < maxAttempts && signs.state === 'open'; attempt += 1) {
     context.output.progress(`${config.id}: waiting for the next slot. ${signs.sentence}`);
     await context.clock.sleep(slotMs);
-    signs = combine(await readVantages(context, config, new RoundCache()));
+    signs = combineVantages(await readVantages(context, config, new RoundCache()));
   }
   return signs;
 };

@@ -1,74 +1,14 @@
+import {
+  isDaemon,
+  listDaemonKeys,
+  toChainKeys,
+  type ChainKey,
+} from '../../../core/admission/keys.ts';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { getChain } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 
-/** The keys of a validator, as the admission check compares them. */
-
-export interface ChainKey {
-  /** Identifies the key in a claim: the kind of chain, the network and the key. */
-  readonly name: string;
-  /** The public key or account alone. Null for a daemon's counter. */
-  readonly publicKey: string | null;
-}
-
-export const isDaemon = ({ chain }: ValidatorConfig): boolean => chain.kind === 'systemd';
-
-/**
- * A daemon has no public key in its configuration. Two validators that are watched through the same
- * counter are the same signer, so the counter takes the place of the key. If `seal` could parse the
- * key file, its public key counts too.
- */
-const listDaemonKeys = ({ chain, vantages }: ValidatorConfig, publicKey?: string): ChainKey[] => {
-  const counter = `${String(chain['progressPath'])}#${String(chain['progressPointer'])}`;
-  const urls = new Set(vantages.map(({ url }) => url.replace(/\/+$/, '')));
-  return [
-    ...(publicKey === undefined ? [] : [{ name: `${chain.kind} ${publicKey}`, publicKey }]),
-    ...[...urls].map((url) => ({ name: `${chain.kind} ${url}${counter}`, publicKey: null })),
-  ];
-};
-
-export const listKeys = (config: ValidatorConfig, vault?: Vault): ChainKey[] => {
-  const { chain } = config;
-  if (isDaemon(config)) return listDaemonKeys(config, vault?.publicKey);
-  return getChain(config)
-    .listKeys(chain)
-    .map((key) => ({
-      name: `${chain.kind} ${key}`,
-      publicKey: key.slice(key.lastIndexOf(' ') + 1),
-    }));
-};
-
-/** The keys that `others` lacks on the same network. */
-export const withoutKeys = (keys: readonly ChainKey[], others: readonly ChainKey[]): ChainKey[] => {
-  const known = new Set(others.map(({ name }) => name));
-  return keys.filter(({ name }) => !known.has(name));
-};
-
-/** The keys that `others` lacks on every network. */
-export const withoutPublicKeys = (
-  keys: readonly ChainKey[],
-  others: readonly ChainKey[],
-): ChainKey[] => {
-  const known = new Set(others.map(({ name, publicKey }) => publicKey ?? name));
-  return keys.filter(({ name, publicKey }) => !known.has(publicKey ?? name));
-};
-
-/** For messages. A counter's URL may hold a secret, so it is never shown. */
-export const describeKeys = ([first, ...rest]: readonly ChainKey[]): string => {
-  if (!first?.publicKey) return 'the signer (same vantage, progressPath and progressPointer)';
-  return rest.length === 0
-    ? `the key ${first.publicKey}`
-    : `the key ${first.publicKey} (and ${rest.length} more)`;
-};
-
-/** Whether the validator has several keys that sign, and can be fenced, independently. */
-export const hasKeySet = ({ chain }: ValidatorConfig): boolean => 'publicKeys' in chain;
-
-/** The validator as if it had only these keys. */
-export const narrowToKeys = (
-  config: ValidatorConfig,
-  keys: readonly ChainKey[],
-): ValidatorConfig =>
-  hasKeySet(config)
-    ? { ...config, chain: { ...config.chain, publicKeys: keys.map(({ publicKey }) => publicKey) } }
-    : config;
+export const listKeys = (config: ValidatorConfig, vault?: Vault): ChainKey[] =>
+  isDaemon(config)
+    ? listDaemonKeys(config, vault?.publicKey)
+    : toChainKeys(config, getChain(config).listKeys(config.chain));

@@ -1,10 +1,15 @@
+import {
+  getHealthyHeight,
+  getLastSigned,
+  hasSignedNothing,
+} from '../../../core/admission/silence.ts';
 import { getChain, getDutyNumbering } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Evidence } from '../../../core/safety/evidence.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { covers, getLastCoveredHeight, type Watermark } from '../../../core/safety/watermark.ts';
+import { getLastCoveredHeight, type Watermark } from '../../../core/safety/watermark.ts';
 import { getPatientWakeTimeoutMs, readLiveReports } from '../../../functions/queries/reports.ts';
 import { probeForSignatures } from '../../../functions/queries/still-signing.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
@@ -30,10 +35,7 @@ const readLastSigned = async (
     { config, forMs: durationMs(0) },
     context.clock.timeout(requestMs),
   );
-  const heights = Object.values(compared)
-    .filter(({ memory }) => memory.observation === 'signing')
-    .flatMap(({ memory }) => memory.lastSigned ?? memory.head ?? []);
-  return heights.length === 0 ? null : Math.max(...heights);
+  return getLastSigned(compared);
 };
 
 const showsNothingAbove = async (
@@ -65,12 +67,13 @@ const requestLastDuty = async (
 const isClientSigning = async (
   { chains, clock }: Context,
   config: ValidatorConfig,
-  { distress, synced, height }: NodeReport,
+  report: NodeReport,
 ): Promise<boolean> => {
   const { chain, policy } = config;
   // That guard reports the health of the beacon node, which runs on without the client.
   if (chain.kind === 'ethereum' && getChain(config).guardSigns(chain)) return false;
-  if (distress !== null || !synced || height === null) return false;
+  const height = getHealthyHeight(report);
+  if (height === null) return false;
   const head = await chains.getHead(config, clock.timeout(requestMs));
   return head !== null && head - height <= policy.maxLag;
 };
@@ -100,8 +103,7 @@ export const explainsSignatures = async (
     ? await requestLastDuty(context, config, holder)
     : undefined;
   if (!lastDuty) return isClientSigning(context, config, report);
-  // A signer that is still at its starting watermark has signed nothing.
-  if (start?.kind === lastDuty.kind && covers(start, lastDuty)) return false;
+  if (hasSignedNothing(start, lastDuty)) return false;
   return showsNothingAbove(context, config, { height: toHeight(lastDuty), lastSigned });
 };
 

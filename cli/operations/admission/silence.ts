@@ -1,3 +1,4 @@
+import { addDutyPeriod, needsDutyPeriod } from '../../../core/admission/silence.ts';
 import { RoundCache } from '../../../chains/round-cache.ts';
 import { dutyPeriods, getRequiredSilence } from '../../../chains/still-signing.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -59,18 +60,13 @@ const checkDutyPeriod = async (
   probed: SigningCheck,
 ): Promise<SigningCheck> => {
   const period = dutyPeriods[config.chain.kind];
-  // On a halted chain the period would never pass.
-  if (period === undefined || probed.state === 'signs' || probed.state === 'still') return probed;
+  if (period === undefined || !needsDutyPeriod(probed)) return probed;
   const head = await chains.getHead(config, clock.timeout(requestMs));
   const signed =
     head === null
       ? null
       : await chains.hasSignedAbove(config, Math.max(0, head - period), clock.timeout(requestMs));
-  if (signed === true) {
-    return { state: 'signs', sentence: `The chain shows a vote in its last ${period} slots.` };
-  }
-  if (signed === false || probed.state !== 'stopped') return probed;
-  return { state: 'unseen', sentence: `Too few vantages show its last ${period} slots.` };
+  return addDutyPeriod(probed, period, signed);
 };
 
 /** For keys that Baton does not hold yet: each must be silent for a full duty period. */

@@ -18,6 +18,12 @@ export const targets: readonly Target[] = [
     minScore: 100,
   },
   {
+    name: 'admission',
+    mutate: ['core/admission/*.ts', '!**/*.test.ts'],
+    tests: ['core/admission/*.test.ts'],
+    minScore: 100,
+  },
+  {
     name: 'aws',
     mutate: ['adapters/aws/stores/{lease,arbiter}.ts', 'adapters/aws/kms/keys.ts'],
     tests: ['adapters/aws/stores/{lease,arbiter}*.test.ts', 'adapters/aws/kms/keys*.test.ts'],

@@ -1,21 +1,22 @@
-import { BatonError } from '../../../core/errors.ts';
-import { adoptCommand } from '../../../core/safety/table-identity.ts';
-import { durationMs } from '../../../core/safety/time.ts';
-import type { Context } from '../context.ts';
-
-const tableMs = durationMs(10_000);
+import { BatonError } from '../errors.ts';
+import { adoptCommand } from '../safety/table-identity.ts';
+import type { Purpose } from './plan.ts';
 
 /**
  * Claims and leases give no mutual exclusion in a table that is not strongly consistent. A restored
  * table that has not been adopted lacks the validators that were enrolled after its backup.
- * @param options.needsAdoption false for the steps that prepare an adoption: they release no key.
  * @throws BatonError TableUnsafe, or LeaseUnreachable if DynamoDB does not respond.
  */
-export const requireSafeTable = async (
-  { tableCheck, clock }: Context,
-  { needsAdoption }: { readonly needsAdoption: boolean },
-): Promise<void> => {
-  const { state, sentence, next } = await tableCheck.safety(clock.timeout(tableMs));
+export const requireSafeTable = (
+  {
+    state,
+    sentence,
+    next,
+  }: { state: 'safe' | 'unsafe' | 'unknown'; sentence: string; next?: string },
+  purposes: readonly Purpose[],
+): void => {
+  // The other steps prepare an adoption, and release no key.
+  const needsAdoption = purposes.some((purpose) => ['enrol', 'export', 'use'].includes(purpose));
   if (state === 'unsafe' && (needsAdoption || next !== adoptCommand)) {
     throw new BatonError('TableUnsafe', sentence, {
       fix:
