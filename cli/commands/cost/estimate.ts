@@ -2,17 +2,18 @@ import { registry } from '../../../chains/registry.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import { hasNodes, type MonitoredConfig } from '../../../core/config/config.ts';
-import { countMinute } from './idle-minute.ts';
+import { estimateMinute } from './minute.ts';
 import {
+  describeRotation,
   formatUsd,
   priceValidatorMetrics,
   priceQuorum,
   priceStack,
+  resolveDefaultStack,
   sumUsd,
   priceValidator,
 } from './model.ts';
 import { readPrices, type Line } from './prices.ts';
-import { describeRotation, resolveDefaultStack } from './table.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { pluralize } from '../../../core/format.ts';
 import type { costJson } from './json.ts';
@@ -38,13 +39,13 @@ const describeCustody = (config: MonitoredConfig): string =>
  * @param blockMs the block or slot time of active-active validators, which query the arbiter for
  * each signature. Defaults to each chain's mainnet value.
  */
-export const estimateCost = async (
+export const estimateCost = (
   configs: readonly MonitoredConfig[],
   blockMs: number | undefined,
-): Promise<CommandResult<typeof costJson>> => {
+  minute = estimateMinute(configs),
+): CommandResult<typeof costJson> => {
   const prices = readPrices();
   const resolved = resolveDefaultStack();
-  const minute = await countMinute(configs);
   const stack = priceStack(resolved, minute, prices);
   const measured = Math.min(
     configs.filter(hasNodes).length,

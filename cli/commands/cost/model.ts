@@ -1,16 +1,19 @@
+import { join } from 'node:path';
 import { getChainRules, type ChainTable } from '../../../core/config/chain-rules.ts';
 import {
   hasNodes,
   type MonitoredConfig,
   type ValidatorConfig,
 } from '../../../core/config/config.ts';
-import type { Resolved } from '../../../local/template/index.ts';
-import type { Minute, ValidatorMinute } from './idle-minute.ts';
+import { loadTemplate, resolveTemplate, type Resolved } from '../../../local/template/index.ts';
+import type { Minute, ValidatorMinute } from './minute.ts';
 import {
+  billedRotations,
   countSchedules,
   listResources,
   minutesPerMonth,
   priceNodeOverhead,
+  priceRotation,
   priceStackOverhead,
 } from './overhead.ts';
 import type { Prices, Line } from './prices.ts';
@@ -153,27 +156,6 @@ export const priceValidator = (
 export const priceValidatorMetrics = (minute: Minute, { prices }: Prices): number =>
   minute.validatorMetrics * prices.metricMonth.usd;
 
-/** A console page that stays open and is loaded once a minute. */
-export const priceConsolePage = (
-  count: number,
-  pageReads: number,
-  resolved: Resolved,
-  minute: Minute,
-  { prices }: Prices,
-): number => {
-  const gbSeconds =
-    (minute.pageSeconds * Number(resolved.resources['ConsoleFunction']?.Properties['MemorySize'])) /
-    1_024;
-  const reads = minute.pageOwnReads + count * pageReads;
-  const usdPerLoad =
-    gbSeconds * prices.lambdaGbSecond.usd +
-    (prices.lambdaMillionRequests.usd +
-      prices.traceMillion.usd +
-      reads * prices.dynamodbReadMillion.usd) /
-      1e6;
-  return minutesPerMonth * usdPerLoad;
-};
-
 const quorumMachines = 3;
 const diskGb = 8;
 
@@ -185,3 +167,18 @@ export const priceQuorum = ({ prices }: Prices): number =>
   quorumMachines * (hoursPerMonth * prices.t4gSmallHour.usd + diskGb * prices.gp3GbMonth.usd);
 
 export const formatUsd = (usd: number): string => `$${usd.toFixed(2)}`;
+
+const root = join(import.meta.dirname, '..', '..', '..');
+
+export const resolveDefaultStack = (parameters: Record<string, string> = {}): Resolved =>
+  resolveTemplate(loadTemplate(join(root, 'template.yaml')), {
+    region: 'us-east-1',
+    account: '123456789012',
+    stack: 'baton',
+    parameters,
+  });
+
+export const describeRotation = (resolved: Resolved, prices: Prices): string => {
+  const usd = priceRotation(resolved, prices);
+  return `Key rotation adds ${formatUsd(usd)} a month in the second year, and ${formatUsd(billedRotations * usd)} from the third.`;
+};

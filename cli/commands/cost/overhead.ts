@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { acceptsEvidence } from '../../../core/safety/proofs.ts';
 import type { Resolved } from '../../../local/template/index.ts';
-import type { Minute } from './idle-minute.ts';
+import type { Minute } from './minute.ts';
 import type { Line, Prices } from './prices.ts';
 
 /** Charges that no call of Baton shows: they follow from how AWS runs it, and are estimates. */

@@ -6,11 +6,15 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { nodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { estimateCost } from '../../../cli/commands/cost/estimate.ts';
-import { countMinute, countGuardUnits } from '../../../cli/commands/cost/idle-minute.ts';
-import { buildSampleConfig } from '../../../cli/commands/cost/samples.ts';
+import { countGuardUnits } from '../../../cli/commands/cost/minute.ts';
+import { coefficients } from '../../../cli/commands/cost/coefficients.ts';
 import { readPrices } from '../../../cli/commands/cost/prices.ts';
-import { formatCostTables, resolveDefaultStack } from '../../../cli/commands/cost/table.ts';
+import { resolveDefaultStack } from '../../../cli/commands/cost/model.ts';
 import { priceWarmUp } from '../../../cli/commands/cost/warm.ts';
+import { countMinute } from '../cost/idle-minute.ts';
+import { measureCoefficients } from '../cost/measure.ts';
+import { buildSampleConfig, buildVariant } from '../cost/samples.ts';
+import { formatCostTables } from '../cost/table.ts';
 
 /** Checks that docs/reference/costs.md matches the current code, template and prices. */
 
@@ -39,6 +43,31 @@ test('counts the calls in an idle minute of four validators with two nodes each'
       guards: { reads: 31, writes: 14 },
     })),
   );
+});
+
+test('the shipped coefficients are those from `npm run cost -- --write`', async () => {
+  expect(coefficients).toEqual(await measureCoefficients());
+});
+
+test.each([
+  ['one node', [buildVariant('release', { nodes: 1 })]],
+  ['twenty nodes', [buildVariant('release', { nodes: 20 })]],
+  ['five members with many keys', [buildVariant('gate', { nodes: 5, extraUnits: 12 })]],
+  ['no nodes', [buildVariant('monitored', { probeMs: 1_000, extraUnits: 3 })]],
+  ['fast probes', [buildVariant('release', { probeMs: 500 })]],
+  ['slow probes', [buildVariant('release', { probeMs: 20_000 })]],
+  [
+    'a mixed fleet',
+    [buildVariant('release', { probeMs: 2_500 }), buildVariant('gate'), buildVariant('monitored')],
+  ],
+  [
+    '1,000 validators',
+    Array.from({ length: 1_000 }, (_, index) => buildSampleConfig(`hub-${index}`)),
+  ],
+])('the estimate for %s is within one percent of a counted minute', async (_, fleet) => {
+  const estimated = estimateCost(fleet, undefined).json.usd;
+  const counted = estimateCost(fleet, undefined, await countMinute(fleet)).json.usd;
+  expect(Math.abs(estimated / counted - 1)).toBeLessThan(0.01);
 });
 
 describe('the guards of one validator', () => {
@@ -81,8 +110,8 @@ test('signatures under custody gate are counted from the block time', () => {
   );
 });
 
-test('the cost of a file is that of its stack and each of its validators', async () => {
-  const { json, lines } = await estimateCost(
+test('the cost of a file is that of its stack and each of its validators', () => {
+  const { json, lines } = estimateCost(
     [buildSampleConfig('hub-1'), buildSampleConfig('hub-2')],
     undefined,
   );
@@ -96,7 +125,7 @@ test('the cost of a file is that of its stack and each of its validators', async
   const stack = json.stack.reduce((sum, { usd }) => sum + usd, 0);
   expect(json.usd).toBeCloseTo(stack + (each[0] ?? 0) + (each[1] ?? 0), 2);
   expect(json.perValidatorUsd).toBeCloseTo(json.usd / 2, 2);
-  expect(lines.at(-2)).toContain('per validator, for 2 validators.');
+  expect(lines.at(-2)).toContain(`$${json.perValidatorUsd.toFixed(2)}`);
   expect(json.quorumUsd).toBeCloseTo(3 * (730 * 0.0168 + 8 * 0.08), 4);
 });
 
@@ -107,11 +136,11 @@ test('keeping seven functions warm takes 61,320 calls, each with a request, a tr
   expect(usd).toBeCloseTo(0.38785 + 0.02628, 4);
 });
 
-test('the estimate includes logs, KMS requests, reset metrics, key rotation and hybrid nodes', async () => {
+test('the estimate includes logs, KMS requests, reset metrics, key rotation and hybrid nodes', () => {
   const config = buildSampleConfig('hub-1');
   const nodes = config.nodes.map((node) => ({ ...node, id: nodeId.parse(`m${node.id}0`) }));
   const hybrid: ValidatorConfig = { ...config, nodes };
-  const { json, lines } = await estimateCost([hybrid], undefined);
+  const { json, lines } = estimateCost([hybrid], undefined);
   const all = [...json.stack, ...(json.validators[0]?.lines ?? [])];
   const getUsd = (pattern: RegExp) => all.find(({ what }) => pattern.test(what))?.usd;
   expect(getUsd(/resets to zero/)).toBeCloseTo(10 * 0.5 * 0.3);

@@ -1,58 +1,61 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { format, resolveConfig } from 'prettier';
 import { registry } from '../../../chains/registry.ts';
-import {
-  validatorConfig,
-  type MonitoredConfig,
-  type ValidatorConfig,
-} from '../../../core/config/config.ts';
+import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
-import { loadTemplate, resolveTemplate, type Resolved } from '../../../local/template/index.ts';
-import { countMinute } from './idle-minute.ts';
+import type { Resolved } from '../../../local/template/index.ts';
+import { coefficients } from '../../../cli/commands/cost/coefficients.ts';
+import { estimateMinute } from '../../../cli/commands/cost/minute.ts';
 import {
   formatUsd,
   priceValidatorMetrics,
-  priceConsolePage,
+  describeRotation,
+  resolveDefaultStack,
   priceQuorum,
   priceStack,
   sumUsd,
   priceValidator,
-} from './model.ts';
-import { billedRotations, priceHybridNode, priceRelay, priceRotation } from './overhead.ts';
-import { readPrices, type Line, type Prices } from './prices.ts';
-import { buildSampleConfig } from './samples.ts';
+} from '../../../cli/commands/cost/model.ts';
+import {
+  billedRotations,
+  minutesPerMonth,
+  priceHybridNode,
+  priceRelay,
+  priceRotation,
+} from '../../../cli/commands/cost/overhead.ts';
+import { readPrices, type Line, type Prices } from '../../../cli/commands/cost/prices.ts';
+import { countMinute } from './idle-minute.ts';
+import { measureCoefficients } from './measure.ts';
+import { buildSampleConfig, buildVariant } from './samples.ts';
 
 /**
  * The cost tables of docs/reference/costs.md. `npm run cost` prints them, and `npm run cost -- --write`
- * updates the page.
+ * updates the page and the coefficients of `baton cost`.
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const fleetSizes = [1, 10, 100, 1_000] as const;
 
-export const resolveDefaultStack = (parameters: Record<string, string> = {}): Resolved =>
-  resolveTemplate(loadTemplate(join(root, 'template.yaml')), {
-    region: 'us-east-1',
-    account: '123456789012',
-    stack: 'baton',
-    parameters,
-  });
-
-export const describeRotation = (resolved: Resolved, prices: Prices): string => {
-  const usd = priceRotation(resolved, prices);
-  return `Key rotation adds ${formatUsd(usd)} a month in the second year, and ${formatUsd(billedRotations * usd)} from the third.`;
-};
-
-/** The sample validator as an active-active one with three nodes. */
-const activeActiveConfig = (): ValidatorConfig => {
-  const plain = buildSampleConfig('gate-1');
-  const third = {
-    ...plain.nodes[1],
-    name: 'cedar',
-    id: 'i-0c0c000000000003',
-    principal: plain.nodes[1]?.principal.replaceAll('i-0b0b000000000002', 'i-0c0c000000000003'),
-  };
-  return validatorConfig.parse({ ...plain, custody: 'gate', nodes: [...plain.nodes, third] });
+/** A console page that stays open and is loaded once a minute. */
+const priceConsolePage = (
+  count: number,
+  pageReads: number,
+  resolved: Resolved,
+  minute: { readonly pageOwnReads: number; readonly pageSeconds: number },
+  { prices }: Prices,
+): number => {
+  const gbSeconds =
+    (minute.pageSeconds * Number(resolved.resources['ConsoleFunction']?.Properties['MemorySize'])) /
+    1_024;
+  const reads = minute.pageOwnReads + count * pageReads;
+  const usdPerLoad =
+    gbSeconds * prices.lambdaGbSecond.usd +
+    (prices.lambdaMillionRequests.usd +
+      prices.traceMillion.usd +
+      reads * prices.dynamodbReadMillion.usd) /
+      1e6;
+  return minutesPerMonth * usdPerLoad;
 };
 
 const formatRows = (lines: readonly Line[]): string[] => [
@@ -60,20 +63,21 @@ const formatRows = (lines: readonly Line[]): string[] => [
   `| **together** | **${formatUsd(sumUsd(lines))}** |`,
 ];
 
-export const formatCostTables = async (): Promise<string> => {
+export const formatCostTables = async (rates = coefficients): Promise<string> => {
   const prices = readPrices();
   const resolved = resolveDefaultStack();
   const plain = buildSampleConfig('hub-1');
-  const activeActiveSample = activeActiveConfig();
+  const activeActiveSample = buildVariant('gate', { nodes: 3 });
   const monitored = toMonitored(buildSampleConfig('watched-1'));
   const measured = Number(resolved.parameters['ValidatorsMeasured']);
-  const minute = await countMinute([
+  const fleet = [
     plain,
     buildSampleConfig('hub-2'),
     buildSampleConfig('hub-3'),
     activeActiveSample,
     monitored,
-  ]);
+  ];
+  const minute = estimateMinute(fleet, rates);
   const options = { chains: registry, blockMs: undefined };
   const lines = (config: MonitoredConfig): Line[] => {
     const counted = minute.validators.get(config.id);
@@ -87,14 +91,15 @@ export const formatCostTables = async (): Promise<string> => {
     sumUsd(stack) + count * sumUsd(validatorLines) + Math.min(count, measured) * metricsUsd;
   const formatFleetRow = (count: number): string =>
     `| ${count} | ${formatUsd(fleetUsd(count, validator))} | ${formatUsd(fleetUsd(count, validator) / count)} | ${formatUsd(fleetUsd(count, activeActive) / count)} |`;
-  const watchMinute = await countMinute([monitored]);
+  const watchMinute = estimateMinute([monitored], rates);
   const watchUsd = sumUsd([...priceStack(resolved, watchMinute, prices), ...lines(monitored)]);
   const formatStageRow = (what: string, usd: number): string => {
     const years = [0, 1, billedRotations].map((count) => count * priceRotation(resolved, prices));
     return `| ${what} | ${years.map((more) => formatUsd(usd + more)).join(' | ')} |`;
   };
   const relayUsd = priceRelay(resolveDefaultStack({ RelayEnabled: 'true' }), prices);
-  const pageReads = minute.validators.get(plain.id)?.pageReads ?? 0;
+  const page = await countMinute(fleet);
+  const pageReads = page.validators.get(plain.id)?.pageReads ?? 0;
   return [
     `Prices of ${prices.date}, ${prices.region}; default timing and parameters.`,
     '',
@@ -139,18 +144,29 @@ export const formatCostTables = async (): Promise<string> => {
       .slice(0, 3)
       .map(
         (count) =>
-          `| ${count} | ${formatUsd(priceConsolePage(count, pageReads, resolved, minute, prices))} |`,
+          `| ${count} | ${formatUsd(priceConsolePage(count, pageReads, resolved, page, prices))} |`,
       ),
   ].join('\n');
 };
 
 const markers = /<!-- cost -->[\s\S]*<!-- \/cost -->/;
 
+const writeCoefficients = async (rates: typeof coefficients): Promise<void> => {
+  const filepath = join(root, 'cli', 'commands', 'cost', 'coefficients.ts');
+  const source = [
+    '// Generated by `npm run cost -- --write`, which counts the calls of the real functions.',
+    `export const coefficients = ${JSON.stringify(rates)};`,
+  ].join('\n');
+  writeFileSync(filepath, await format(source, { ...(await resolveConfig(filepath)), filepath }));
+};
+
 if (import.meta.main) {
-  const table = await formatCostTables();
+  const rates = await measureCoefficients();
+  const table = await formatCostTables(rates);
   process.stdout.write(`${table}\n`);
   const file = join(root, 'docs', 'reference', 'costs.md');
   if (process.argv.includes('--write')) {
+    await writeCoefficients(rates);
     writeFileSync(
       file,
       readFileSync(file, 'utf8').replace(markers, `<!-- cost -->\n${table}\n<!-- /cost -->`),

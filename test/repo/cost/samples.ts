@@ -4,16 +4,17 @@ import {
   type MonitoredConfig,
   type ValidatorConfig,
 } from '../../../core/config/config.ts';
+import { readUnitBytes } from '../../../cli/commands/cost/minute.ts';
+import { toMonitored } from '../../../core/config/monitored.ts';
 import { hashChain, type StoredHealth } from '../../../core/health/stored.ts';
-import { nodeId } from '../../../core/safety/ids.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 
 /** Items and probes of a healthy validator, at the sizes of a mainnet. */
 
-const nodes = [nodeId.parse('i-0a11ce0000000001'), nodeId.parse('i-0b0b000000000002')];
+const listNodes = (length: number): string[] =>
+  Array.from({ length }, (_, index) => `i-0a11ce${String(index).padStart(10, '0')}`);
 
-/** The validator that `npm run cost` assumes: two nodes, two vantages, default timing. */
-export const buildSampleConfig = (id: string): ValidatorConfig =>
+const buildConfig = (id: string, nodes: number): ValidatorConfig =>
   validatorConfig.parse({
     id,
     chain: {
@@ -21,9 +22,9 @@ export const buildSampleConfig = (id: string): ValidatorConfig =>
       chainId: 'test-1',
       publicKey: Buffer.alloc(32, 1).toString('base64'),
     },
-    holder: 'amber',
-    nodes: nodes.map((node, index) => ({
-      name: index === 0 ? 'amber' : 'birch',
+    holder: 'node0',
+    nodes: listNodes(nodes).map((node, index) => ({
+      name: `node${index}`,
       id: node,
       principal: `arn:aws:sts::123456789012:assumed-role/baton-node-${node}/${node}`,
       url: 'http://10.0.1.10:26657',
@@ -31,6 +32,32 @@ export const buildSampleConfig = (id: string): ValidatorConfig =>
     vantages: ['one', 'two'].map((name) => ({ name, url: `http://${name}.example.com:26657` })),
     policy: { approvers: ['role/baton-approver'] },
   });
+
+/** The validator that `npm run cost` assumes: two nodes, two vantages, default timing. */
+export const buildSampleConfig = (id: string): ValidatorConfig => buildConfig(id, 2);
+
+interface Shape {
+  readonly nodes?: number;
+  readonly probeMs?: number;
+  /** Read units by which the configuration is larger, as one with many keys is. */
+  readonly extraUnits?: number;
+}
+
+export type SampleKind = ValidatorConfig['custody'] | 'monitored';
+
+export const buildVariant = (
+  kind: SampleKind,
+  { nodes: length = 2, probeMs, extraUnits = 0 }: Shape = {},
+): MonitoredConfig => {
+  const plain = buildConfig(`${kind}-1`, length);
+  const config = validatorConfig.parse({
+    ...plain,
+    custody: kind === 'gate' ? kind : 'release',
+    chain: { ...plain.chain, padding: 'x'.repeat(extraUnits * readUnitBytes) },
+    timing: { probeMs },
+  });
+  return kind === 'monitored' ? toMonitored(config) : config;
+};
 
 export const buildSampleReport = (
   { id, custody, nodes: [first] }: ValidatorConfig,

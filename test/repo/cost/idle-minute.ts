@@ -12,15 +12,19 @@ import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
 import { itemKeys, surveyMayLag } from '../../../adapters/aws/stores/items.ts';
 import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
+import {
+  countConfigUnits,
+  countGuardUnits,
+  countNoteShardUnits,
+  countReadUnits,
+  readUnitBytes,
+  writeUnitBytes,
+  type Minute,
+  type ValidatorMinute,
+} from '../../../cli/commands/cost/minute.ts';
 import { defaultFilter } from '../../../functions/console/search-form.ts';
 import { hashJson } from '../../../core/canonical.ts';
-import {
-  hasNodes,
-  type MonitoredConfig,
-  type ValidatorConfig,
-} from '../../../core/config/config.ts';
-import { getNoteShard, type SurveyNote } from '../../../core/fleet/survey-notes.ts';
-import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../../core/guard/pace.ts';
+import { hasNodes, type MonitoredConfig } from '../../../core/config/config.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { LastHeads } from '../../../functions/cache/last-heads.ts';
@@ -43,36 +47,16 @@ import {
  * against a table that counts capacity units.
  */
 
-export interface ValidatorMinute {
-  /** Read units of Watch, Survey and the schedule of Rejoin. */
-  readonly watchReads: number;
-  /** Write units for its duty health. */
-  readonly healthWrites: number;
-  /** Read units for one load of the console's fleet page. */
-  readonly pageReads: number;
-  readonly guards: { readonly reads: number; readonly writes: number };
-}
-
-export interface Minute {
-  readonly stackReads: number;
-  readonly stackWrites: number;
-  readonly validators: ReadonlyMap<ValidatorId, ValidatorMinute>;
-  readonly stackMetrics: number;
-  readonly validatorMetrics: number;
-  /** Metrics that a process writes only in its first minutes. */
-  readonly startupMetrics: number;
-  /** Log lines that carry metrics. */
-  readonly metricLines: number;
-  readonly surveySeconds: number;
-  /** Read units for one load of the console's fleet page, apart from those of each validator. */
+/** With the figures for one load of the console's fleet page. */
+interface CountedMinute extends Minute {
+  readonly validators: ReadonlyMap<ValidatorId, ValidatorMinute & { readonly pageReads: number }>;
+  /** Read units apart from those of each validator. */
   readonly pageOwnReads: number;
   readonly pageSeconds: number;
 }
 
-const readUnitBytes = 4_096;
 /** The duration of one call within the Region. Only the survey's duration depends on it. */
 const callMs = 5;
-const writeUnitBytes = 1_024;
 
 /** After this many minutes, the functions make the same calls in every minute. */
 const warmUpMinutes = 6;
@@ -83,39 +67,12 @@ interface Counts {
   writes: Record<string, number>;
 }
 
-const countReadUnits = (item: unknown): number =>
-  Math.max(1, Math.ceil(JSON.stringify(item ?? {}).length / readUnitBytes));
-
-/** The survey reads and writes each shard of its notes once a minute, and pays by their size. */
-const countNoteShardUnits = (configs: readonly ValidatorConfig[], unitBytes: number): number => {
-  const atMs = 1_764_000_000_000;
-  const buildNote = ({
-    id,
-    nodes: ownNodes,
-  }: ValidatorConfig): SurveyNote & { validator: string } => ({
-    validator: id,
-    reports: {
-      atMs,
-      nodes: Object.fromEntries(
-        ownNodes.map((node) => [node.id, { sequence: 1e6, seenMs: atMs, afterMs: atMs }]),
-      ),
-    },
-    heads: [23_456_789, 23_456_789],
-    problems: {},
-  });
-  const shards = [...Map.groupBy(configs, ({ id }) => getNoteShard(id)).values()];
-  return shards.reduce(
-    (sum, shard) => sum + Math.ceil(JSON.stringify(shard.map(buildNote)).length / unitBytes),
-    0,
-  );
-};
-
 /** Validators of the same shape make the same calls, so one of them is counted for all. */
 const getShapeKey = (config: MonitoredConfig): string =>
   [
     ...(hasNodes(config) ? [config.custody, config.nodes.length] : [config.vantages.length]),
     config.timing.probeMs,
-    countReadUnits({ config, hash: 'f'.repeat(64) }),
+    countConfigUnits(config),
   ].join();
 
 /**
@@ -217,36 +174,11 @@ const sumUnits = (unitsByKey: Record<string, number>, validator?: string): numbe
     )
     .reduce((sum, { units }) => sum + units, 0);
 
-const quiet = { alert: false, failed: false };
-
-/**
- * The capacity units of one validator's guards. With custody `release`, the holder reads the lease
- * consistently, and each standby does so only every tenth time: its other reads are eventually
- * consistent, at half the price. In an active-active validator, each guard reads its membership
- * instead.
- */
-export const countGuardUnits = ({
-  custody,
-  nodes: { length },
-  timing,
-}: ValidatorConfig): { reads: number; writes: number } => {
-  const perMinute = (lengthMs: number): number => 60_000 / lengthMs;
-  const leaseReads = perMinute(getReadDelayMs(quiet, timing));
-  const holderMs = getReportIntervalMs({ ...quiet, holds: true }, timing);
-  const standbyMs = getReportIntervalMs({ ...quiet, holds: false }, timing);
-  if (custody === 'gate')
-    return { reads: length * leaseReads, writes: length * perMinute(standbyMs) };
-  return {
-    reads: leaseReads * (1 + ((length - 1) * (maxPeeks / 2 + 1)) / (maxPeeks + 1)),
-    writes: perMinute(holderMs) + (length - 1) * perMinute(standbyMs),
-  };
-};
-
 /**
  * @returns the units of one minute with these validators. Those of the guards are computed from
  * their configured intervals.
  */
-export const countMinute = async (configs: readonly MonitoredConfig[]): Promise<Minute> => {
+export const countMinute = async (configs: readonly MonitoredConfig[]): Promise<CountedMinute> => {
   const samples = new Map(configs.map((config) => [getShapeKey(config), config]));
   const fleet = new Map([...samples.values()].map((config) => [String(config.id), config]));
   const getSampleId = (config: MonitoredConfig): string =>
