@@ -1,10 +1,4 @@
-import { toOneLine } from './safety/text.ts';
-
-/**
- * What approvers read, in parts. A stored request cannot gain a field, so the parts are joined into
- * its `sentence`, each after its label. Every release can show that text as it is.
- */
-
+/** What approvers read, in parts. */
 export interface RequestText {
   /** What Baton does once the request is approved. */
   readonly effect: string;
@@ -17,7 +11,7 @@ export interface RequestText {
   readonly cause?: string | undefined;
 }
 
-/** In the stored order. */
+/** For display only. core/compat/stored-request.ts has the stored form. */
 export const requestLabels = {
   effect: 'What will happen',
   powerCut: 'Power cut',
@@ -27,13 +21,6 @@ export const requestLabels = {
   cause: 'What happened',
 } as const satisfies Record<keyof RequestText, string>;
 
-export const requestParts = Object.keys(requestLabels) as (keyof RequestText)[];
-
 export const maxRequestLength = 2_000;
 
 export const noPowerCut = 'None.';
-
-export const joinRequestText = (text: RequestText): string =>
-  requestParts
-    .flatMap((part) => (text[part] ? [`${requestLabels[part]}: ${toOneLine(text[part])}`] : []))
-    .join(' ');

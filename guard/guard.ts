@@ -1,3 +1,4 @@
+import { DistressError } from '../core/guard/distress.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import { CrashBackoff } from '../chains/crash-backoff.ts';
 import type { Driver } from '../chains/driver.ts';
@@ -312,20 +313,23 @@ export class Guard {
       const declaration = buildDeclaration(term, config, { peers: peers?.peerIds, lastReport });
       if (lastReport?.armedTerm === term) {
         if (isDeclarationChanged(lastReport, declaration)) {
-          throw new Error(
-            `GuardRefused: the timing or the peers have changed since this node began term ${term}; switch over to begin a new term`,
+          throw new DistressError(
+            'GuardRefused',
+            `the timing or the peers have changed since this node began term ${term}; switch over to begin a new term`,
           );
         }
         if (this.#driver.lostWatermark()) {
-          throw new Error(
-            `GuardRefused: the watermark of term ${term} is gone, or is a copy without the last signatures. ${formatNewTermAdvice(config)}`,
+          throw new DistressError(
+            'GuardRefused',
+            `the watermark of term ${term} is gone, or is a copy without the last signatures. ${formatNewTermAdvice(config)}`,
           );
         }
       }
       const startingWatermark = lease.watermark;
       if (!startingWatermark) {
-        throw new Error(
-          'GuardRefused: the lease names no watermark; switch over to begin a new term',
+        throw new DistressError(
+          'GuardRefused',
+          'the lease names no watermark; switch over to begin a new term',
         );
       }
       const isReopening = lastReport?.armedTerm === term && this.#declaredTerm !== term;

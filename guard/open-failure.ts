@@ -1,6 +1,6 @@
 import { isKmsOutage } from '../adapters/aws/kms/keys.ts';
 import { BatonError } from '../core/errors.ts';
-import type { Distress, DistressCode } from '../core/guard/distress.ts';
+import { toDistress, type Distress, type DistressCode } from '../core/guard/distress.ts';
 import type { GuardOptions } from './options.ts';
 
 /**
@@ -21,10 +21,8 @@ const isTemporary = (error: unknown): boolean =>
   isKmsOutage(error) ||
   (error instanceof BatonError && error.code === 'LeaseUnreachable');
 
-export const describeOpenFailure = (error: unknown): Distress => ({
-  code: isTemporary(error) ? interrupted : null,
-  message: (error as Error).message,
-});
+export const describeOpenFailure = (error: unknown): Distress =>
+  isTemporary(error) ? { code: interrupted, message: (error as Error).message } : toDistress(error);
 
 /** Withdraws the report of a temporary failure once the key has moved to another node. */
 export const clearPastOpenFailure = ({ reporter, config }: GuardOptions): void => {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { openSync, readSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { DistressError } from '../../core/guard/distress.ts';
 import { epochMs, monotonicMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
 const openUptime = (): number | undefined => {
@@ -53,8 +54,9 @@ export const createMonotonicClock = (clocks: Clocks): (() => MonotonicMs) => {
     const fine = clocks.fineMs() - fineAtStart;
     const coarse = bootAtStart === undefined ? fine : (clocks.bootMs() ?? Number.NaN) - bootAtStart;
     if (!Number.isFinite(coarse)) {
-      throw new Error(
-        'ClockLost: /proc/uptime, the clock that counts suspended time, can no longer be read',
+      throw new DistressError(
+        'ClockLost',
+        '/proc/uptime, the clock that counts suspended time, can no longer be read',
       );
     }
     lastMs = Math.max(lastMs, coarse - fine > suspendThresholdMs ? coarse : fine);

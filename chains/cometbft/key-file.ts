@@ -1,3 +1,4 @@
+import { DistressError } from '../../core/guard/distress.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { parseNode } from './config.ts';
@@ -26,14 +27,15 @@ export const isForeignKey = (text: string, node: ChainConfig): boolean => {
 
 /**
  * An earlier release sealed any 32 bytes. The signer refuses other lengths.
- * @throws Error KeyInvalid if the seed belongs to another validator.
+ * @throws DistressError KeyInvalid if the seed belongs to another validator.
  */
 export const requireOwnSeed = (seed: Buffer, publicKey: string): void => {
   if (seed.length !== 32) return;
   const derived = getRawPublicKey(toPrivateKey(seed));
   if (derived.equals(Buffer.from(publicKey, 'base64'))) return;
-  throw new Error(
-    `KeyInvalid: the sealed key does not belong to ${publicKey}, but to ${derived.toString('base64')}. ` +
+  throw new DistressError(
+    'KeyInvalid',
+    `the sealed key does not belong to ${publicKey}, but to ${derived.toString('base64')}. ` +
       "Seal the right key, or correct chain.publicKey in the guard's file",
   );
 };

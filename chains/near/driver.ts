@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import { formatDistress, validatorDown, type Distress } from '../../core/guard/distress.ts';
+import { DistressError, validatorDown, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { KeyFolder } from '../key-folder.ts';
@@ -94,7 +94,7 @@ export class NearDriver implements Driver {
     const { chain, paths, unit } = this.#options;
     const key = readOwnKey(activation.key, chain);
     const obstacle = this.#checkKeyFile();
-    if (obstacle) throw new Error(formatDistress(obstacle));
+    if (obstacle) throw new DistressError(obstacle.code, obstacle.message);
     await this.#waitForWatermark(activation, signal);
     this.#startedWithoutKey = false;
     this.#keyFolder.write(keyFileName, key);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { DistressError } from '../../core/guard/distress.ts';
 import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import { base58, fromBase58 } from '../base58.ts';
@@ -34,7 +35,7 @@ export const findKeyFault = (
  * Validates the sealed `validator_key.json`, and returns it as text for neard. An earlier release
  * sealed the file without parsing it, and neard signs with the secret regardless of `public_key`,
  * so the public key is derived.
- * @throws Error KeyInvalid unless it is the key of this node's validator.
+ * @throws DistressError KeyInvalid unless it is the key of this node's validator.
  */
 export const readOwnKey = (sealed: Buffer, { accountId, publicKey }: NearNode): string => {
   const text = decodeText(sealed);
@@ -42,16 +43,17 @@ export const readOwnKey = (sealed: Buffer, { accountId, publicKey }: NearNode): 
   try {
     value = JSON.parse(text);
   } catch {
-    throw new Error('KeyInvalid: the key is not JSON');
+    throw new DistressError('KeyInvalid', 'the key is not JSON');
   }
   const file = keyFile.safeParse(value).data;
-  if (!file) throw new Error('KeyInvalid: the key is not a validator_key.json');
+  if (!file) throw new DistressError('KeyInvalid', 'the key is not a validator_key.json');
   if (file.account_id !== accountId || file.public_key !== publicKey) {
-    throw new Error(
-      `KeyInvalid: the key belongs to ${file.account_id} (${file.public_key}), not to ${accountId} (${publicKey}). Seal the right key, or correct the guard's file`,
+    throw new DistressError(
+      'KeyInvalid',
+      `the key belongs to ${file.account_id} (${file.public_key}), not to ${accountId} (${publicKey}). Seal the right key, or correct the guard's file`,
     );
   }
   const fault = findKeyFault(file);
-  if (fault) throw new Error(`KeyInvalid: ${fault.message}. Seal the right key`);
+  if (fault) throw new DistressError('KeyInvalid', `${fault.message}. Seal the right key`);
   return text;
 };

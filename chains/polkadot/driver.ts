@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import { formatDistress, validatorDown, type Distress } from '../../core/guard/distress.ts';
+import { DistressError, validatorDown, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { KeyFolder } from '../key-folder.ts';
@@ -163,7 +163,7 @@ export class PolkadotDriver implements Driver {
   async #startWithoutKeys(signal: AbortSignal): Promise<void> {
     const { chain } = this.#options;
     const obstacle = await this.#checkKeystorePath();
-    if (obstacle) throw new Error(formatDistress(obstacle));
+    if (obstacle) throw new DistressError(obstacle.code, obstacle.message);
     await this.#start(() => fetchHealth(this.#call, chain.rpc, signal), signal);
   }
 
@@ -215,15 +215,17 @@ export class PolkadotDriver implements Driver {
   async #requireRegisteredKeys(signal: AbortSignal): Promise<void> {
     const { rpc, sessionKeys, stash } = this.#options.chain;
     if (!(await hasSessionKeys(this.#call, { url: rpc, keys: sessionKeys }, signal))) {
-      throw new Error(
-        'SessionKeysMissing: the keystore of the node lacks the keys in chain.sessionKeys. Run author_rotateKeysWithOwner, and write the new keys to the guard’s file',
+      throw new DistressError(
+        'SessionKeysMissing',
+        'the keystore of the node lacks the keys in chain.sessionKeys. Run author_rotateKeysWithOwner, and write the new keys to the guard’s file',
       );
     }
     if (
       (await fetchStorage(this.#call, { url: rpc, key: nextKeys(stash) }, signal)) !== sessionKeys
     ) {
-      throw new Error(
-        `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${sessionKeys}, proof: the one from author_rotateKeysWithOwner) on Asset Hub ` +
+      throw new DistressError(
+        'SetKeysNeeded',
+        `sign stakingRcClient.setKeys(keys: ${sessionKeys}, proof: the one from author_rotateKeysWithOwner) on Asset Hub ` +
           'with the stash or its staking proxy. The keys take effect in the session after next',
       );
     }

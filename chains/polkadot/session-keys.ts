@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import { DistressError } from '../../core/guard/distress.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import type { RpcCall } from '../rpc.ts';
 import { keyList, type PolkadotNode } from './config.ts';
@@ -20,23 +21,27 @@ import {
 
 type SessionKey = z.infer<typeof keyList>['keys'][number];
 
-/** @throws Error KeyInvalid unless the sealed key lists exactly `sessionKeys`. */
+/** @throws DistressError KeyInvalid unless the sealed key lists exactly `sessionKeys`. */
 export const parseSessionKeys = (sealed: Buffer, sessionKeys: string): SessionKey[] => {
   let value: unknown;
   try {
     value = JSON.parse(decodeText(sealed));
   } catch {
-    throw new Error('KeyInvalid: the key is not JSON');
+    throw new DistressError('KeyInvalid', 'the key is not JSON');
   }
   const keys = keyList.safeParse(value).data?.keys;
   if (!keys)
-    throw new Error('KeyInvalid: the key is not a list of entries with type, suri and public');
+    throw new DistressError(
+      'KeyInvalid',
+      'the key is not a list of entries with type, suri and public',
+    );
   // The session keys are the concatenated public keys, in the order of the runtime.
   const publicKeys = keys.map((key) => key.public.slice(2));
   const unmatched = publicKeys.reduce((rest, key) => rest.replace(key, ''), sessionKeys);
   if (unmatched !== '0x' || publicKeys.join('').length !== sessionKeys.length - 2) {
-    throw new Error(
-      "KeyInvalid: the keys are not the session keys of this validator. Seal the right keys, or correct chain.sessionKeys in the guard's file",
+    throw new DistressError(
+      'KeyInvalid',
+      "the keys are not the session keys of this validator. Seal the right keys, or correct chain.sessionKeys in the guard's file",
     );
   }
   return keys;
@@ -45,7 +50,7 @@ export const parseSessionKeys = (sealed: Buffer, sessionKeys: string): SessionKe
 /**
  * The configuration names only the stash, so the chain decides who owns these keys. Keys that the
  * stash has replaced stay valid: they count for two more sessions, and the holder keeps them.
- * @throws Error KeyInvalid if the chain assigns them to another stash.
+ * @throws DistressError KeyInvalid if the chain assigns them to another stash.
  */
 export const requireOwnSessionKeys = async (
   call: RpcCall,
@@ -54,7 +59,8 @@ export const requireOwnSessionKeys = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const babeKey = keys.find(({ type }) => type === 'babe')?.public;
-  if (babeKey === undefined) throw new Error('KeyInvalid: the keys include none of type babe');
+  if (babeKey === undefined)
+    throw new DistressError('KeyInvalid', 'the keys include none of type babe');
   const read = (key: string): Promise<string | null> => fetchStorage(call, { url, key }, signal);
   const [registered, queued, authorities, validators] = await Promise.all([
     read(babeKeyOwner(babeKey)),
@@ -71,8 +77,9 @@ export const requireOwnSessionKeys = async (
     (owner) => typeof owner === 'string' && owner !== stash,
   );
   if (other) {
-    throw new Error(
-      `KeyInvalid: the sealed keys belong to the stash ${other}, not to ${stash}. Seal the keys of this validator`,
+    throw new DistressError(
+      'KeyInvalid',
+      `the sealed keys belong to the stash ${other}, not to ${stash}. Seal the keys of this validator`,
     );
   }
 };

@@ -1,6 +1,6 @@
 import { existsSync, rmSync } from 'node:fs';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { validatorDown } from '../../core/guard/distress.ts';
+import { DistressError, validatorDown } from '../../core/guard/distress.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
@@ -105,7 +105,10 @@ export class SolanaDriver implements Driver {
     const { chain } = this.#options;
     const { term } = activation;
     if (term === undefined) {
-      throw new Error('GuardRefused: the activation names no term, but votes are recorded by term');
+      throw new DistressError(
+        'GuardRefused',
+        'the activation names no term, but votes are recorded by term',
+      );
     }
     // An earlier release sealed the file without parsing it, in whatever encoding it had.
     const text = Buffer.from(decodeText(activation.key));
@@ -113,8 +116,9 @@ export class SolanaDriver implements Driver {
     text.fill(0);
     try {
       if (keys.identity !== chain.identity) {
-        throw new Error(
-          `KeyInvalid: the key belongs to ${keys.identity}, not to ${chain.identity}. Seal the right key, or correct chain.identity in the guard's file`,
+        throw new DistressError(
+          'KeyInvalid',
+          `the key belongs to ${keys.identity}, not to ${chain.identity}. Seal the right key, or correct chain.identity in the guard's file`,
         );
       }
       if ((await this.#readIdentity(signal)) !== chain.spareIdentity) {
@@ -154,8 +158,9 @@ export class SolanaDriver implements Driver {
     if (record !== null && record.term === term && record.exact) {
       const tower = readVotes(ledger, identity, consensus);
       if (tower === null) {
-        throw new Error(
-          `GuardRefused: the ${formats[consensus].name} of term ${term} is gone; switch over to begin a new term`,
+        throw new DistressError(
+          'GuardRefused',
+          `the ${formats[consensus].name} of term ${term} is gone; switch over to begin a new term`,
         );
       }
       // The tower may be stale: it is not synced before a vote is sent, and may have been restored
@@ -213,8 +218,9 @@ export class SolanaDriver implements Driver {
       },
     );
     if (!passed) {
-      throw new Error(
-        `TowerMissing: this node may lack the latest ${formats[consensus].name}, so it votes only after slot ${floor}; the node is at ${head}`,
+      throw new DistressError(
+        'TowerMissing',
+        `this node may lack the latest ${formats[consensus].name}, so it votes only after slot ${floor}; the node is at ${head}`,
       );
     }
   }

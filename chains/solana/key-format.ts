@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import { toDistress } from '../../core/guard/distress.ts';
 import { BatonError } from '../../core/errors.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { matchConfiguredKey, invalidKey, type KeyFormat } from '../key-format.ts';
 import { cachedRpc } from '../round-cache.ts';
 import { parseConfig } from './config.ts';
-import { parseKeys, KeypairError } from './keys.ts';
+import { parseKeys } from './keys.ts';
 import { fetchVoteAuthorities } from './node-rpc.ts';
 
 const keypair = z.union([z.array(z.number()), z.object({ identity: z.array(z.number()) })]);
@@ -49,7 +50,7 @@ export const solanaKey: KeyFormat = {
       keys.drop();
       return { plaintext, publicKey: keys.identity, voter: keys.voter };
     } catch (error) {
-      throw invalidKey(error instanceof KeypairError ? error.detail : (error as Error).message);
+      throw invalidKey(toDistress(error).message);
     }
   },
   findMismatch: matchConfiguredKey(({ chain }) => parseConfig(chain).identity),

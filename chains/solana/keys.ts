@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
+import { DistressError } from '../../core/guard/distress.ts';
 import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { base58 } from '../base58.ts';
 
@@ -13,15 +14,6 @@ const keyFile = z.union([
   pair.transform((identity) => ({ identity, voter: identity })),
   z.strictObject({ identity: pair, voter: pair }),
 ]);
-
-export class KeypairError extends Error {
-  readonly detail: string;
-
-  constructor(detail: string) {
-    super(`KeyInvalid: ${detail}`);
-    this.detail = detail;
-  }
-}
 
 export interface SolanaKeys {
   readonly identity: string;
@@ -41,7 +33,10 @@ const derivePublicKey = (bytes: readonly number[]): string => {
   try {
     const derived = getRawPublicKey(toPrivateKey(seed));
     if (!derived.equals(Buffer.from(bytes.slice(32)))) {
-      throw new KeypairError('the public half of the keypair does not match its secret half');
+      throw new DistressError(
+        'KeyInvalid',
+        'the public half of the keypair does not match its secret half',
+      );
     }
     return base58(derived);
   } finally {
@@ -59,10 +54,11 @@ export const parseKeys = (key: Buffer): SolanaKeys => {
   try {
     value = JSON.parse(key.toString('utf8'));
   } catch {
-    throw new KeypairError('the key is not JSON');
+    throw new DistressError('KeyInvalid', 'the key is not JSON');
   }
   const parsed = keyFile.safeParse(value);
-  if (!parsed.success) throw new KeypairError('the key is not a keypair of 64 numbers');
+  if (!parsed.success)
+    throw new DistressError('KeyInvalid', 'the key is not a keypair of 64 numbers');
   const { identity, voter } = parsed.data;
   const publicKeys = { identity: derivePublicKey(identity), voter: derivePublicKey(voter) };
   const texts = [identity, voter].map((bytes) => Buffer.from(JSON.stringify(bytes)));

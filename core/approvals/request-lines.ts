@@ -1,4 +1,4 @@
-import { parseRequestText } from '../compat/legacy-text.ts';
+import { parseRequestText } from '../compat/stored-request.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import { falseAttestationWarning } from '../watch/still-signing.ts';
 import { requestLabels, type RequestText } from '../request-text.ts';

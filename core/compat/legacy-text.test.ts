@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeReport } from '../../test/support/core.ts';
-import { formatDistress, unitDead } from '../guard/distress.ts';
+import { DistressError, formatDistress, toDistress, unitDead } from '../guard/distress.ts';
 import {
   findVoidNodes,
   isStopObstacle,
   parseCommand,
   parseEndCode,
   parseEnding,
+  parseFailedMove,
   parsePlanNodes,
-  parseRequestText,
   reportsDistress,
   reportsUnitDead,
 } from './legacy-text.ts';
@@ -45,6 +45,14 @@ describe('distress', () => {
     };
     expect(findVoidNodes(reports)).toEqual([birch]);
     expect(findVoidNodes({ [amber]: undefined, [birch]: makeReport() })).toEqual([]);
+  });
+
+  test('an error keeps its code, and is stored as earlier releases stored it', () => {
+    const error = new DistressError('OwnKey', 'found.');
+    expect(toDistress(error)).toEqual({ code: 'OwnKey', message: 'found.' });
+    expect(formatDistress(toDistress(error))).toBe('OwnKey: found.');
+    expect(String(error)).toBe('Error: OwnKey: found.');
+    expect(toDistress(new Error('EIO: read'))).toEqual({ code: null, message: 'EIO: read' });
   });
 
   test('is cut to the length that a report allows, and keeps its code', () => {
@@ -115,9 +123,9 @@ test('a message that only quotes a final message is kept whole', () => {
   expect(parseEnding(what)).toEqual({ what, who: null, next: null });
 });
 
-test('a part of a request may span lines', () => {
-  expect(parseRequestText('What will happen: Fence\namber. Risk: None.')).toEqual({
-    effect: 'Fence\namber.',
-    risk: 'None.',
-  });
+test('the stored validator of a failed move wins over the text', () => {
+  const message = 'Moved 1 of 3 validators. The move of hub-2 did not succeed: no standby.';
+  expect(parseFailedMove({ message })).toBe('hub-2');
+  expect(parseFailedMove({ message, failed: 'hub-3' })).toBe('hub-3');
+  expect(parseFailedMove({ message: 'The list expired.' })).toBeUndefined();
 });

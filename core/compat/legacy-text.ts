@@ -1,4 +1,3 @@
-import { requestLabels, requestParts, type RequestText } from '../request-text.ts';
 import { noProofPrefix, type ClientInfo } from '../guard/client.ts';
 import { formatDistress, unitDead, type DistressCode } from '../guard/distress.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
@@ -47,15 +46,6 @@ export const parseAttestedNode = ({
   return name === undefined ? [node] : [name, node];
 };
 
-/** The parts of a request's text, or null if an earlier release wrote it as one paragraph. */
-export const parseRequestText = (sentence: string): RequestText | null => {
-  const [, ...optional] = requestParts;
-  const rest = optional.map((part) => `(?: ${requestLabels[part]}: (?<${part}>.*?))?`).join('');
-  const pattern = new RegExp(`^${requestLabels.effect}: (?<effect>.*?)${rest}$`, 's');
-  const { effect, ...parts } = pattern.exec(sentence)?.groups ?? {};
-  return effect === undefined ? null : { effect, ...parts };
-};
-
 /** The code of the refusal or error that ended an attempt. Older items have it only in `what`. */
 export const parseEndCode = ({
   code,
@@ -64,6 +54,12 @@ export const parseEndCode = ({
   readonly code?: string | null | undefined;
   readonly what: string;
 }): string | null => (code === undefined ? parseCode(what) : code);
+
+/** The validator whose move stopped a list. Release 0.3.0 names it only in the message. */
+export const parseFailedMove = (end: {
+  readonly failed?: string | undefined;
+  readonly message: string;
+}): string | undefined => end.failed ?? /The move of (\S+) /.exec(end.message)?.[1];
 
 /** The words of a `next` that is a command line. Empty if it is advice in prose. */
 export const parseCommand = (next: string): readonly string[] =>

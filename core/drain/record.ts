@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { namedNode } from '../failover/plan.ts';
-import { batchId, nodeId, type BatchId, type NodeId } from '../safety/ids.ts';
+import { batchId, nodeId, validatorId, type BatchId, type NodeId } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatList } from '../format.ts';
 
@@ -27,6 +27,8 @@ const drainEnd = z.object({
   message: line,
   /** The command to run next. */
   next: line,
+  /** The validator whose move stopped the list. */
+  failed: validatorId.optional(),
 });
 export type DrainEnd = z.infer<typeof drainEnd>;
 

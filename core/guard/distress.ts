@@ -26,6 +26,27 @@ export type DistressCode =
   /** Active-active: the node's membership is void, because the table was restored or replaced. */
   | 'TableReplaced';
 
+/**
+ * An error that a guard reports as distress. Its message begins with the code, because logs and the
+ * errors that quote it show only the message.
+ */
+export class DistressError extends Error {
+  readonly code: Distress['code'];
+  /** The message without the code. */
+  readonly detail: string;
+
+  constructor(code: Distress['code'], detail: string) {
+    super(code === null ? detail : `${code}: ${detail}`);
+    this.code = code;
+    this.detail = detail;
+  }
+}
+
+export const toDistress = (error: unknown): Distress =>
+  error instanceof DistressError
+    ? { code: error.code, message: error.detail }
+    : { code: null, message: (error as Error).message };
+
 /** The guard is certain that the validator is down. Stored text is compared with this: keep it. */
 export const unitDead: Distress = {
   code: 'ValidatorDown',

@@ -97,14 +97,15 @@ const toEnd = ({ nowMs }: ObservedDrain, { moves }: DrainProgress, ending: Endin
   return { kind: 'end', end: { ...ending, message, atMs: nowMs } };
 };
 
-type Stop = Pick<DrainEnd, 'message' | 'next'>;
+type Stop = Pick<DrainEnd, 'message' | 'next' | 'failed'>;
 
 const findFailure = ({ batch, drain }: ObservedDrain, { moves }: DrainProgress): Stop | null => {
   const next = getRetryCommand(drain);
   const failed = moves.find(({ state }) => state === 'failed');
   if (failed) {
     const reason = endWithPeriod(failed.message ?? 'no reason was recorded');
-    return { message: `The move of ${failed.validator} did not succeed: ${reason}`, next };
+    const message = `The move of ${failed.validator} did not succeed: ${reason}`;
+    return { message, next, failed: failed.validator };
   }
   const [lead] = moves;
   if (lead?.state !== 'skipped' || batch.policies.length === 0) return null;

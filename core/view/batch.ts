@@ -1,5 +1,6 @@
+import { joinRequestText } from '../compat/stored-request.ts';
 import { describePolicies } from '../approvals/missing.ts';
-import { joinRequestText, maxRequestLength } from '../request-text.ts';
+import { maxRequestLength } from '../request-text.ts';
 import { endWithPeriod, pluralize } from '../format.ts';
 import { nodeName } from '../config/config.ts';
 import { truncateText } from '../failover/attempts.ts';

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { joinRequestText } from '../compat/stored-request.ts';
 import { amber, at, birch, cedar, makeConfig, robin, run, t, v } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { formatRequestLine, listRequestLines } from '../approvals/request-lines.ts';
-import { joinRequestText, noPowerCut, type RequestText } from '../request-text.ts';
+import { noPowerCut, type RequestText } from '../request-text.ts';
 import { parseAttestedNode } from '../compat/legacy-text.ts';
 import { describeLoweringRisk } from '../failover/lower-floor.ts';
 import type { Plan } from '../failover/plan.ts';

@@ -1,15 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
+import { joinRequestText } from '../../core/compat/stored-request.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';
 import { pluralize } from '../../core/format.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { formatRequestLine } from '../../core/approvals/request-lines.ts';
-import {
-  joinRequestText,
-  maxRequestLength,
-  noPowerCut,
-  type RequestText,
-} from '../../core/request-text.ts';
+import { maxRequestLength, noPowerCut, type RequestText } from '../../core/request-text.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';

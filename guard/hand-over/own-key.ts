@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { KeyFolder } from '../../chains/key-folder.ts';
-import { formatDistress, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
+import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import type { GateState } from '../companions/supervisor.ts';
@@ -68,7 +68,7 @@ interface FollowerHost extends InventoryHost {
 }
 
 const requireNoDistress = (distress: Distress | null): void => {
-  if (distress) throw new Error(formatDistress(distress));
+  if (distress) throw new DistressError(distress.code, distress.message);
 };
 
 /** A drill has no machine of its own, and must not search its host. */

@@ -1,7 +1,12 @@
 import type { Health } from '../../chains/driver.ts';
 import type { MemberDriver, MemberKey } from '../../chains/member-driver.ts';
 import { BatonError } from '../../core/errors.ts';
-import { formatDistress, healthUnknown, type Distress } from '../../core/guard/distress.ts';
+import {
+  toDistress,
+  formatDistress,
+  healthUnknown,
+  type Distress,
+} from '../../core/guard/distress.ts';
 import { hasSigningKey, type Member } from '../../core/guard/member.ts';
 import { getReportIntervalMs } from '../../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
@@ -208,7 +213,7 @@ export class MemberGuard {
       reporter.distress = null;
       this.#log('This node signs, and the arbiter decides each signature.');
     } catch (error) {
-      reporter.distress = { code: null, message: (error as Error).message };
+      reporter.distress = toDistress(error);
       await this.#close().catch(logAndReturn('Closing after a failed open', undefined));
       throw error;
     }

@@ -1,3 +1,4 @@
+import { parseFailedMove } from '../../../core/compat/legacy-text.ts';
 import { nodeName } from '../../../core/config/config.ts';
 import type { DrainProgress } from '../../../core/drain/progress.ts';
 import { formatMachineNames } from '../../../core/drain/record.ts';
@@ -133,9 +134,8 @@ const describeFailure = (
   const { left, others } = splitObstacles(obstacles);
   const failed = moves.filter(({ state }) => state === 'failed');
   // Other moves of the wave can fail after the one that stopped the list.
-  const cause =
-    failed.find(({ validator }) => drain.end?.message.includes(`The move of ${validator} `)) ??
-    failed[0];
+  const first = drain.end && parseFailedMove(drain.end);
+  const cause = failed.find(({ validator }) => validator === first) ?? failed[0];
   const remedy = isStopped ? (cause?.next ?? drain.end?.next) : undefined;
   // When Watch stops a list, its message begins with the count.
   const omitsCount = counts.total === 0 || progress.state === 'stopped';

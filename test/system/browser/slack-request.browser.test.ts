@@ -1,6 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { joinRequestText, maxRequestLength, type RequestText } from '../../../core/request-text.ts';
+import { joinRequestText } from '../../../core/compat/stored-request.ts';
+import { maxRequestLength, type RequestText } from '../../../core/request-text.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
