@@ -68,7 +68,12 @@ describe.each(releases)('%s', (release) => {
       if (seen > 1) {
         expect(() => {
           persistTerm(at(name), term.parse(seen - 1));
-        }).toThrow(`a command has seen term ${seen} on this node`);
+        }).toThrow(
+          expect.objectContaining({
+            code: 'GuardRefused',
+            message: expect.stringContaining(`term ${seen}`) as string,
+          }),
+        );
       }
       persistTerm(at(name), term.parse(seen));
     },

@@ -52,12 +52,22 @@ export const listNotices = (world: World): string[] =>
     .filter(({ attributes }) => attributes['kind'] === 'trouble')
     .map(({ subject }) => subject.replace('Baton: ', ''));
 
+type Notice = World['published'][number];
+
+const isFleetNotice = ({ attributes }: Notice, severity: string): boolean =>
+  attributes['kind'] === 'trouble' &&
+  !attributes['validator'] &&
+  attributes['severity'] === severity;
+
+/** The list has ended, and needs no operator. */
+export const isListOver = (notice: Notice): boolean =>
+  isFleetNotice(notice, 'info') && notice.attributes['over'] === 'true';
+const isListStopped = (notice: Notice): boolean => isFleetNotice(notice, 'warning');
+
 export const waitForEnd = async (world: World, request: StartRequest): Promise<DrainProgress> => {
   const before = world.published.length;
   await advance(world, 240_000, () =>
-    world.published
-      .slice(before)
-      .some(({ subject }) => /safe to reboot|stopped|cancelled|complete/.test(subject)),
+    world.published.slice(before).some((notice) => isListOver(notice) || isListStopped(notice)),
   );
   return readProgress(world, request);
 };

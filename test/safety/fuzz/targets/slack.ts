@@ -45,6 +45,17 @@ interface SlackInput {
   readonly event: unknown;
 }
 
+const maxBodyBytes = 131_072;
+
+const hasSignableBody = (event: unknown): boolean => {
+  const { body, isBase64Encoded = false } = (event ?? {}) as Record<string, unknown>;
+  return (
+    typeof body === 'string' &&
+    typeof isBase64Encoded === 'boolean' &&
+    Buffer.byteLength(body, isBase64Encoded ? 'base64' : 'utf8') <= maxBodyBytes
+  );
+};
+
 /** The oracle: verifies the event's signature independently. */
 const isSigned = (event: unknown): boolean => {
   const { headers, body, isBase64Encoded } = event as {
@@ -122,10 +133,7 @@ const event = target<SlackInput>({
     ensure(response.body.length < 8_000, `a response of ${response.body.length} characters`);
     const decisions = world.approvals.get(id)?.decisions ?? [];
     // An event without a signable body is refused as malformed.
-    const { message: reason = '' } = (response.body === '' ? {} : JSON.parse(response.body)) as {
-      message?: string;
-    };
-    const withoutBytes = reason === 'the request has no body' || reason === 'the body is too long';
+    const withoutBytes = response.statusCode === 400 && !hasSignableBody(given);
     if (response.statusCode !== 401 && !withoutBytes) {
       ensure(isSigned(given), 'what Slack did not sign was read');
     }

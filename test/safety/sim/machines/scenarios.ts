@@ -1,3 +1,4 @@
+import { isListOver } from '../drain-requests.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
 import type { FleetNode, FleetOptions } from '../fleet.ts';
 import { injectHostFault } from '../faults/host-faults.ts';
@@ -38,9 +39,7 @@ const killCommand = async (stage: Stage): Promise<void> => {
   if (random.chance(0.3) && !stage.isCalm) await stage.wait(random.between(0, 1_000));
   else await stage.waitForMiddle();
   command.kill();
-  await stage.wait(90_000, () =>
-    world.notices.some((subject) => subject.includes('safe to reboot')),
-  );
+  await stage.wait(90_000, () => world.published.some(isListOver));
   stage.expectIfCalm('validators left on amber', stage.countHeldBy('amber'), 0);
   await stage.recover();
   await stage.drainAgain('amber');

@@ -323,11 +323,10 @@ export class GuardRun {
       return key;
     };
     const log = (message: string): void => {
-      if (message.startsWith('NodeCloned: another guard has this node identity')) {
+      if (message.startsWith('NodeCloned:') && reporter.writer.mode === 'displaced') {
         this.displaced = true;
       }
-      this.unproven =
-        /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(message)?.[1] ?? this.unproven;
+      this.unproven = /^NodeUnproven: .*\b([0-9a-f]{32})\b/.exec(message)?.[1] ?? this.unproven;
       this.#machine.options.log(`Guard of ${this.#machine.name}: ${message}`);
     };
     if (this.#machine.ownKey) {

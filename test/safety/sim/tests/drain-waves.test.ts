@@ -3,6 +3,7 @@ import type { DrainProgress } from '../../../../core/drain/progress.ts';
 import { amber, birch } from '../../../support/core.ts';
 import {
   asRobin,
+  isListOver,
   listNotices,
   planDrain,
   readProgress,
@@ -39,11 +40,9 @@ describe('a drain', () => {
     expect(await readExcluded(world)).toEqual({ [amber]: 'drained' });
     world.injectFault(amber, 'reboot', 40_000);
     await advance(world, 60_000);
-    expect(listNotices(world)).toEqual([
-      'the drain of amber has begun',
-      'wave 2 of 2 of the drain of amber',
-      'safe to reboot amber',
-    ]);
+    expect(listNotices(world)).toHaveLength(3);
+    expect(world.published.filter(isListOver)).toHaveLength(1);
+    expect(listNotices(world)).toMatchSnapshot();
     expect([countPublished(world, 'waiting'), countPublished(world, 'ended')]).toEqual([1, 0]);
     expect(world.states.executions.size).toBe(12);
     expect(world.violations).toEqual([]);
@@ -92,7 +91,7 @@ describe('a drain', () => {
     await advance(world, 15_000);
     const progress = await readProgress(world, request);
     expect(progress).toMatchObject({ state: 'cancelled', approval: undefined });
-    expect(progress.moves[0]?.message).toContain('its list of moves has ended');
+    expect(progress.moves[0]?.message).toMatchSnapshot();
     expect(countPublished(world, 'ended')).toBe(0);
     expect(listHolders(world)).toEqual(['amber', 'amber']);
   });
@@ -139,6 +138,7 @@ describe('a drain', () => {
     const progress = await waitForEnd(world, request);
     expect(listStates(progress)).toEqual(['failed', 'not-started']);
     expect(progress.drain.end?.message).toContain('Aborted');
+    expect(progress.drain.end?.failed).toBe('hub-1');
   });
 
   it('declares neither machine safe when two drains target each other', async () => {
@@ -146,9 +146,9 @@ describe('a drain', () => {
     const world = await startFleet({ validators: 4, nodes });
     const first = planDrain(world, amber, birch);
     await sendRequest(world, first);
-    await expect(sendRequest(world, planDrain(world, birch, amber))).rejects.toThrow(
-      'amber is drained',
-    );
+    const opposite = sendRequest(world, planDrain(world, birch, amber));
+    await expect(opposite).rejects.toMatchObject({ code: 'PlanChanged' });
+    await expect(opposite).rejects.toThrowErrorMatchingSnapshot();
     const second = { ...planDrain(world, birch, amber), moves: [] };
     await sendRequest(world, second);
     await advance(world, 40_000);

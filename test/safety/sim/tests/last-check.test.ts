@@ -37,7 +37,8 @@ test('a node that Rejoin could not reach becomes a standby once it is back', asy
     requestSwitchover(world);
   };
   const { world } = await runUnattended({ mode: 'auto', begin }, 200_000);
-  expect(listAttempts(world)[0]?.end?.what).toContain('amber stays in quarantine');
+  expect(listAttempts(world)[0]?.end?.what).toContain('baton readmit hub-1 amber');
+  expect(listAttempts(world)[0]?.end?.what).toMatchSnapshot();
   expect(world.table.items.get(`quarantine#hub-1#${amber}`)).toMatchObject({
     ended: { M: { by: { S: 'rejoin' } } },
   });

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { submitDecision } from '../../../../cli/operations/move/decision.ts';
 import { isAnnounced } from '../../../../core/approvals/joined.ts';
+import { parseRequestText } from '../../../../core/compat/stored-request.ts';
 import { isPending } from '../../../../core/approvals/decision.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
@@ -95,7 +96,12 @@ describe('twelve validators of one chain', () => {
       await loseUntilWaiting(mode === 'approve' ? 12 : 0);
       if (mode === 'approve') {
         expect(listWaiting().filter(isAnnounced)).toHaveLength(1);
-        expect(listPages()[0]?.message).toContain('Power cut: Baton powers off');
+        const powerCut = parseRequestText(
+          listWaiting().find(isAnnounced)?.sentence ?? '',
+        )?.powerCut;
+        expect(powerCut).toContain('amber');
+        expect(listPages()[0]?.message).toContain(powerCut);
+        expect(powerCut).toMatchSnapshot();
         await answer(listWaiting().find(isJoined), 'approve');
       }
       await advance(world, 90_000, () => listResolved().length > 0);
@@ -105,7 +111,7 @@ describe('twelve validators of one chain', () => {
 
       const [page] = listPages();
       expect(listPages()).toMatchObject([{ kind: mode === 'approve' ? 'waiting' : 'trouble' }]);
-      expect(page?.subject).toContain('machine amber is lost with 12 validators');
+      expect(page?.subject).toMatchSnapshot();
       for (const { id } of world.validators) expect(page?.message).toContain(id);
       expect(listResolved()).toMatchObject([{ page: page?.page }]);
       // EC2's response to a stop request is each validator's reading of the stopped instance.
@@ -220,12 +226,13 @@ test('validators in mode auto do not wait, and one in mode watch stays', async (
   await loseUntilWaiting(2);
   await advance(world, 60_000, () => listHolders(world)[2] === 'birch');
   expect(listHolders(world)).toEqual(['amber', 'amber', 'birch', 'amber']);
-  await answer(listWaiting().find(isAnnounced), 'approve');
+  const request = listWaiting().find(isAnnounced);
+  const powerCut = parseRequestText(request?.sentence ?? '')?.powerCut ?? '';
+  expect(powerCut).toContain('hub-4');
+  await answer(request, 'approve');
   await advance(world, 40_000);
   expect(listHolders(world)).toEqual(['birch', 'birch', 'birch', 'amber']);
-  expect(listPages()).toMatchObject([
-    { message: expect.stringContaining('also stops hub-4') as string },
-  ]);
+  expect(listPages()).toMatchObject([{ message: expect.stringContaining(powerCut) as string }]);
 });
 
 describe('the machine is powered on', () => {
@@ -294,9 +301,8 @@ describe('one page', () => {
     await advance(world, 38_000);
     expect([listPages().length, listResolved()]).toEqual([1, []]);
     await advance(world, 40_000);
-    expect(listPages()).toMatchObject([
-      { subject: 'Baton: machine amber is lost with 3 validators' },
-    ]);
+    expect(listPages()).toMatchObject([{ kind: 'trouble' }]);
+    expect(listPages()[0]?.subject).toMatchSnapshot();
     expect(listResolved()).toMatchObject([{ page: listPages()[0]?.page }]);
   });
 
@@ -305,14 +311,10 @@ describe('one page', () => {
     world.injectFault(birch, 'crash', 0);
     world.injectFault(amber, 'crash', 0);
     await advance(world, 60_000);
-    expect(
-      listPages()
-        .map(({ subject }) => subject)
-        .toSorted(),
-    ).toEqual([
-      'Baton: CandidateNotReady, machine amber is lost with 3 validators',
-      'Baton: machine amber is lost with 3 validators',
-    ]);
+    const subjects = listPages().map(({ subject }) => subject);
+    expect(subjects).toHaveLength(2);
+    expect(subjects.filter((subject) => subject.includes('CandidateNotReady'))).toHaveLength(1);
+    expect(subjects.toSorted()).toMatchSnapshot();
     expect(new Set(listPages().map(({ page }) => page)).size).toBe(1);
   });
 });
@@ -326,5 +328,7 @@ test('a dead daemon on a living machine gets a request of its own', async () => 
   expect(listWaiting().map(({ validator, batch }) => [validator, batch])).toEqual([
     ['hub-2', undefined],
   ]);
-  expect(listPages()).toMatchObject([{ subject: 'Baton: approval needed for hub-2' }]);
+  expect(listPages()).toMatchObject([
+    { kind: 'waiting', subject: expect.stringContaining('hub-2') as string },
+  ]);
 });

@@ -91,7 +91,11 @@ describe('a machine on which another validator signs', () => {
     await advance(world, approveAfterMs);
     expect([wasCut(world), neighbour.downtimeMs]).toEqual([false, 0]);
     expect(listRequests(world)).toMatchObject([
-      { state: 'pending', sentence: expect.stringContaining('also stops hub-2') as string },
+      {
+        state: 'pending',
+        neighbours: ['hub-2'],
+        sentence: expect.stringContaining('hub-2') as string,
+      },
     ]);
     await advance(world, 90_000, () => world.lease().holder === birch);
     world.scheduler.end();

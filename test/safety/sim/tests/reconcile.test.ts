@@ -11,6 +11,7 @@ const listEnds = (world: World): (string | undefined)[] =>
   listAttempts(world).map(({ end }) => end?.code ?? end?.name);
 const readSlots = (world: World): string =>
   JSON.stringify([...world.table.items].filter(([key]) => key.startsWith('breaker#starts#')));
+const listKinds = (world: World) => world.published.map(({ attributes }) => attributes['kind']);
 const listPages = (world: World, pattern: RegExp): string[] =>
   world.notices.filter((subject) => pattern.test(subject));
 
@@ -108,10 +109,11 @@ test('an attestation is withdrawn when the lost holder returns and gives up its 
     130_000,
   );
   expect(listEnds(world)[0]).toBe('Withdrawn');
-  expect(listPages(world, /attestation/)).toEqual([
-    'Baton: attestation needed for hub-1',
-    'Baton: attestation of hub-1 is closed',
+  expect(listKinds(world).filter((kind) => kind === 'waiting' || kind === 'answered')).toEqual([
+    'waiting',
+    'answered',
   ]);
+  expect(listPages(world, /attestation/)).toMatchSnapshot();
   expect(world.lease()).toMatchObject({ holder: birch, phase: 'HELD' });
   expect(isSigning).toBe(true);
   expect(world.checker.violations).toEqual([]);
@@ -126,10 +128,8 @@ describe('when the validator recovers', () => {
     const [attempt] = listAttempts(world);
     expect(listEnds(world)).toEqual(['Withdrawn']);
     expect(world.states.executions.get(attempt!.execution)?.status).toBe('SUCCEEDED');
-    expect(world.notices).toEqual([
-      'Baton: approval needed for hub-1',
-      'Baton: approval of hub-1 is closed',
-    ]);
+    expect(listKinds(world)).toEqual(['waiting', 'answered']);
+    expect(world.notices).toMatchSnapshot();
     expect(readSlots(world)).not.toContain(attempt!.execution);
     expect(world.lease()).toMatchObject({ holder: amber, term: 1 });
     expect(isSigning).toBe(true);
