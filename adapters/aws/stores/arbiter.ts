@@ -172,6 +172,7 @@ export const compileClosing = (
     {
       key: { validator, lane },
       set: { phase: 'closed', attempt },
+      // Stryker disable next-line ArrayDeclaration: equivalent because the update names the phase too
       condition: { text: '#phase = :open', names: ['phase'], values: { open: 'open' } },
     },
     table,
@@ -210,7 +211,7 @@ export class ArbiterStore {
       return compileOpening(opening, this.#table.table);
     };
     const response = await this.#send(opening, write, signal);
-    if (response.outcome === 'unknown') return response;
+    if ('outcome' in response) return response;
     return response.accepted
       ? { outcome: 'done', item: response.item, earlier: false }
       : resolveRefusedOpen(response.item, opening);
@@ -227,7 +228,7 @@ export class ArbiterStore {
       return compileClaim(claim, this.#table.table);
     };
     const response = await this.#send(claim, write, signal);
-    if (response.outcome === 'unknown') return response;
+    if ('outcome' in response) return response;
     const resolved = resolveRefusedClaim(response.item, claim);
     if (!response.accepted) return resolved;
     // The stored claim must equal the one that was sent, because it is all that the other signers
@@ -248,7 +249,7 @@ export class ArbiterStore {
       return compileRaising(raising, this.#table.table);
     };
     const response = await this.#send(raising, write, signal);
-    if (response.outcome === 'unknown') return response;
+    if ('outcome' in response) return response;
     return response.accepted
       ? { outcome: 'done', item: response.item, earlier: false }
       : { outcome: 'refused', found: response.item };
@@ -266,7 +267,7 @@ export class ArbiterStore {
       () => compileClosing(closing, this.#table.table),
       signal,
     );
-    if (response.outcome === 'unknown') return response;
+    if ('outcome' in response) return response;
     if (!response.accepted) return resolveRefusedClose(response.item);
     if (response.item.phase !== 'closed') {
       return {
@@ -282,8 +283,8 @@ export class ArbiterStore {
     write: () => UpdateItemCommandInput,
     signal: AbortSignal | undefined,
   ): Promise<
-    | { outcome: 'answered'; accepted: true; item: Arbiter }
-    | { outcome: 'answered'; accepted: false; item: Arbiter | undefined }
+    | { accepted: true; item: Arbiter }
+    | { accepted: false; item: Arbiter | undefined }
     | UnknownOutcome
   > {
     const parse = (item: Item): Arbiter =>
@@ -294,11 +295,11 @@ export class ArbiterStore {
         withSignal(signal),
       );
       if (!Attributes) return { outcome: 'unknown', cause: new Error('DynamoDB returned no item') };
-      return { outcome: 'answered', accepted: true, item: parse(Attributes) };
+      return { accepted: true, item: parse(Attributes) };
     } catch (cause) {
       if (!(cause instanceof ConditionalCheckFailedException)) return { outcome: 'unknown', cause };
       try {
-        return { outcome: 'answered', accepted: false, item: cause.Item && parse(cause.Item) };
+        return { accepted: false, item: cause.Item && parse(cause.Item) };
       } catch (invalid) {
         return { outcome: 'unknown', cause: invalid };
       }

@@ -13,7 +13,10 @@ describe('a value that could not be read back', () => {
       { validator: v, term: t(2), claim: run('one') },
       { evidence: proof({ how: 'x'.repeat(1_001) }), attempt: attempt('a') },
     );
-    await expectUnknown(new LeaseStore(table).write(long), { code: 'LeaseInvalid' });
+    await expectUnknown(new LeaseStore(table).write(long), {
+      code: 'LeaseInvalid',
+      reason: 'OutputInvalid',
+    });
     expect(sent).toEqual([]);
   });
   test('is not written to an approval either', async () => {
