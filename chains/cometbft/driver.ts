@@ -1,4 +1,5 @@
-import { unitDead, signerStopped } from '../../core/guard/distress.ts';
+import { signerStopped } from '../../core/guard/distress.ts';
+import { unitDead } from '../../core/compat/legacy-text.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { isSameWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';

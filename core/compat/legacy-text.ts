@@ -1,5 +1,5 @@
-import { noProofPrefix, type ClientInfo } from '../guard/client.ts';
-import { formatDistress, unitDead, type DistressCode } from '../guard/distress.ts';
+import type { ClientInfo } from '../guard/client.ts';
+import { formatDistress, type Distress, type DistressCode } from '../guard/distress.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -25,8 +25,20 @@ export const findVoidNodes = (
     reportsDistress(reports[node], 'TableReplaced'),
   );
 
+/** The guard is certain that the validator is down. Stored text is compared with this: keep it. */
+export const unitDead: Distress = {
+  code: 'ValidatorDown',
+  message: 'systemd cannot keep the node running.',
+};
+
 export const reportsUnitDead = (report: Report): boolean =>
   report?.distress === formatDistress(unitDead);
+
+/**
+ * The prefix of a `setting` that explains why the node cannot prove a stop. This has no field of
+ * its own, because released CLIs reject unknown fields.
+ */
+export const noProofPrefix = 'No stop can be proven: ';
 
 /** Whether a client `setting` explains why the node cannot prove a stop. */
 export const isStopObstacle = (setting: ClientInfo['setting']): boolean =>

@@ -19,12 +19,6 @@ export const clientInfo = z.strictObject({
 });
 export type ClientInfo = z.infer<typeof clientInfo>;
 
-/**
- * The prefix of a `setting` that explains why the node cannot prove a stop. This has no field of
- * its own, because released CLIs reject unknown fields.
- */
-export const noProofPrefix = 'No stop can be proven: ';
-
 /** What prevents a node from proving that its validator has stopped. */
 export interface StopObstacle {
   readonly cause: string;

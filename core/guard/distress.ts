@@ -47,12 +47,6 @@ export const toDistress = (error: unknown): Distress =>
     ? { code: error.code, message: error.detail }
     : { code: null, message: (error as Error).message };
 
-/** The guard is certain that the validator is down. Stored text is compared with this: keep it. */
-export const unitDead: Distress = {
-  code: 'ValidatorDown',
-  message: 'systemd cannot keep the node running.',
-};
-
 /** An endpoint as messages name it: without the credentials that its URL may hold. */
 export const formatAddress = (url: string): string =>
   URL.canParse(url) ? new URL(url).origin : 'an invalid URL';

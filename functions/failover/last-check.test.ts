@@ -5,7 +5,7 @@ import type { Plan } from '../../core/failover/plan.ts';
 import type { ReleaseFailure } from '../../core/failover/assess/last-check.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { digestSettings } from '../../core/guard/settings-digest.ts';
-import { noProofPrefix } from '../../core/guard/client.ts';
+import { noProofPrefix } from '../../core/compat/legacy-text.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {

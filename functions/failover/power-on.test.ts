@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { noProofPrefix, type ClientInfo } from '../../core/guard/client.ts';
+import type { ClientInfo } from '../../core/guard/client.ts';
+import { noProofPrefix } from '../../core/compat/legacy-text.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { amber, birch, fencing, makeConfig, makeLease, t, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { formatDistress, unitDead } from '../../core/guard/distress.ts';
+import { formatDistress } from '../../core/guard/distress.ts';
+import { unitDead } from '../../core/compat/legacy-text.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, birch, makeConfig, fencing, makeReport, v } from '../../test/support/core.ts';

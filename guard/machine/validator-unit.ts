@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { ensureStopped } from '../../chains/node.ts';
-import { noProofPrefix, formatObstacle, type StopObstacle } from '../../core/guard/client.ts';
+import { formatObstacle, type StopObstacle } from '../../core/guard/client.ts';
+import { noProofPrefix } from '../../core/compat/legacy-text.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { Systemctl } from '../../adapters/os/commands.ts';
 import {

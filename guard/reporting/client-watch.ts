@@ -4,11 +4,11 @@ import type { ClientCheck, Launch } from '../../chains/client-check.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import {
   clientInfo,
-  noProofPrefix,
   formatObstacle,
   type ClientInfo,
   type StopObstacle,
 } from '../../core/guard/client.ts';
+import { noProofPrefix } from '../../core/compat/legacy-text.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { Systemctl } from '../../adapters/os/commands.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';

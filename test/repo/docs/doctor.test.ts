@@ -27,7 +27,7 @@ import { checkSharedMachines } from '../../../cli/operations/checks/check-shared
 import type { StackFacts, ValidatorFacts } from '../../../cli/operations/stack/stack-reader.ts';
 import { checkWatchers } from '../../../cli/operations/checks/check-watchers.ts';
 import { exitCodes } from '../../../cli/io/exit-codes.ts';
-import { noProofPrefix } from '../../../core/guard/client.ts';
+import { noProofPrefix } from '../../../core/compat/legacy-text.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
