@@ -65,7 +65,7 @@ export const observeNamedValidator = async (
   observeValidator(context, (await requireConfig(context, parseValidator(name))).config);
 
 /** What SSM, EC2 and its guard show of one node, at whichever site it is. */
-export const getMachineFacts = (
+export const getHolderFacts = (
   facts: ValidatorFacts,
   clients: Readonly<Record<NodeId, Observed<ClientInfo | undefined>>>,
   node: NodeId,

@@ -1,4 +1,4 @@
-import { getPrecheckScope } from '../../core/failover/assess/last-check.ts';
+import { getLastCheckScope } from '../../core/failover/assess/last-check.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
   describeDifferentSettings,
@@ -30,7 +30,7 @@ export const checkRelease: Task<typeof contract, 'clock' | 'records' | 'lease' |
     deps.records.readReport(plan.validator, plan.candidate, signal),
   ]);
   const candidate = config.nodes.find(({ id }) => id === plan.candidate);
-  const scope = getPrecheckScope(plan, lease);
+  const scope = getLastCheckScope(plan, lease);
   // TakeTerm refuses a plan whose candidate has left the configuration.
   if (!candidate || scope === 'none') {
     return { sentence: 'This move does not depend on a check of the release.' };

@@ -7,7 +7,7 @@ import {
   checkProofPossible,
   checkReleaseFailure,
   checkStillFailing,
-  getPrecheckScope,
+  getLastCheckScope,
   wouldStopHolder,
   type ReleaseFailure,
 } from '../../core/failover/assess/last-check.ts';
@@ -36,9 +36,9 @@ import { requireValidatorState } from '../queries/validator-state.ts';
 
 /** Gathers the facts for core/failover/assess/last-check.ts, just before TakeTerm's write. */
 
-export type PrecheckNeed =
+export type LastCheckNeed =
   'clock' | 'randomHex' | 'records' | 'lease' | 'chains' | 'tableCheck' | 'fenceTests' | 'limits';
-type PrecheckDeps = Pick<Deps, PrecheckNeed>;
+type LastCheckDeps = Pick<Deps, LastCheckNeed>;
 
 interface Move {
   readonly config: ValidatorConfig;
@@ -85,7 +85,7 @@ export const wakeGuards = async (
  * @throws BatonError CandidateNotReady.
  */
 const requireReadyCandidate = async (
-  deps: PrecheckDeps,
+  deps: LastCheckDeps,
   {
     config,
     plan,
@@ -121,7 +121,7 @@ const refuseWithoutHead = ({ id }: ValidatorConfig): BatonError =>
   );
 
 const checkPlannedMove = async (
-  deps: PrecheckDeps,
+  deps: LastCheckDeps,
   move: Move & { readonly silent: readonly string[] },
   signal: AbortSignal,
 ): Promise<void> => {
@@ -158,7 +158,7 @@ const checkPlannedMove = async (
 
 /** Repeats the probe and the standby's check of Assess, which are as old as the approval request. */
 const checkApprovedFailover = async (
-  deps: PrecheckDeps,
+  deps: LastCheckDeps,
   move: Move,
   signal: AbortSignal,
 ): Promise<void> => {
@@ -209,7 +209,7 @@ const checkApprovedFailover = async (
   }
 };
 
-export interface PrecheckInput extends Move {
+export interface LastCheckInput extends Move {
   readonly reports: ReleaseFacts['reports'];
   /** True if the move waited for approval, so that the findings of Assess are out of date. */
   readonly hasWaited: boolean;
@@ -223,16 +223,16 @@ export interface PrecheckInput extends Move {
  * @throws BatonError CandidateNotReady, WatermarkUnknown, EvidenceImpossible, KeyMissing,
  * KeyServiceFailed, Recovered, Unobservable or ChainHalted.
  */
-export const precheck = async (
-  deps: PrecheckDeps,
-  input: PrecheckInput,
+export const runLastCheck = async (
+  deps: LastCheckDeps,
+  input: LastCheckInput,
   signal: AbortSignal,
 ): Promise<void> => {
   const { config, plan, lease } = input;
   if (!wouldStopHolder(plan, lease)) return;
   try {
     requireNoOwnKey(input, 'CandidateNotReady');
-    const scope = getPrecheckScope(plan, lease);
+    const scope = getLastCheckScope(plan, lease);
     if (scope === 'none') return;
     const refusal = checkReleaseFailure(plan, scope, input.releaseFailure);
     if (refusal) throw refusal;

@@ -32,7 +32,7 @@ import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { refuseUnlisted, requireListed } from './batch-approval.ts';
-import { precheck, wakeGuards, type PrecheckNeed } from './last-check.ts';
+import { runLastCheck, wakeGuards, type LastCheckNeed } from './last-check.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 import { recordFault } from './record-fault.ts';
 import { reservePlace } from './reserve-place.ts';
@@ -197,7 +197,7 @@ const buildWrite = (
  */
 export const takeTerm: Task<
   typeof contract,
-  'approvals' | 'settings' | 'singleOperator' | PrecheckNeed
+  'approvals' | 'settings' | 'singleOperator' | LastCheckNeed
 > = async ({ plan, planHash, approvalId, quiet: waiting, releaseFailure }, deps, signal) => {
   if (deps.settings.dryRun) {
     throw new BatonError('DryRun', `dry run: the term of ${plan.validator} is not taken`, {
@@ -242,7 +242,11 @@ export const takeTerm: Task<
   if (quiet.later) return { state: 'later', ...quiet.later };
 
   const hasWaited = approvalId !== null;
-  await precheck(deps, { config, plan, lease, reports, hasWaited, silent, releaseFailure }, signal);
+  await runLastCheck(
+    deps,
+    { config, plan, lease, reports, hasWaited, silent, releaseFailure },
+    signal,
+  );
   // The check may have probed for seconds, and an operator may have intervened meanwhile.
   if (hasWaited && plan.kind === 'failover') await requireNotHeld(deps, plan, signal);
 

@@ -15,7 +15,7 @@ import { observedValue, type Observed } from '../../../core/observed.ts';
 import type { Finding } from './finding.ts';
 import { readValidator, watchReports, type Subject } from './read-validator.ts';
 import { observe, readClients } from './read.ts';
-import { getMachineFacts } from '../validator-state.ts';
+import { getHolderFacts } from '../validator-state.ts';
 import { checkFailover } from './check-failover.ts';
 
 /** Validators read concurrently. */
@@ -46,7 +46,7 @@ export const checkValidators = async (
       readCompanions(context, observedValue(reports)?.after ?? {}, context.clock.timeout(readMs)),
     ]);
     const fences = lease && {
-      ...getMachineFacts(facts, clients, lease.holder),
+      ...getHolderFacts(facts, clients, lease.holder),
       stack: context.stackReader.stack,
       tests: observedValue(reading.fenceTest)?.results ?? [],
       requester: null,

@@ -17,7 +17,7 @@ import {
 } from '../../../core/failover/fencing/proof-outlook.ts';
 import { readMachines, readClients } from '../checks/read.ts';
 import { estimateWatermark, type RecoveryState } from './next-step.ts';
-import { observeNamedValidator, getMachineFacts } from '../validator-state.ts';
+import { observeNamedValidator, getHolderFacts } from '../validator-state.ts';
 import { predictFailover } from '../../../core/failover/assess/predict.ts';
 
 /**
@@ -104,7 +104,7 @@ export const readRecoveryState = async (
   ]);
   const head = observedValue(facts.head) ?? null;
   const fences = {
-    ...getMachineFacts(facts, clients, node.id),
+    ...getHolderFacts(facts, clients, node.id),
     stack: context.stackReader.stack,
     // An old test must not keep an operator from trying the only fence that is left.
     tests: [],

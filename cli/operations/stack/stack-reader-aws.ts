@@ -16,7 +16,7 @@ import { BatonError } from '../../../core/errors.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { AlarmFacts, StackReader } from './stack-reader.ts';
-import type { MachineFacts } from '../../../core/failover/fencing/proof-outlook.ts';
+import type { InstanceFacts } from '../../../core/failover/fencing/proof-outlook.ts';
 
 /** Implements StackReader with the AWS SDK. */
 
@@ -180,7 +180,7 @@ const readMachine = async (
   { clients }: ReaderOptions,
   node: NodeId,
   signal: AbortSignal,
-): Promise<MachineFacts | undefined> => {
+): Promise<InstanceFacts | undefined> => {
   try {
     const response = await clients.ec2.send(new DescribeInstancesCommand({ InstanceIds: [node] }), {
       abortSignal: signal,

@@ -3,7 +3,7 @@ import type { NamedSite } from '../../../core/config/site.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Observed } from '../../../core/observed.ts';
 import type { KmsKeyFacts } from '../checks/check-kms.ts';
-import type { MachineFacts } from '../../../core/failover/fencing/proof-outlook.ts';
+import type { InstanceFacts } from '../../../core/failover/fencing/proof-outlook.ts';
 
 /**
  * The read-only AWS queries of `baton doctor`. Each rejects with a BatonError if it gets no
@@ -54,7 +54,7 @@ export interface StackReader {
   machines(
     nodes: readonly NodeId[],
     signal: AbortSignal,
-  ): Promise<Readonly<Record<string, MachineFacts | undefined>>>;
+  ): Promise<Readonly<Record<string, InstanceFacts | undefined>>>;
 }
 
 /** How a deployed SSM document compares with the one in this version of Baton. */
@@ -85,7 +85,7 @@ export interface ValidatorFacts {
   >;
   readonly stack: string;
   readonly agents: Observed<Readonly<Record<string, string | undefined>>>;
-  readonly machines: Observed<Readonly<Record<string, MachineFacts | undefined>>>;
+  readonly machines: Observed<Readonly<Record<string, InstanceFacts | undefined>>>;
   /** The verdict of Watch, which stores none while the validator is healthy. */
   readonly watched: Observed<string | undefined>;
   /** The head of the chain as the vantages show it from this machine, or null. */

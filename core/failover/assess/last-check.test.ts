@@ -20,7 +20,7 @@ import {
   checkProofPossible,
   checkReleaseFailure,
   checkStillFailing,
-  getPrecheckScope,
+  getLastCheckScope,
   type HolderObservation,
 } from './last-check.ts';
 import { type OutlookInput, uncheckedFences } from '../fencing/proof-outlook.ts';
@@ -63,14 +63,14 @@ describe('the scope of the check', () => {
     ['a new term for the holder', { candidate: amber }, 'enrol', 'none'],
   ])('%s', (_, change, claim, scope) => {
     const planned = { ...plan, ...change };
-    expect(getPrecheckScope(planned, makeLease({ phase: planned.phase, claim: run(claim) }))).toBe(
+    expect(getLastCheckScope(planned, makeLease({ phase: planned.phase, claim: run(claim) }))).toBe(
       scope,
     );
   });
   test.each([undefined, makeLease({ term: t(2) }), makeLease({ phase: 'RELEASED' })])(
     'a lease that no longer matches the plan is left to the conditional write (%#)',
     (lease) => {
-      expect(getPrecheckScope(plan, lease)).toBe('none');
+      expect(getLastCheckScope(plan, lease)).toBe('none');
     },
   );
 });

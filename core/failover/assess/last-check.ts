@@ -23,7 +23,7 @@ import {
  * - `automatic`: Baton saw the holder fail. Only what makes the fence pointless refuses it.
  * - `none`: an operator wants the holder fenced, or the holder does not sign and cannot start to.
  */
-export type PrecheckScope = 'planned' | 'automatic' | 'none';
+export type LastCheckScope = 'planned' | 'automatic' | 'none';
 
 /** Whether taking the plan's term would stop the holder. */
 export const wouldStopHolder = (plan: Plan, lease: Lease | undefined): lease is Lease => {
@@ -32,7 +32,7 @@ export const wouldStopHolder = (plan: Plan, lease: Lease | undefined): lease is 
   return plan.phase !== 'FENCING' && plan.phase !== 'FENCED';
 };
 
-export const getPrecheckScope = (plan: Plan, lease: Lease | undefined): PrecheckScope => {
+export const getLastCheckScope = (plan: Plan, lease: Lease | undefined): LastCheckScope => {
   if (!wouldStopHolder(plan, lease)) return 'none';
   if (plan.candidate === plan.holder) return 'none';
   if (plan.kind === 'switchover') return 'planned';
@@ -56,7 +56,7 @@ const releaseObstacles = ['KeyMissing', 'KeyServiceFailed', 'CandidateNotReady']
  */
 export const checkReleaseFailure = (
   { validator }: Plan,
-  scope: PrecheckScope,
+  scope: LastCheckScope,
   failure: ReleaseFailure | undefined,
 ): BatonError | null => {
   if (failure === undefined) return null;

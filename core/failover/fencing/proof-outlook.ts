@@ -32,7 +32,7 @@ export interface Prospect {
   readonly sentence: string;
 }
 
-export interface MachineFacts {
+export interface InstanceFacts {
   readonly state: string;
   /** The value of its tag `baton`, which lets a fence reach it. */
   readonly tag: string | null;
@@ -48,7 +48,7 @@ export interface FenceFacts {
   /** The ping status of its SSM agent. Undefined if SSM does not know the node. */
   readonly agent: Observed<string | undefined>;
   /** Its state in EC2. Undefined if EC2 cannot find it, and null if it is not an EC2 instance. */
-  readonly machine: Observed<MachineFacts | undefined> | null;
+  readonly machine: Observed<InstanceFacts | undefined> | null;
   /** The stack's name. It may stop only machines whose tag `baton` has this value. */
   readonly stack: string | null;
   /** Its guard reports that it cannot verify a stop of the validator. */
