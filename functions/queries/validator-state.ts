@@ -24,6 +24,8 @@ export interface StateQuery<Fact extends StoredFact> {
   readonly config: ValidatorConfig;
   /** For a caller with a budget of reads. The result's type has only these facts. Default: all. */
   readonly only?: readonly Fact[];
+  /** A failed read of one of these throws at once: in an outage, the others may hang. */
+  readonly required?: readonly StoredFact[];
   /** Facts that the caller has already read. */
   readonly known?: Partial<StoredFacts>;
   /** The execution that asks. Its own claim does not count as running. */
@@ -105,7 +107,7 @@ const getPlaceholders = ({ nodes }: ValidatorConfig): StoredFacts => ({
   here: null,
 });
 
-/** A failed read is listed in `unknown`, and does not stop the others. */
+/** Unless it is required, a failed read is listed in `unknown`, and does not stop the others. */
 export const readValidatorState = async <Fact extends StoredFact = StoredFact>(
   sources: StateSources<NoInfer<Fact>>,
   query: StateQuery<Fact>,
@@ -118,6 +120,7 @@ export const readValidatorState = async <Fact extends StoredFact = StoredFact>(
     try {
       return [fact, fact in known ? known[fact] : await readers[fact]()];
     } catch (error) {
+      if (query.required?.includes(fact)) throw error;
       logFailure(`Reading the state of ${config.id} (${fact})`, error);
       unknown[fact] = error as Error;
       return [fact, getPlaceholders(config)[fact]];
@@ -129,7 +132,9 @@ export const readValidatorState = async <Fact extends StoredFact = StoredFact>(
 
 /** @throws the error of a read without which no move can be decided. */
 export const requireValidatorState: typeof readValidatorState = async (sources, query, signal) => {
-  const state = await readValidatorState(sources, query, signal);
+  const facts = Object.keys(getPlaceholders(query.config)) as StoredFact[];
+  const required = facts.filter((fact) => fact !== 'attempts' && fact !== 'outage');
+  const state = await readValidatorState(sources, { ...query, required }, signal);
   const error = findBlockingError(state);
   if (error) throw error;
   return state;

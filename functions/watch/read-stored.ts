@@ -63,10 +63,12 @@ export const readStored = async (
 ): Promise<Stored> => {
   const nodes = config.nodes.map(({ id }) => id);
   const only = ['lease', 'paused', 'attempts', 'history', 'reports', 'quarantined'] as const;
-  const state = await readValidatorState(deps, { config, only }, signal);
-  const { lease, attempts, history, reports, quarantined, unknown } = state;
-  const error = unknown.lease ?? unknown.paused;
-  if (error) throw error;
+  const state = await readValidatorState(
+    deps,
+    { config, only, required: ['lease', 'paused'] },
+    signal,
+  );
+  const { lease, attempts, history, reports, quarantined } = state;
   const unchanged = findSilentNodes(nodes, [previousReports, reports]);
   const silent = nodes.filter((node) => !previousReports[node] || unchanged.includes(node));
   // Only a retry depends on the machines, and a first failover must not wait for these reads.
