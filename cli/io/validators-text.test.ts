@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { hubKey } from '../../test/support/core.ts';
 import { parseDraftText, parseValidatorsText } from './validators-text.ts';
+import { linesWith } from '../../test/support/cli/messages.ts';
 
 const clean = `version: 1
 validators:
@@ -39,103 +40,46 @@ const explain = (text: string): string => {
 };
 
 test.each([
-  ['quorum', 'quorom', '21:7: hub-1: policy has no field "quorom" | Did you mean quorum?'],
-  [
-    'publicKey',
-    'public_key',
-    '7:7: hub-1: chain has no field "public_key" | Did you mean publicKey?',
-  ],
-  ['    nodes', '    node', '9:5: hub-1 has no field "node" | Did you mean nodes?'],
-  [
-    '      quorum',
-    '    quorum',
-    '21:5: hub-1 has no field "quorum" | Remove it, or check its indent',
-  ],
-  [
-    '      chainId: cosmoshub-4\n',
-    '',
-    '4:5: hub-1: chain.chainId is missing | Add it: expected text.',
-  ],
-  ['cometbft', 'CometBFT', '5:7: hub-1: chain.kind is "CometBFT": expected cometbft, '],
-  ['cometbft', 'CometBFT', '| Did you mean cometbft?'],
-  [
-    'mode: approve',
-    'mode: Auto',
-    '19:7: hub-1: policy.mode is "Auto": expected watch, approve or auto | Did you mean auto?',
-  ],
-  [
-    'quorum: 1',
-    'quorum: "1"',
-    'policy.quorum is "1": expected a number | Write 1, without quotes.',
-  ],
-  ['quorum: 1', 'quorum: 11', '21:7: hub-1: policy.quorum is 11: expected at most 10 |'],
-  ['quorum: 1', 'quorum:', '21:7: hub-1: policy.quorum is empty: expected a number |'],
-  ['15000', '15s', '23:7: hub-1: timing.leaseMs is "15s": expected a number | Write 15000: '],
-  ['15000', '15_000', '| Write 15000, without quotes.'],
-  ['15000', '5000', '23:7: hub-1: unsafe timing: '],
-  [
-    'power: true',
-    'power: yes',
-    '13:9: hub-1: nodes.0.power is "yes": expected true or false, or a section',
-  ],
-  ['[role/baton-approver]', 'role/baton-approver', 'expected a list | Write it as a list'],
-  ['role/baton-approver', 'Role/baton-approver', '20:19: hub-1: policy.approvers.0 is "Role/'],
-  ['role/baton-approver', 'users/robin', '| Did you mean user/robin?'],
-  ['role/baton-approver', 'PermissionSet/ops', '| Did you mean permission-set/ops?'],
-  [
-    'holder: amber',
-    'holder: ambre',
-    '8:5: hub-1: holder is "ambre": expected one of its nodes amber | Did you mean amber?',
-  ],
-  ['https://west', 'west', '17:9: hub-1: vantages.1.url is "west.example.com": expected a URL'],
-  ['cosmoshub-4', '“cosmoshub-4”', '6:7: hub-1: chain.chainId has a typographic quote (“)'],
-  ['cosmoshub-4', '${CHAIN_ID}', '6:7: hub-1: chain.chainId holds a variable or placeholder'],
-  ['cosmoshub-4', '"{{ chain_id }}"', '6:7: hub-1: chain.chainId holds a variable or placeholder'],
-  ['cosmoshub-4', '<chain id>', '6:7: hub-1: chain.chainId holds a variable or placeholder'],
-  [
-    'cosmoshub-4',
-    '{{ chain_id }}',
-    '6:17: invalid YAML: a key is not plain text | If this is a template',
-  ],
-  [
-    '        id: i-0a1b2c3d4e5f60718\n',
-    '',
-    '10:9: hub-1: nodes.0.id is missing | A node lacks its id',
-  ],
-  [
-    '      mode',
-    '\tmode',
-    '19:1: invalid YAML: the line is indented with a tab | Indent with spaces.',
-  ],
-  ['      mode', '\u00A0\u00A0\u00A0mode', '19:1: invalid YAML: this is a no-break space'],
-  ['mode: ', 'mode:\u00A0', '19:12: invalid YAML: this is a no-break space'],
-  ['- name: west', '– name: west', '16:7: invalid YAML: this character is not a plain hyphen'],
-  [
-    '      quorum: 1',
-    '<<<<<<< HEAD\n      quorum: 1\n=======',
-    '21:1: invalid YAML: this is an unresolved merge',
-  ],
-  [
-    '      quorum: 1',
-    '      quorum: 1\n      quorum: 2',
-    '22:7: invalid YAML: this field appears twice',
-  ],
-  [
-    '      quorum',
-    '       quorum',
-    'invalid YAML: this does not fit its section | Check the indentation',
-  ],
-  ['version', '```yaml\nversion', '1:1: invalid YAML: this is a Markdown code fence'],
-  [
-    'id: hub-1',
-    'id: Hub_1',
-    '3:5: validators.0.id is "Hub_1": expected 1–40 of a–z, 0–9 and - | Did you mean hub-1?',
-  ],
-  ['[role/baton-approver]', '*ops', '20:18: invalid YAML: this alias has no anchor'],
-])('%j written as %j: %s', (from, to, expected) => {
+  ['quorum', 'quorom', '21:7'],
+  ['publicKey', 'public_key', '7:7'],
+  ['    nodes', '    node', '9:5'],
+  ['      quorum', '    quorum', '21:5'],
+  ['      chainId: cosmoshub-4\n', '', '4:5'],
+  ['cometbft', 'CometBFT', '5:7'],
+  ['mode: approve', 'mode: Auto', '19:7'],
+  ['quorum: 1', 'quorum: "1"', '21:7'],
+  ['quorum: 1', 'quorum: 11', '21:7'],
+  ['quorum: 1', 'quorum:', '21:7'],
+  ['15000', '15s', '23:7'],
+  ['15000', '15_000', '23:7'],
+  ['15000', '5000', '23:7'],
+  ['power: true', 'power: yes', '13:9'],
+  ['[role/baton-approver]', 'role/baton-approver', '20:7'],
+  ['role/baton-approver', 'Role/baton-approver', '20:19'],
+  ['role/baton-approver', 'users/robin', '20:19'],
+  ['role/baton-approver', 'PermissionSet/ops', '20:19'],
+  ['holder: amber', 'holder: ambre', '8:5'],
+  ['https://west', 'west', '17:9'],
+  ['cosmoshub-4', '“cosmoshub-4”', '6:7'],
+  ['cosmoshub-4', '${CHAIN_ID}', '6:7'],
+  ['cosmoshub-4', '"{{ chain_id }}"', '6:7'],
+  ['cosmoshub-4', '<chain id>', '6:7'],
+  ['cosmoshub-4', '{{ chain_id }}', '6:17'],
+  ['        id: i-0a1b2c3d4e5f60718\n', '', '10:9'],
+  ['      mode', '\tmode', '19:1'],
+  ['      mode', '\u00A0\u00A0\u00A0mode', '19:1'],
+  ['mode: ', 'mode:\u00A0', '19:12'],
+  ['- name: west', '– name: west', '16:7'],
+  ['      quorum: 1', '<<<<<<< HEAD\n      quorum: 1\n=======', '21:1'],
+  ['      quorum: 1', '      quorum: 1\n      quorum: 2', '22:7'],
+  ['      quorum', '       quorum', '21:1'],
+  ['version', '```yaml\nversion', '1:1'],
+  ['id: hub-1', 'id: Hub_1', '3:5'],
+  ['[role/baton-approver]', '*ops', '20:18'],
+])('%j written as %j is refused at %s', (from, to, position) => {
   const explanation = explain(clean.replace(from, () => to));
-  expect(explanation).toContain(expected);
-  expect(explanation).toMatch(/^fleet\.yml:\d+:\d+: /);
+  expect(explanation.split(': ')[0]).toBe(`fleet.yml:${position}`);
+  expect(explanation).toMatchSnapshot();
 });
 
 test('the position is that of the right validator, also after one without nodes', () => {
@@ -146,12 +90,8 @@ test('the position is that of the right validator, also after one without nodes'
   const text = clean.replace('validators:\n', `validators:\n${watched}`);
   expect(explain(text)).toBe('accepted');
   expect(explain(text.replace('holder: amber', 'holder: birch'))).toContain(':11:5: hub-1: holder');
-  expect(explain(text.replace('osmo-1', 'hub-1'))).toContain(
-    ':6:5: validator hub-1 is listed twice',
-  );
-  expect(explain(text.replace('osmosis-1', 'cosmoshub-4'))).toContain(
-    ':7:5: osmo-1 and hub-1 have',
-  );
+  expect(linesWith(explain(text.replace('osmo-1', 'hub-1')), ':6:5: ')).toMatchSnapshot();
+  expect(linesWith(explain(text.replace('osmosis-1', 'cosmoshub-4')), ':7:5: ')).toMatchSnapshot();
 });
 
 test('a field that comes from an alias is reported where it is written', () => {
@@ -175,11 +115,10 @@ test.each([
 test('a file with too many validators is refused before the rest is read', () => {
   const entries = '  - id: a\n'.repeat(5_000);
   const explanation = explain(`version: 1\nvalidators:\n${entries}\t[unreadable`);
-  expect(explanation).toMatch(
-    /^fleet\.yml:1004:\d+: the file lists more than 1000 validators \| Split/,
-  );
+  expect(explanation).toMatch(/^fleet\.yml:1004:/);
+  expect(explanation).toMatchSnapshot();
   expect(explain(JSON.stringify({ version: 1, validators: Array(1_001).fill({}) }))).toContain(
-    'Split',
+    '1000',
   );
 });
 
@@ -193,5 +132,5 @@ test('a thousand validators and a last comment are within the limit', () => {
 });
 
 test.each(['[', '{a: ', '- ', '? '])('100,000 times %j meets the nesting limit', (opening) => {
-  expect(explain(opening.repeat(100_000))).toContain('nested more than 64 levels deep');
+  expect(linesWith(explain(opening.repeat(100_000)), '64')).toMatchSnapshot();
 });

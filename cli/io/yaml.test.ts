@@ -1,22 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { parseYaml } from './yaml.ts';
+import { expectFailure } from '../../test/support/cli/messages.ts';
 
-const refused = (reason: string) =>
-  expect.objectContaining({
-    code: 'ConfigInvalid',
-    message: expect.stringContaining(reason) as string,
-  }) as Error;
+const expectRefused = (text: string) => expectFailure(() => parseYaml(text, 'f'), 'ConfigInvalid');
 
 describe('the text of validators.yaml', () => {
-  test('complex keys are refused immediately, because nested ones take the library minutes', () => {
-    expect(() => parseYaml('{'.repeat(50) + '}'.repeat(50), 'f')).toThrow(
-      refused('a key is not plain text'),
-    );
-    expect(() => parseYaml('? [a]\n: b', 'f')).toThrow(refused('a key is not plain text'));
+  test('complex keys are refused immediately, because nested ones take the library minutes', async () => {
+    await expectRefused('{'.repeat(50) + '}'.repeat(50));
+    await expectRefused('? [a]\n: b');
   });
-  test('a map with very many keys is refused', () => {
+  test('a map with very many keys is refused', async () => {
     const keys = Array.from({ length: 4_000 }, (_, index) => `k${index}: 1`).join('\n');
-    expect(() => parseYaml(keys, 'f')).toThrow(refused('a map has too many keys'));
+    await expectRefused(keys);
   });
   test('the limit on keys applies to each map, not to the file', () => {
     const map = Object.fromEntries(Array.from({ length: 1_000 }, (_, index) => [`k${index}`, 1]));
@@ -26,17 +21,17 @@ describe('the text of validators.yaml', () => {
     const text = 'a: &a {x: 1}\nb: &b {y: 2}\nc: {<<: *a, <<: *b, x: 3}';
     expect(parseYaml(text, 'f')).toMatchObject({ c: { x: 3, y: 2 } });
   });
-  test('a duplicate key and a second document are refused', () => {
-    expect(() => parseYaml('a: 1\na: 2', 'f')).toThrow(refused('appears twice'));
-    expect(() => parseYaml('a: 1\n---\na: 2', 'f')).toThrow(refused('multiple documents'));
+  test('a duplicate key and a second document are refused', async () => {
+    await expectRefused('a: 1\na: 2');
+    await expectRefused('a: 1\n---\na: 2');
   });
-  test('aliases are read, but alias bombs are refused', () => {
+  test('aliases are read, but alias bombs are refused', async () => {
     expect(parseYaml('a: &x [1]\nb: *x', 'f')).toEqual({ a: [1], b: [1] });
     const bomb = Array.from(
       { length: 20 },
       (_, index) => `l${index + 1}: &l${index + 1} [*l${index}, *l${index}]`,
     ).join('\n');
-    expect(() => parseYaml(`l0: &l0 [x]\n${bomb}`, 'f')).toThrow(refused('alias'));
+    await expectRefused(`l0: &l0 [x]\n${bomb}`);
   });
   test('the error message is short', () => {
     expect(() => parseYaml(`a: ${'!'.repeat(10_000)}`, 'f')).toThrow(

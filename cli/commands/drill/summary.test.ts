@@ -21,32 +21,24 @@ const passed: DrillResult = {
 };
 
 test('a drill ends with what the chain shows', () => {
-  expect(formatSummary(passed)).toEqual([
-    '',
-    'Downtime: 4 s. The validator missed 1 block.',
-    'The drill passed in 14.0 s.',
-    'No double signing in 62 blocks.',
-  ]);
+  expect(formatSummary(passed)).toMatchSnapshot();
 });
 
-test.each<[string, Partial<DrillResult>, string]>([
-  ['a switchover', { downMs: null }, '\nThe validator missed 1 block.'],
+test.each<[string, Partial<DrillResult>]>([
+  ['a switchover', { downMs: null }],
   [
     'an expected refusal',
     { end: 'Expired', expectedEnd: 'Expired', verdictToSignatureMs: null, called: 1 },
-    'birch did not take over. Operators received 1 alert about it.\nThe drill passed in 14.0 s: this scenario is meant to end as Expired.',
   ],
-  [
-    'another end',
-    { ok: false, end: 'Refused' },
-    'failed: the workflow ended as Refused, but should',
-  ],
-  ['the right end with the wrong holder', { ok: false }, 'The drill failed'],
-  ['double signing', { ok: false, signedTwice: true }, 'The drill failed: both nodes signed.'],
-])('the summary of %s', (_, change, expected) => {
-  expect(formatSummary({ ...passed, ...change }).join('\n')).toContain(expected);
+  ['another end', { ok: false, end: 'Refused' }],
+  ['the right end with the wrong holder', { ok: false }],
+  ['double signing', { ok: false, signedTwice: true }],
+])('the summary of %s', (_, change) => {
+  expect(formatSummary({ ...passed, ...change }).join('\n')).toMatchSnapshot();
 });
 
 test.each([{ doubleSigned: 1 }, { late: 1 }])('%o counts as double signing', (change) => {
-  expect(formatFindings({ ...findings, ...change })).toMatch(/^DOUBLE SIGNING in 62 blocks: /);
+  const sentence = formatFindings({ ...findings, ...change });
+  expect(sentence).not.toBe(formatFindings(findings));
+  expect(sentence).toMatchSnapshot();
 });

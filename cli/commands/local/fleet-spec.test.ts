@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { loadFleetSpec, type ValidatorSpec } from './fleet-spec.ts';
+import { expectFailure } from '../../../test/support/cli/messages.ts';
 
 const load = (count: number, nodes: readonly object[]): Promise<ValidatorSpec[]> => {
   const dir = mkdtempSync(join(tmpdir(), 'fleet-spec-'));
@@ -47,5 +48,5 @@ test('nodes that have no id yet share no machine', async () => {
 
 test('a fleet has at most 64 nodes', async () => {
   expect(await load(32, shared)).toHaveLength(32);
-  await expect(load(33, shared)).rejects.toThrow('has 66 nodes');
+  await expectFailure(() => load(33, shared), 'InputInvalid');
 });

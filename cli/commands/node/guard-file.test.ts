@@ -6,6 +6,7 @@ import { makeConfig } from '../../../test/support/core.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { buildNodeSteps, guardFilePath } from '../../operations/draft/next-steps.ts';
 import { readGuardFile } from './guard-file.ts';
+import { expectFailure } from '../../../test/support/cli/messages.ts';
 
 const config = makeConfig();
 const [node] = config.nodes;
@@ -22,29 +23,29 @@ const read = (text: string) => {
 };
 const lineOf = (part: string): number => written.slice(0, written.indexOf(part)).split('\n').length;
 
-test('node add takes the file as init wrote it, but a guard refuses its placeholder table', () => {
+test('node add takes the file as init wrote it, but a guard refuses its placeholder table', async () => {
   expect(read(written).unit).toBe('gaiad.service');
-  expect(() => parseGuardConfig(written, 'hub-1.json')).toThrow(
-    `hub-1.json:${lineOf('"table"')}:3: table is "LeaseTableArn, its last part", which is a placeholder`,
-  );
+  const parse = () => parseGuardConfig(written, 'hub-1.json');
+  expect(parse).toThrow(`hub-1.json:${lineOf('"table"')}:3: `);
+  await expectFailure(parse, 'ConfigInvalid');
 });
 
-test("companions pass from init's answers to node add, which checks them", () => {
+test("companions pass from init's answers to node add, which checks them", async () => {
   const write = (companions: string[]): string =>
     JSON.stringify(buildNodeSteps(config, node, { ...install, companions }).guard);
   expect(read(write(['feeder.service']))['companions']).toEqual(['feeder.service']);
-  expect(() => read(write(['gaiad.service']))).toThrow("the validator's own unit");
+  await expectFailure(() => read(write(['gaiad.service'])), 'ConfigInvalid');
   expect(read(written)).not.toHaveProperty('companions');
 });
 
 test.each([
-  ['"leaseMs"', '"leasMs"', 'timing has no field "leasMs"'],
-  ['"leaseMs": 15000', '"leaseMs": 5000', 'unsafe timing'],
-  ['"onControlPlaneLoss"', '"onControlplaneLoss"', 'the file has no field "onControlplaneLoss"'],
-  ['gaiad.service', 'NAME.service', 'it still contains the placeholder NAME.service'],
-  ['gaiad.service', 'gaiad', 'unit is "gaiad"'],
-])('%s written as %s is refused before any machine is touched', (from, to, expected) => {
-  expect(() => read(written.replace(from, to))).toThrow(
-    new RegExp(`hub-1\\.json:${lineOf(from)}:\\d+: ${expected}`),
-  );
+  ['"leaseMs"', '"leasMs"', 'ConfigInvalid'],
+  ['"leaseMs": 15000', '"leaseMs": 5000', 'TimingUnsafe'],
+  ['"onControlPlaneLoss"', '"onControlplaneLoss"', 'ConfigInvalid'],
+  ['gaiad.service', 'NAME.service', 'ConfigInvalid'],
+  ['gaiad.service', 'gaiad', 'ConfigInvalid'],
+] as const)('%s written as %s is refused before any machine is touched', async (from, to, code) => {
+  const parse = () => read(written.replace(from, to));
+  expect(parse).toThrow(`hub-1.json:${lineOf(from)}:`);
+  await expectFailure(parse, code);
 });

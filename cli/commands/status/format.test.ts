@@ -7,15 +7,7 @@ test('prints an approval request on separate lines, with the deadline above the 
   const snapshot = states['approval']!('hub-1');
   const view = buildValidatorStatus(snapshot);
   const lines = formatStatus([{ snapshot, view, planned: undefined, fences: null }], false);
-  const first = lines.findIndex((line) => line.includes('What happened:'));
-  expect(
-    lines.slice(first, first + 6).map((line) => /^ +(Answer by|[^:]+)/.exec(line)?.[1]),
-  ).toEqual([
-    'What happened',
-    'What will happen',
-    'Power cut',
-    'Requested by',
-    'Answer by',
-    'next',
-  ]);
+  const last = lines.findIndex((line) => line.includes('baton approve'));
+  expect(lines[last - 1]).toContain('UTC');
+  expect(lines.slice(last - 5, last + 1).join('\n')).toMatchSnapshot();
 });

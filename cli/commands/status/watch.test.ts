@@ -30,8 +30,7 @@ test('a forgotten watch ends after half a day', async () => {
     },
     interrupted: () => new AbortController().signal,
   } as unknown as Context;
-  expect(await watchStatus(context, undefined)).toEqual({
-    lines: ['Looked 21600 times.'],
+  expect(await watchStatus(context, undefined)).toMatchSnapshot({
     json: { looks: 21_600 },
     exitCode: 5,
   });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { NodeConfig } from '../../../core/config/config.ts';
 import { makeConfig } from '../../../test/support/core.ts';
 import { roll, type RollOptions } from './roll.ts';
+import { expectFailure } from '../../../test/support/cli/messages.ts';
 
 const fleet = (
   names: string[],
@@ -54,7 +55,7 @@ test('a failover between steps does not get the new holder stopped', async () =>
 test('a move that returns to the same node is not repeated', async () => {
   const { state, run } = fleet(['a', 'b']);
   state.onLook = () => void (state.holder = 'a');
-  await expect(run()).rejects.toThrow('came back to a');
+  await expectFailure(run, 'UpgradeStopped');
 });
 
 test('active-active members need no move, and a single node needs --stop', async () => {
@@ -63,7 +64,7 @@ test('active-active members need no move, and a single node needs --stop', async
     movedTo: null,
   });
   const { state, run } = fleet(['a']);
-  await expect(run()).rejects.toThrow('no standby');
+  await expectFailure(run, 'UpgradeStopped');
   await run({ stop: true });
   expect(state.done).toEqual(['a as holder']);
 });

@@ -45,7 +45,7 @@ test('a dead endpoint is unknown after three probes', async () => {
   const dead = createChains(() => () => Promise.reject(new Error('nothing listens on its port')));
   const { results, details, seconds } = await runOnce(() => dead);
   expect(results).toEqual(['unknown unobservable', 'unknown unobservable']);
-  expect(details).toContain('nothing listens');
+  expect(details).toMatchSnapshot();
   expect(seconds).toBe(10);
 });
 

@@ -14,6 +14,7 @@ import {
 } from '../../../test/support/watched.ts';
 import { headers } from '../../io/page-server.ts';
 import { startServer } from './server.ts';
+import { linesWith, readHeadline } from '../../../test/support/cli/messages.ts';
 
 const serve = async (validators = makeEveryState()) => {
   const state = { view: makeWatchView(validators), nowMs: watchedAtMs };
@@ -34,6 +35,13 @@ const serve = async (validators = makeEveryState()) => {
   };
   return { server, state, open, get };
 };
+
+/** One line for each block of the page. */
+const toText = (body: string): string =>
+  body
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll(/<\/(p|h\d|li|dd|tr|div|title)>/g, '\n')
+    .replaceAll(/ *(<[^>]+> *)+/g, ' ');
 
 const paths = ['/', '/validator/down', '/metrics', '/healthz', '/console.css', '/console.js'];
 
@@ -87,23 +95,24 @@ test('explains a busy port', async () => {
   const listen = parseListenAddress(port, '--listen');
   await expect(startServer({ listen, getView: () => state.view })).rejects.toMatchObject({
     code: 'InputInvalid',
-    message: `cannot listen on 127.0.0.1:${port}: the port is in use`,
+    message: expect.stringContaining(`127.0.0.1:${port}`) as string,
   });
 });
 
 describe('when rounds stop', () => {
   test('/healthz fails, and no page claims that a validator is healthy', async () => {
     const { state, get } = await serve([makeWatched('hub')]);
-    expect((await get('/')).body).toContain('hub is healthy.');
+    const healthy = readHeadline((await get('/')).body);
+    expect(healthy).toMatchSnapshot();
     state.nowMs += 121_000;
     expect(await get('/healthz')).toMatchObject({
       status: 503,
-      body: 'No round has finished since 2026-11-25 12:00:00 UTC.\n',
+      body: expect.stringContaining('2026-11-25 12:00:00 UTC') as string,
     });
     for (const path of ['/', '/validator/hub']) {
       const { body } = await get(path);
-      expect(body).toContain('The watcher has stopped probing.');
-      expect(body).not.toContain('is healthy');
+      expect(readHeadline(body)).toMatchSnapshot();
+      expect(body).not.toContain(healthy);
     }
   });
   test('/healthz waits for the first round, but not for ever', async () => {
@@ -118,7 +127,7 @@ describe('when rounds stop', () => {
 describe('the pages', () => {
   test('put the worst first, and share a card for a condition of the whole chain', async () => {
     const { body } = await (await serve()).get('/');
-    expect(body).toContain('6 validators: 2 critical, 1 with a warning, 1 unknown, 2 ok.');
+    expect(readHeadline(body)).toMatchSnapshot();
     expect([...body.matchAll(/data-find="(\w+)/g)].map(([, id]) => id)).toEqual([
       'down',
       'jailed',
@@ -127,30 +136,31 @@ describe('the pages', () => {
       'healthy',
       'keys',
     ]);
-    expect(body).toMatch(/2 validators of cometbft \S+: upgrade planned/);
-    expect(body).toContain('missing duties (muted)');
+    expect(linesWith(toText(body), /cometbft \S+:|slipping|keys/)).toMatchSnapshot();
   });
   test('filter without a script', async () => {
     const { get } = await serve();
-    expect((await get('/?show=attention')).body).toContain('Showing 4 of 6.');
-    expect((await get('/?find=Upgrade+critical')).body).toContain('Showing 1 of 6.');
+    const readCount = async (query: string) =>
+      linesWith(toText((await get(query)).body), /\b\d \w+ 6\b/);
+    expect(await readCount('/?show=attention')).toContain('4');
+    expect(await readCount('/?find=Upgrade+critical')).toContain('1');
   });
   test("show a validator's conditions, figures, duties and would-be failovers", async () => {
     const { state, get } = await serve();
     state.nowMs += 90_000;
     const { body } = await get('/validator/slipping');
-    expect(body).toContain('slipping: heading for a penalty.');
+    expect(readHeadline(body)).toMatchSnapshot();
     expect(body).toContain('Install the new binary on every node before then.');
-    expect(body).toMatch(/Time to penalty<\/dt>\s*<dd>7 h 30 min/);
-    expect(body).toContain('Recent duties: 15 done, 45 missed');
-    expect((await get('/validator/keys')).body).toContain('keys has no open alert.');
-    expect((await get('/validator/down')).body).toContain('Still down, 1 min 30 s later.');
+    expect(body).toContain('7 h 30 min');
+    expect(/"[^"<>]*\b15 [^"<>]* 45 [^"<>]*"/.exec(body)?.[0]).toMatchSnapshot();
+    expect(readHeadline((await get('/validator/keys')).body)).toMatchSnapshot();
+    expect(linesWith(toText((await get('/validator/down')).body), '1 min 30 s')).toMatchSnapshot();
   });
   test('mark an old reading as outdated', async () => {
     const probe = { atMs: watchedAtMs };
     const { get } = await serve([makeWatched('hub', { atMs: watchedAtMs - 660_000, probe })]);
     for (const path of ['/', '/validator/hub']) {
-      expect((await get(path)).body).toMatch(/Outdated: read <time[^>]*>11 min ago/);
+      expect(linesWith(toText((await get(path)).body), '11 min')).toMatchSnapshot();
     }
   });
   test('escape text from the chain, and survive an absurd upgrade time', async () => {
@@ -174,7 +184,9 @@ describe('the pages', () => {
     stream.setEncoding('utf8').on('data', (chunk: string) => (events += chunk));
     await expect.poll(() => events, { timeout: 10_000 }).toContain('event: still');
     state.view = makeWatchView([makeWatched('hub', watchedStates.down)]);
-    await expect.poll(() => events, { timeout: 10_000 }).toContain('hub: not signing.');
+    await expect
+      .poll(() => events, { timeout: 10_000 })
+      .toMatch(/event: page.*event: page.*critical/s);
     await Promise.all([server.close(), once(stream, 'end')]);
     expect(events.match(/^event: (page|away)/gm)).toEqual([
       'event: page',

@@ -5,6 +5,7 @@ import type { Recipient } from '../../../adapters/alerts/notifier.ts';
 import { createChains, type Chains } from '../../../chains/index.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { durationMs } from '../../../core/safety/time.ts';
+import { conditionTitles } from '../../../core/view/health-alerts.ts';
 import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
@@ -12,8 +13,11 @@ import { watchJson, type WatchEvent } from './json.ts';
 import { parseFleet } from '../../operations/discovery/fleet.ts';
 import { WatchSession } from './session.ts';
 import { StateFile } from './state-file.ts';
+import { toStableText } from '../../../test/support/wording.ts';
 
 type Message = Notice & { readonly id: string };
+
+const isOutage = ({ subject }: Message): boolean => subject.endsWith(conditionTitles.NotSigning);
 
 class Inbox implements Recipient {
   readonly name: string;
@@ -26,8 +30,8 @@ class Inbox implements Recipient {
   }
 
   /** Only the verdict's alerts, because a stopped validator also has conditions of duty health. */
-  get subjects(): string[] {
-    return this.received.map(({ subject }) => subject).filter((text) => /not signing/.test(text));
+  get outages(): object[] {
+    return this.received.filter(isOutage).map(({ validator, over }) => ({ validator, over }));
   }
 
   readonly deliver: Recipient['deliver'] = async ({ notice, id }) => {
@@ -97,8 +101,8 @@ const setUp = async () => {
   return { clock, chain, folder, state, pager, events, counts, wait, run, getMessages };
 };
 
-const firing = 'Baton: hub-0: not signing';
-const resolved = 'Baton: resolved, hub-0: not signing';
+const firing = { validator: 'hub-0', over: false };
+const resolved = { validator: 'hub-0', over: true };
 
 describe('a running watch', () => {
   test('is quiet about healthy validators, and saves once a minute', async () => {
@@ -119,10 +123,11 @@ describe('a running watch', () => {
       chain.start(0);
     };
     await run(120, { script });
-    expect(pager.subjects).toEqual([firing, resolved]);
-    expect(getMessages('would-fail-over')).toEqual([expect.stringContaining('at height 5040')]);
-    expect(getMessages('outage-ended')).toEqual([expect.stringContaining('another 1 min 55 s')]);
-    expect(getMessages('cleared')).toContain('cleared after 1 min 55 s: not signing.');
+    expect(pager.outages).toEqual([firing, resolved]);
+    expect(pager.received.filter(isOutage).map(({ subject }) => subject)).toMatchSnapshot();
+    expect(getMessages('would-fail-over')).toEqual([expect.stringContaining('5040')]);
+    expect(getMessages('outage-ended')).toEqual([expect.stringContaining('1 min 55 s')]);
+    expect(getMessages('cleared')).toMatchSnapshot();
     for (const event of events) watchJson.parse(event);
   });
 
@@ -166,9 +171,10 @@ describe('a running watch', () => {
     };
     await run(10, { entries, chains, script });
     expect(getMessages('vantage')).toEqual([
-      'Vantage other of cometbft hub has not followed the chain for 30 s.',
-      'Vantage other of cometbft hub follows the chain again, after 1 min 5 s.',
+      expect.stringContaining('30 s'),
+      expect.stringContaining('1 min 5 s'),
     ]);
+    expect(getMessages('vantage')).toMatchSnapshot();
   });
 });
 
@@ -181,15 +187,15 @@ describe('a restart', () => {
     const { run, clock, chain, pager, wait } = await setUp();
     chain.stop(0);
     await run(31, { crash });
-    expect(pager.subjects).toEqual([firing]);
+    expect(pager.outages).toEqual([firing]);
     await clock.run(wait(pauseSeconds), Infinity);
     await run(120, { crash });
-    expect(pager.subjects).toEqual([firing]);
+    expect(pager.outages).toEqual([firing]);
     chain.start(0);
     await run(120, { crash });
     await run(120, { crash });
-    expect(pager.subjects).toEqual([firing, resolved]);
-    const pages = pager.received.filter(({ subject }) => /not signing/.test(subject));
+    expect(pager.outages).toEqual([firing, resolved]);
+    const pages = pager.received.filter(isOutage);
     expect(new Set(pages.map(({ page }) => page)).size).toBe(1);
   });
 
@@ -199,8 +205,9 @@ describe('a restart', () => {
     await run(31);
     await run(10, { entries: [chain.getEntry(1)] });
     await run(10, { entries: [chain.getEntry(1)] });
-    expect(pager.subjects).toEqual([firing, 'Baton: no longer watched, hub-0: not signing']);
-    const { page } = pager.received.find(({ subject }) => subject === firing) ?? {};
+    expect(pager.outages).toEqual([firing, resolved]);
+    expect(pager.received.findLast(isOutage)?.subject).toMatchSnapshot();
+    const { page } = pager.received.find(isOutage) ?? {};
     expect(pager.received.findLast((alert) => alert.page === page)?.over).toBe(true);
   });
 
@@ -211,7 +218,8 @@ describe('a restart', () => {
     const session = await run(10, { entries: [{ ...chain.getEntry(2), id: 'hub-0' }] });
     expect(session.summarize()).toMatchObject([{ level: 'ok', wouldHaveFailedOver: [] }]);
     expect(session.summarize()[0]?.recent).toMatch(/^\++$/);
-    expect(pager.subjects).toEqual([firing, 'Baton: no longer watched, hub-0: not signing']);
+    expect(pager.outages).toEqual([firing, resolved]);
+    expect(pager.received.findLast(isOutage)?.subject).toMatchSnapshot();
   });
 
   test('sends an open alert to a new destination only', async () => {
@@ -221,7 +229,7 @@ describe('a restart', () => {
     await run(31, { recipients: [] });
     await run(10);
     await run(10, { recipients: [pager, chat] });
-    expect([pager.subjects, chat.subjects]).toEqual([[firing], [firing]]);
+    expect([pager.outages, chat.outages]).toEqual([[firing], [firing]]);
   });
 
   test('still resolves an alert that ended during a run without alerts', async () => {
@@ -231,20 +239,21 @@ describe('a restart', () => {
     chain.start(0);
     await run(120, { recipients: [] });
     await run(10);
-    expect(pager.subjects).toEqual([firing, resolved]);
+    expect(pager.outages).toEqual([firing, resolved]);
   });
 
   test.each([
     ['is damaged', (text: string) => text.slice(0, 200)],
-    ['is damaged', () => ''],
+    ['is empty', () => ''],
     ['was written by a newer Baton', (text: string) => text.replace('"version":1', '"version":2')],
-  ])('sets a state file aside that %s', async (cause, change) => {
+  ])('sets a state file aside that %s', async (_, change) => {
     const { run, state, folder, getMessages } = await setUp();
     await run(10);
     const text = change(readFileSync(state.path, 'utf8'));
     writeFileSync(state.path, text);
     await run(10);
-    expect(getMessages('warning')).toEqual([expect.stringContaining(cause)]);
+    expect(getMessages('warning')).toHaveLength(1);
+    expect(toStableText(getMessages('warning'))).toMatchSnapshot();
     const aside = readdirSync(folder).find((name) => name.includes('unreadable')) ?? '';
     expect(readFileSync(join(folder, aside), 'utf8')).toBe(text);
   });
@@ -258,11 +267,11 @@ describe('a destination that fails', () => {
     pager.refuses = () => true;
     chain.stop(0);
     await run(600, { recipients, crash: true });
-    expect(pager.attempts.filter(({ subject }) => subject === firing).length).toBeLessThan(15);
+    expect(pager.attempts.filter(isOutage).length).toBeLessThan(15);
     pager.refuses = () => false;
     await run(10, { recipients });
-    expect([pager.subjects, chat.subjects]).toEqual([[firing], [firing]]);
-    const ids = pager.attempts.filter(({ subject }) => subject === firing).map(({ id }) => id);
+    expect([pager.outages, chat.outages]).toEqual([[firing], [firing]]);
+    const ids = pager.attempts.filter(isOutage).map(({ id }) => id);
     expect(new Set(ids).size).toBe(1);
   });
 
@@ -277,7 +286,7 @@ describe('a destination that fails', () => {
       pager.refuses = () => false;
     };
     await run(70, { script });
-    expect(pager.subjects).toEqual([resolved]);
+    expect(pager.outages).toEqual([resolved]);
   });
 
   test('on one message still receives the others', async () => {
@@ -289,7 +298,7 @@ describe('a destination that fails', () => {
       chain.stop(1);
     };
     await run(90, { script });
-    expect(pager.subjects).toEqual(['Baton: hub-1: not signing']);
+    expect(pager.outages).toEqual([{ ...firing, validator: 'hub-1' }]);
   });
 });
 
@@ -297,7 +306,7 @@ test('a full disk is reported once, and alerts are still sent', async () => {
   const { run, chain, pager, getMessages } = await setUp();
   chain.stop(0);
   await run(200, { isDiskFull: true });
-  expect(pager.subjects).toEqual([firing]);
+  expect(pager.outages).toEqual([firing]);
   expect(getMessages('warning')).toEqual([expect.stringContaining('ENOSPC')]);
 });
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { getDefaultStatePath, StateFile } from './state-file.ts';
+import { expectFailure } from '../../../test/support/cli/messages.ts';
 
 test.each([
   ['short', 'state.json'],
@@ -27,7 +28,7 @@ test.each([
 ])('refuses %s, which it would otherwise set aside', async (name, text) => {
   const path = join(tempDirForTest('state-'), name);
   if (text !== null) writeFileSync(path, text);
-  await expect(StateFile.open(path)).rejects.toThrow('it is not a state file');
+  await expectFailure(() => StateFile.open(path), 'InputInvalid');
 });
 
 test('the default path follows systemd, then XDG, and differs for each source', () => {

@@ -6,6 +6,7 @@ import { formatTable } from './reporter.ts';
 import { renderFrame } from './screen.ts';
 import { detectStyle, measure, plainStyle } from '../../io/style.ts';
 import { renderTable } from './table.ts';
+import { linesWith } from '../../../test/support/cli/messages.ts';
 
 const nowMs = Date.UTC(2026, 0, 1, 12);
 
@@ -52,53 +53,32 @@ const render = (summaries: HealthSummary[], columns: number, rows: number): stri
   renderTable(summaries, { columns, rows, style: plainStyle, nowMs });
 
 test('shows the worst validator first, and what to do about it', () => {
-  expect(`\n${render([makeSummary('hub-1'), makeFailing('hub-2')], 80, 24).join('\n')}`)
-    .toMatchInlineSnapshot(`
-    "
-    2 validators on cometbft cosmoshub-4: 1 critical, 1 ok
-
-    VALIDATOR  HEALTH    VERDICT  STATUS  HEAD      RECENT DUTIES
-    hub-2      critical  failing  active  24000000  ++++++++++++++++++++++++++++xxxx
-      missed 12 of 10,000; rank 31 of 180
-    hub-1      ok        healthy  active  24000000  ++++++++++++++++++++++++++++++++
-      missed 12 of 10,000; rank 31 of 180
-
-    hub-2: not signing (critical, for 1 min 30 s)
-      It has stopped signing.
-      Next: Check the node.
-    hub-2: would have failed over
-      Baton would have started a failover at 2026-01-01 11:58:30 UTC, at height
-      23999985. It is still down, 1 min 30 s later."
-  `);
+  expect(render([makeSummary('hub-1'), makeFailing('hub-2')], 80, 24).join('\n')).toMatchSnapshot();
 });
 
 test('counts the validators that do not fit, and never hides the worst', () => {
   const fleet = Array.from({ length: 999 }, (_, index) => makeSummary(`hub-${index}`));
   const lines = render([...fleet, makeFailing('last')], 100, 24);
-  expect(lines[0]).toBe('1000 validators on cometbft cosmoshub-4: 1 critical, 999 ok');
-  expect(lines[3]).toMatch(/^last +critical +failing .*xxxx +missed 12/);
-  expect(lines).toContainEqual(expect.stringMatching(/^and (\d+) more: \1 ok$/));
-  expect(lines).toContain('last: not signing (critical, for 1 min 30 s)');
+  expect(lines[3]).toMatch(/^last +critical +failing .*xxxx/);
+  expect(linesWith(lines, /^(?!hub-)./)).toMatchSnapshot();
 });
 
 test('validators with the same finding share it', () => {
   const blind = { level: 'unknown', verdict: 'unobservable', details: 'public: HTTP 429' } as const;
   const fleet = ['a', 'b', 'c', 'd', 'e'].map((id) => makeSummary(id, blind));
-  expect(render(fleet, 80, Infinity).slice(-2)).toEqual([
-    'a, b, c and 2 more: cannot tell',
-    '  public: HTTP 429',
-  ]);
+  expect(render(fleet, 80, Infinity).slice(-2)).toMatchSnapshot();
 });
 
 test('validators that failed together share the failover that Baton would have started', () => {
-  expect(render([makeFailing('a'), makeFailing('b')], 80, Infinity)).toContain(
-    'a, b: would have failed over',
-  );
+  expect(
+    linesWith(render([makeFailing('a'), makeFailing('b')], 80, Infinity), 'a, b:'),
+  ).toMatchSnapshot();
 });
 
 test('a printed table explains its symbols once a duty has been missed', () => {
-  expect(formatTable([makeFailing('a')], nowMs).at(-1)).toMatch(/ done .* missed chain-wide$/);
-  expect(formatTable([makeSummary('a')], nowMs).join()).not.toContain('chain-wide');
+  const legend = formatTable([makeFailing('a')], nowMs).at(-1);
+  expect(legend).toMatchSnapshot();
+  expect(formatTable([makeSummary('a')], nowMs)).not.toContain(legend);
 });
 
 describe('a frame', () => {

@@ -17,20 +17,16 @@ const records: BundleRecord[] = [
 ];
 const splitLines = (text: string): string[] => text.slice(0, -1).split('\n');
 const joinLines = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
-/** Built once for the whole file. If that threw here, no test would report it. */
-const formatOrEmpty = (): { text: string; last: string } => {
-  try {
-    const { text, last } = formatBundle(records);
-    return { text, last };
-  } catch {
-    return { text: '', last: '' };
-  }
-};
-const { text, last } = formatOrEmpty();
+const { text, last } = formatBundle(records);
 const lines = splitLines(text);
 const findProblem = (changed: string): [number | null, string] | null => {
   const found = checkBundle(changed);
   return found.ok ? null : [found.line, found.why];
+};
+const expectProblem = (changed: string, line: number | null): void => {
+  const [found, why] = findProblem(changed) ?? [];
+  expect(found).toBe(line);
+  expect(why).toMatchSnapshot();
 };
 /** Builds a file from altered links, each with a correct hash. */
 const forgeBundle = (
@@ -80,111 +76,56 @@ describe('a bundle', () => {
     });
   });
   test('without records is invalid', () => {
-    expect(findProblem(formatBundle([]).text)).toEqual([
-      1,
-      'it is not a header of format baton-bundle/1',
-    ]);
+    expectProblem(formatBundle([]).text, 1);
   });
 });
 
 describe('checkBundle rejects', () => {
-  const noHead = 'it is not a header of format baton-bundle/1';
-  const noRecord = 'it is not a record of this format';
-  test.each<[string, string, [number | null, string]]>([
-    ['an empty file', '', [1, noHead]],
-    ['no JSON', joinLines(['baton', ...lines.slice(1)]), [1, noHead]],
-    ['another format', text.replace('baton-bundle/1', 'baton-bundle/2'), [1, noHead]],
-    ['a head with more in it', text.replace('{"format"', '{"about":1,"format"'), [1, noHead]],
-    ['a file that was cut off', text.slice(0, -1), [null, 'its last line is cut off']],
+  test.each<[string, string, number | null]>([
+    ['an empty file', '', 1],
+    ['no JSON', joinLines(['baton', ...lines.slice(1)]), 1],
+    ['another format', text.replace('baton-bundle/1', 'baton-bundle/2'), 1],
+    ['a head with more in it', text.replace('{"format"', '{"about":1,"format"'), 1],
+    ['a file that was cut off', text.slice(0, -1), null],
     [
       'a line that was cut off',
       joinLines([...lines.slice(0, 3), String(lines[3]).slice(0, -9)]),
-      [4, noRecord],
+      4,
     ],
-    ['a line that is no record', joinLines([...lines, '{"a":1}']), [5, noRecord]],
-    ['an empty line', `${text}\n`, [5, noRecord]],
-    ['the same said otherwise', text.replace('{"before"', '{ "before"'), [2, noRecord]],
-    [
-      'a field that stands twice',
-      text.replace('{"before"', '{"before":"a","before"'),
-      [2, noRecord],
-    ],
+    ['a line that is no record', joinLines([...lines, '{"a":1}']), 5],
+    ['an empty line', `${text}\n`, 5],
+    ['the same said otherwise', text.replace('{"before"', '{ "before"'), 2],
+    ['a field that stands twice', text.replace('{"before"', '{"before":"a","before"'), 2],
     [
       'a line that is nested too deep',
       joinLines([...lines, '['.repeat(100_000) + ']'.repeat(100_000)]),
-      [5, noRecord],
+      5,
     ],
-    [
-      'another content',
-      text.replace('ExecutionStarted', 'ExecutionStopped'),
-      [3, 'its content does not match its hash'],
-    ],
-    [
-      'another kind',
-      text.replace('"kind":"event"', '"kind":"evens"'),
-      [3, 'its content does not match its hash'],
-    ],
-    [
-      'the last record gone',
-      joinLines(lines.slice(0, 3)),
-      [1, 'the header counts 3 records, the file holds 2'],
-    ],
-    [
-      'the records gone',
-      joinLines(lines.slice(0, 1)),
-      [1, 'the header counts 3 records, the file holds 0'],
-    ],
-    [
-      'a record gone',
-      joinLines([...lines.slice(0, 2), ...lines.slice(3)]),
-      [3, 'it does not follow the record before it: one was removed, added or moved'],
-    ],
-    [
-      'the first record gone',
-      joinLines([String(lines[0]), ...lines.slice(2)]),
-      [2, 'it does not follow the record before it: one was removed, added or moved'],
-    ],
+    ['another content', text.replace('ExecutionStarted', 'ExecutionStopped'), 3],
+    ['another kind', text.replace('"kind":"event"', '"kind":"evens"'), 3],
+    ['the last record gone', joinLines(lines.slice(0, 3)), 1],
+    ['the records gone', joinLines(lines.slice(0, 1)), 1],
+    ['a record gone', joinLines([...lines.slice(0, 2), ...lines.slice(3)]), 3],
+    ['the first record gone', joinLines([String(lines[0]), ...lines.slice(2)]), 2],
     [
       'two records changed about',
       joinLines([String(lines[0]), String(lines[1]), String(lines[3]), String(lines[2])]),
-      [3, 'it does not follow the record before it: one was removed, added or moved'],
+      3,
     ],
-    [
-      'a record twice',
-      joinLines([...lines, String(lines[3])]),
-      [5, 'it does not follow the record before it: one was removed, added or moved'],
-    ],
-    [
-      'another count',
-      text.replace('"records":3', '"records":4'),
-      [1, 'the header counts 4 records, the file holds 3'],
-    ],
-    [
-      'another last hash',
-      text.replace(`"last":"${last}"`, `"last":"${'0'.repeat(64)}"`),
-      [1, 'the last hash in the header does not match the last record'],
-    ],
-    [
-      'other counts of kinds',
-      text.replace('"event":2', '"event":3'),
-      [1, 'the record kinds in the header do not match the file'],
-    ],
-  ])('%s', (_, changed, reason) => {
-    expect(findProblem(changed)).toEqual(reason);
+    ['a record twice', joinLines([...lines, String(lines[3])]), 5],
+    ['another count', text.replace('"records":3', '"records":4'), 1],
+    ['another last hash', text.replace(`"last":"${last}"`, `"last":"${'0'.repeat(64)}"`), 1],
+    ['other counts of kinds', text.replace('"event":2', '"event":3'), 1],
+  ])('%s', (_, changed, line) => {
+    expectProblem(changed, line);
   });
   test('a file that is too long, before parsing it', () => {
-    expect(findProblem(`${'x'.repeat(maxBundleLength)}\n`)).toEqual([
-      null,
-      'it is longer than 64000000 characters',
-    ]);
-    expect(findProblem('x'.repeat(maxBundleLength))).toEqual([1, noHead]);
+    expectProblem(`${'x'.repeat(maxBundleLength)}\n`, null);
+    expectProblem('x'.repeat(maxBundleLength), 1);
   });
   test('a wrong record number, even if all hashes are correct', () => {
     const before = hashJson('baton-bundle/1');
-    expect(findProblem(forgeBundle([{ record: 2, kind: 'event', content: {}, before }]))).toEqual([
-      2,
-      'it is numbered as record 2',
-    ]);
+    expectProblem(forgeBundle([{ record: 2, kind: 'event', content: {}, before }]), 2);
     expect(findProblem(forgeBundle([{ record: 1, kind: 'event', content: {}, before }]))).toBe(
       null,
     );
@@ -213,7 +154,7 @@ describe('checkBundle rejects', () => {
           last,
         }),
       ),
-    ).toEqual([2, noRecord]);
+    ).toEqual(findProblem(joinLines([String(lines[0]), '{"a":1}'])));
   });
   test('neither a kind of one or twenty letters, nor deeply nested content', () => {
     for (const kind of ['e', 'e'.repeat(20)]) {

@@ -20,7 +20,12 @@ test.each<[KeyFiles['inventory'], string, boolean, object]>([
   [{ state: 'own' }, 'amber', true, { state: 'ok' }],
   [{ state: 'own' }, 'birch', true, { state: 'fail' }],
   [{ state: 'own' }, 'amber', false, { state: 'fail' }],
-  [unknown, 'amber', true, { state: 'unknown', next: `On amber: ${unknown.fix}` }],
+  [
+    unknown,
+    'amber',
+    true,
+    { state: 'unknown', next: expect.stringContaining(unknown.fix) as string },
+  ],
   [unknown, 'birch', false, { state: 'warn' }],
   [undefined, 'amber', false, { state: 'unchecked' }],
 ])('the inventory %j on %s, prepared: %s', (inventory, name, isPrepared, expected) => {

@@ -122,42 +122,19 @@ test.each<[string, unknown, boolean]>([
 
 const key = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
 const facts = { key: { value: key }, policy: { value: deny() }, publicKey: 'AAAA' };
-const next =
-  'Check that your role has DoctorPolicy, that the stack’s SigningKeyArns lists the key, and that the key is enabled.';
 test('the key is checked', () => {
-  expect(checkKmsKeyUsable(facts)).toEqual({
-    state: 'ok',
-    sentence: 'The key in KMS is usable and belongs to this validator.',
-    next: null,
-  });
-  expect(checkKmsKeyUsable({ ...facts, publicKey: 'BBBB' })).toEqual({
-    state: 'fail',
-    sentence:
-      'The key in KMS cannot sign for this validator: its public key is AAAA, the validator’s is BBBB.',
-    next: 'Correct kmsKey in validators.yaml, then: baton plan validators.yaml',
-  });
-  expect(checkKmsKeyUsable({ ...facts, key: { unknown: 'Not known: x.' } })).toEqual({
+  expect(checkKmsKeyUsable(facts)).toMatchSnapshot({ state: 'ok', next: null });
+  expect(checkKmsKeyUsable({ ...facts, publicKey: 'BBBB' })).toMatchSnapshot({ state: 'fail' });
+  expect(checkKmsKeyUsable({ ...facts, key: { unknown: 'Not known: x.' } })).toMatchSnapshot({
     state: 'unknown',
-    sentence: 'Not known: x.',
-    next,
   });
 });
 test('the allowed signers are checked', () => {
-  expect(checkKmsSigners(facts, config)).toEqual({
-    state: 'ok',
-    sentence:
-      'Its key policy denies kms:Sign to all but the nodes. Anyone who can edit the policy can lift that.',
-    next: null,
-  });
-  expect(checkKmsSigners({ ...facts, policy: { value: {} } }, config)).toEqual({
+  expect(checkKmsSigners(facts, config)).toMatchSnapshot({ state: 'ok', next: null });
+  expect(checkKmsSigners({ ...facts, policy: { value: {} } }, config)).toMatchSnapshot({
     state: 'warn',
-    sentence:
-      'Its key policy does not deny kms:Sign to all but the nodes: anyone else with that permission can bypass the arbiter.',
-    next: 'aws kms put-key-policy, with the Deny statement from docs/signing-key-policy.json',
   });
-  expect(checkKmsSigners({ ...facts, policy: { unknown: 'Not known: x.' } }, config)).toEqual({
-    state: 'unknown',
-    sentence: 'Not known: x.',
-    next,
-  });
+  expect(
+    checkKmsSigners({ ...facts, policy: { unknown: 'Not known: x.' } }, config),
+  ).toMatchSnapshot({ state: 'unknown' });
 });

@@ -21,20 +21,6 @@ const findings = (...states: HealthState[]): Finding[] =>
     next: null,
   }));
 
-test('a diagnosis carries the next step', () => {
-  expect(ok('Well.')).toStrictEqual({ state: 'ok', sentence: 'Well.', next: null });
-  expect(diagnose('warn', 'Soon.', 'baton status')).toStrictEqual({
-    state: 'warn',
-    sentence: 'Soon.',
-    next: 'baton status',
-  });
-  expect(fail('Bad.', 'baton apply')).toStrictEqual({
-    state: 'fail',
-    sentence: 'Bad.',
-    next: 'baton apply',
-  });
-});
-
 test('only a value is checked: an unread one is unknown, and a broken one fails', () => {
   const check = (value: number) => ok(`It is ${value}.`);
   expect(checkObserved({ value: 1 }, 'next', check)).toStrictEqual(ok('It is 1.'));
@@ -68,7 +54,6 @@ describe('findings', () => {
       unknown: 4,
       unchecked: 2,
     });
-    expect(healthStates.length).toBe(5);
   });
   test.each<[HealthState[], string]>([
     [[], 'ok'],

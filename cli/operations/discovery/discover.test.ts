@@ -105,42 +105,46 @@ test('keeps a vantage that does not respond, without waiting for it', async () =
   const urls = ['http://hung', 'http://dead', 'https://token.hub.example/secret'];
   const { entries, warnings } = await find(urls);
   expect(entries[0]?.vantages.map(({ name }) => name)).toEqual(['hung', 'dead', 'hub-example']);
-  expect(warnings).toEqual([expect.stringContaining('http://dead does not respond')]);
+  expect(warnings).toEqual([expect.stringContaining('http://dead')]);
 });
 
 describe('explains', () => {
   test.each([
-    ['localhost:26657', /^InputInvalid: .*Write it as http:\/\/localhost:26657$/],
-    ['rpc.example.com', /Write it as https:\/\/rpc.example.com$/],
-    ['wss://hub/websocket', /Use https:\/\/ instead/],
-    ['tcp://hub:26657', /tcp:\/\/ URL \/ Use http/],
-    ['http://hub:99999', /not a URL/],
-    ['http://rest:1317', /^InputInvalid: .*REST API/],
-    ['http://h2:9090', /^InputInvalid: .*gRPC/],
-    ['https://http415', /^InputInvalid: .*gRPC/],
-    ['http://geth:8545', /^InputInvalid: .*execution client.*beacon node/],
-    ['http://http401:8551', /execution client/],
-    ['http://http401', /refuses the requests \(HTTP 401\)/],
-    ['http://http301', /redirects/],
-    ['http://http404', /^InputInvalid: .*serves no chain/],
-    ['http://website', /^InputInvalid: .*serves no chain/],
-    ['http://http429', /^EndpointUnreachable: .*429/],
-    ['http://http502', /^EndpointUnreachable: .*502/],
-    ['http://dead', /^EndpointUnreachable: .*ECONNREFUSED/],
-    ['https://plain', /Try http:\/\//],
-  ])('--rpc %s', async (url, expected) => {
-    expect(await getError([url])).toMatch(expected);
+    ['localhost:26657', 'InputInvalid'],
+    ['rpc.example.com', 'InputInvalid'],
+    ['wss://hub/websocket', 'InputInvalid'],
+    ['tcp://hub:26657', 'InputInvalid'],
+    ['http://hub:99999', 'InputInvalid'],
+    ['http://rest:1317', 'InputInvalid'],
+    ['http://h2:9090', 'InputInvalid'],
+    ['https://http415', 'InputInvalid'],
+    ['http://geth:8545', 'InputInvalid'],
+    ['http://http401:8551', 'InputInvalid'],
+    ['http://http401', 'InputInvalid'],
+    ['http://http301', 'InputInvalid'],
+    ['http://http404', 'InputInvalid'],
+    ['http://website', 'InputInvalid'],
+    ['http://http429', 'EndpointUnreachable'],
+    ['http://http502', 'EndpointUnreachable'],
+    ['http://dead', 'EndpointUnreachable'],
+    ['https://plain', 'EndpointUnreachable'],
+  ])('--rpc %s', async (url, code) => {
+    const error = await getError([url]);
+    expect(error.split(':')[0]).toBe(code);
+    expect(error).toMatchSnapshot();
   });
 
   test.each([
-    [['http://hub', 'http://HUB:80/'], address, /given twice/],
-    [['http://hub', 'http://testnet'], address, /serves cometbft hub, but .* cometbft testnet/],
-    [['http://hub', 'http://small'], addresses[1], /on cometbft hub, but http:\/\/small does not/],
-    [['http://hub', 'http://rest'], address, /REST API/],
-    [['http://dead', 'http://hub'], 'nobody', /^InputInvalid: "nobody"/],
-    [['http://hub'], ' ', /--validator is empty/],
-  ])('%j with %s', async (urls, query = '', expected) => {
-    expect(await getError(urls, [query])).toMatch(expected);
+    ['a repeated endpoint', ['http://hub', 'http://HUB:80/'], address],
+    ['endpoints of two chains', ['http://hub', 'http://testnet'], address],
+    ['a validator that one endpoint lacks', ['http://hub', 'http://small'], addresses[1]],
+    ['a second endpoint of the wrong API', ['http://hub', 'http://rest'], address],
+    ['an unknown validator', ['http://dead', 'http://hub'], 'nobody'],
+    ['an empty validator', ['http://hub'], ' '],
+  ])('%s', async (_, urls, query = '') => {
+    const error = await getError(urls, [query]);
+    expect(error).toMatch(/^InputInvalid: /);
+    expect(error).toMatchSnapshot();
   });
 
   test.each(['', 'wss://', 'http://'])(

@@ -8,6 +8,7 @@ import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import type { Entry } from './discover.ts';
 import { readFleet } from './fleet.ts';
 import { saveEntries } from './save.ts';
+import { toStableText } from '../../../test/support/wording.ts';
 
 const chain = new PlainCometbft(new VirtualClock());
 const getEntry = (member: number, url?: string): Entry =>
@@ -24,7 +25,7 @@ test('creates a file that can be watched, and adds each key to it once', async (
   const { fleet, notes } = await saveEntries(again, file);
   expect(fleet.map(({ id }) => id)).toEqual(['hub-0', 'hub-0-2']);
   expect(await readFleet(file)).toEqual(fleet);
-  expect(notes[0]).toBe(`${file} already has hub-0.`);
+  expect(toStableText(notes.slice(0, 1))).toMatchSnapshot();
 });
 
 test('keeps the comments and the validators of a file with nodes', async () => {

@@ -6,6 +6,7 @@ import { makeConfig, makeApproval, run, v } from '../../../test/support/core.ts'
 import { contextFromEnvironment, type Context } from '../context.ts';
 import { createOutput } from '../../io/output.ts';
 import { submitDecision, type DecisionOptions } from './decision.ts';
+import { expectFailure } from '../../../test/support/cli/messages.ts';
 
 const reply: DecisionResponse = {
   state: 'approved',
@@ -52,36 +53,30 @@ const setUp = (
 };
 
 describe('a decision', () => {
-  test.each<[DecisionOptions, Partial<DecisionResponse>, string[], Record<string, unknown>]>([
-    [
-      approval,
-      {},
-      ['Approved; your answer is counted.', '  next: baton status hub-1'],
-      { ...reply },
-    ],
+  test.each<[DecisionOptions, Partial<DecisionResponse>, Record<string, unknown>]>([
+    [approval, {}, { ...reply }],
     [
       { answer: 'approve', purpose: 'attestation', plan, statement: 'I cut its power.' },
       {},
-      ['Attested; your answer is counted.', '  next: baton status hub-1'],
       { ...reply },
     ],
     [
       { ...approval, answer: 'deny' },
       { state: 'denied', counted: 0 },
-      ['Denied; your answer is counted.', '  next: baton status hub-1'],
       { ...reply, state: 'denied', counted: 0 },
     ],
     [
       approval,
       { state: 'pending', quorum: 2 },
-      ['Counted: 1 of 2. Another approver must respond too.'],
       { validator: v, state: 'pending', counted: 1, quorum: 2 },
     ],
   ])(
     '%j is sent as typed, and the endpoint’s response is printed',
-    async (options, response, lines, json) => {
+    async (options, response, json) => {
       const { context, sent, observed } = setUp({ reply: response });
-      expect(await submitDecision(context, 'hub-1', options)).toEqual({ lines, json });
+      const result = await submitDecision(context, 'hub-1', options);
+      expect(result.json).toEqual(json);
+      expect(result.lines).toMatchSnapshot();
       expect(sent).toEqual([{ validator: v, ...options }]);
       expect(observed.waiting).toBe(0);
     },
@@ -94,19 +89,13 @@ describe('a decision', () => {
     expect(sent).toEqual([
       { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
     ]);
-    expect(observed.shown).toEqual([
-      `Plan ${'ab'.repeat(6)} of hub-1:`,
-      '  Request: Fence amber.',
-      `Execution: ${makeApproval().execution}`,
-    ]);
+    expect(observed.shown).toMatchSnapshot();
   });
   test('without --plan needs confirmation at a terminal', async () => {
     const unnamed = { answer: 'approve', purpose: 'approval' } as const;
     const no = setUp({ typed: '' });
     const yes = setUp({ typed: 'y' });
-    await expect(submitDecision(no.context, 'hub-1', unnamed)).rejects.toThrow(
-      'you did not approve',
-    );
+    await expectFailure(() => submitDecision(no.context, 'hub-1', unnamed), 'ApprovalInvalid');
     await submitDecision(yes.context, 'hub-1', unnamed);
     expect([no.sent.length, yes.sent.length]).toEqual([0, 1]);
   });
@@ -168,16 +157,13 @@ describe('the environment', () => {
     async (url) => {
       await expect(withUrl(url).answers.submit(request)).rejects.toMatchObject({
         code: 'InputInvalid',
-        message: 'BATON_APPROVALS_URL is not set: approve, deny and attest need it',
         field: 'BATON_APPROVALS_URL',
-        fix: 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)',
+        fix: expect.stringContaining('ApprovalsUrl') as string,
       });
     },
   );
   test('with an invalid endpoint reports that', async () => {
-    await expect(withUrl('approvals').answers.submit(request)).rejects.toMatchObject({
-      message: 'BATON_APPROVALS_URL is not a URL',
-    });
+    await expectFailure(() => withUrl('approvals').answers.submit(request), 'InputInvalid');
   });
   test('with an endpoint sends to it, signed for its Region', async () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKALEX');

@@ -4,6 +4,7 @@ import { loadTemplate } from './ejected.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import type { Admin, AdminSite } from './admin.ts';
 import { deploySite, maxHomeStackName, describeSite } from './sites.ts';
+import { expectFailure } from '../../../test/support/cli/messages.ts';
 
 const home = { account: '123456789012', region: 'eu-central-1' };
 const away = { account: '444455556666', region: 'ap-southeast-1' };
@@ -31,8 +32,7 @@ test.each([
   'a stack name of %i characters is refused in the plan, and deploys nothing',
   async (n, place) => {
     const { admin, site, deployed } = setUp('b'.repeat(n), place);
-    const message = new RegExp(`has ${n} characters.*at most 32`);
-    expect(() => describeSite(admin, site)).toThrow(message);
+    await expectFailure(() => describeSite(admin, site), 'InputInvalid');
     await expect(deploySite(admin, site)).rejects.toMatchObject({ code: 'InputInvalid' });
     expect(deployed).toEqual([]);
   },

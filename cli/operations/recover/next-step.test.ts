@@ -22,6 +22,7 @@ import {
   describeWatermark,
   type RecoveryState,
 } from './next-step.ts';
+import { linesWith } from '../../../test/support/cli/messages.ts';
 
 const recoveryState = (options: Partial<RecoveryState> = {}): RecoveryState => ({
   validator: v,
@@ -100,27 +101,19 @@ describe('the next step', () => {
   test('is to refuse, without waiting, if the machine is drained', () => {
     const next = 'baton drain birch --undo';
     const unavailable = { code: 'Drained' as const, reason: 'its machine is drained', next };
-    expect(decideNextStep(recoveryState({ unavailable }))).toEqual({
+    expect(decideNextStep(recoveryState({ unavailable }))).toMatchSnapshot({
       step: 'refuse',
       code: 'MachineUnavailable',
-      sentence: 'birch cannot take hub-1: its machine is drained',
       fix: next,
     });
   });
   test('is to refuse, without waiting, if no proof is possible', () => {
     expect(
       decideNextStep(recoveryState({ ...withoutProof, notReady: 'it is not synced' })),
-    ).toEqual({
-      step: 'refuse',
-      code: 'EvidenceImpossible',
-      sentence: `at present, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
-      fix: `Bring ${amber} back if you can.`,
-    });
+    ).toMatchSnapshot({ step: 'refuse', code: 'EvidenceImpossible' });
     expect(
       decideNextStep(recoveryState({ ...withoutProof, changes: ['power: true.', 'attested.'] })),
-    ).toMatchObject({
-      fix: `Bring ${amber} back if you can. A custodian could change validators.yaml: power: true. Or: attested.`,
-    });
+    ).toMatchSnapshot({ step: 'refuse', code: 'EvidenceImpossible' });
   });
   test('is to start if an earlier execution has recorded a proof', () => {
     const lease = makeLease({ phase: 'FENCED', evidence: proof() });
@@ -139,21 +132,13 @@ describe('the next step', () => {
       decideNextStep(
         recoveryState({ ...withoutProof, paused: { by: 'robin', reason: 'looking' } }),
       ),
-    ).toEqual({
-      step: 'refuse',
-      code: 'Paused',
-      sentence: 'hub-1 is paused by robin: looking',
-      fix: 'baton resume hub-1',
-    });
+    ).toMatchSnapshot({ step: 'refuse', code: 'Paused', fix: 'baton resume hub-1' });
   });
   test('is done if the node is the holder and the lease is HELD', () => {
     const lease = makeLease({ holder: birch, term: t(2) });
     expect(
       decideNextStep(recoveryState({ lease, paused: { by: 'robin', reason: 'looking' } })),
-    ).toEqual({
-      step: 'done',
-      sentence: 'birch is the holder of hub-1 in term 2.',
-    });
+    ).toMatchSnapshot({ step: 'done' });
   });
   test.each(['RELEASED', 'FENCING', 'FENCED'] as const)(
     'is to refuse if the node is the holder and the lease is %s without an execution',
@@ -164,12 +149,7 @@ describe('the next step', () => {
             lease: makeLease({ holder: birch, term: t(2), phase, claim: run('one') }),
           }),
         ),
-      ).toEqual({
-        step: 'refuse',
-        code: 'RecoverRefused',
-        sentence: `birch is already the holder, term 2 is ${phase} and no execution is running`,
-        fix: 'baton explain one',
-      });
+      ).toMatchSnapshot({ step: 'refuse', code: 'RecoverRefused', fix: 'baton explain one' });
     },
   );
   test('takes over an abandoned term', () => {
@@ -197,44 +177,31 @@ describe('the next step', () => {
     });
   });
   test.each([
-    [amber, cedar, cedar],
-    [birch, null, 'another node'],
-  ] as const)(
-    'refuses while another execution moves the validator elsewhere',
-    (holder, to, where) => {
-      expect(
-        decideNextStep(
-          recoveryState({ lease: makeLease({ holder }), running: { execution: run('one'), to } }),
-        ),
-      ).toEqual({
-        step: 'refuse',
-        code: 'RecoverRefused',
-        sentence: `one is moving hub-1 to ${where} already`,
-        fix: 'baton explain one',
-      });
-    },
-  );
+    [amber, cedar],
+    [birch, null],
+  ] as const)('refuses while another execution moves the validator from %s to %s', (holder, to) => {
+    expect(
+      decideNextStep(
+        recoveryState({ lease: makeLease({ holder }), running: { execution: run('one'), to } }),
+      ),
+    ).toMatchSnapshot({ step: 'refuse', code: 'RecoverRefused', fix: 'baton explain one' });
+  });
 });
 
 describe('the approval message', () => {
   const withPolicy = (policy: Record<string, unknown>) => makeConfig({ policy });
   test('names the approvers and their command', () => {
     const facts = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
-    expect(describeApproval(facts, robin)).toBe(
-      '2 of role/approver, user/sam must approve it, and the requester cannot: baton approve hub-1',
-    );
+    expect(describeApproval(facts, robin)).toContain('baton approve hub-1');
+    expect(describeApproval(facts, robin)).toMatchSnapshot();
   });
   test('says when too few approvers are left', () => {
     const facts = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
-    expect(describeApproval(facts, robin)).toBe(
-      '1 of user/robin must approve it, and the requester cannot: too few are left, so it would expire.',
-    );
+    expect(describeApproval(facts, robin)).toMatchSnapshot();
   });
   test('lets a single operator approve their own request', () => {
     const facts = withPolicy({ approvers: ['user/robin', 'user/sam'] });
-    expect(describeApproval(facts, robin, true)).toBe(
-      'One of user/robin, user/sam must approve it, and that may be you: baton approve hub-1',
-    );
+    expect(describeApproval(facts, robin, true)).toMatchSnapshot();
   });
   test('is absent in auto mode', () => {
     expect(describeApproval(withPolicy({ mode: 'auto', approvers: ['user/robin'] }), robin)).toBe(
@@ -290,15 +257,12 @@ describe('the starting watermark', () => {
   test.each([
     [{ kind: 'consensus', height: 103, round: 0, step: 3 } as const, 'height 103'],
     [{ kind: 'slot', slot: 103 } as const, 'slot 103'],
-  ])('is described in a message', (floor, where) => {
-    expect(describeWatermark(floor, { to: 'birch', from: 'amber' })).toBe(
-      `birch will sign nothing at or below ${where}, because amber may have signed that far. That rises until the fence is proven. ` +
-        'Those duties are missed on purpose. Only a proof that carries the exact last duty of amber lowers that watermark.',
-    );
+  ])('%j is described in a message', (floor, where) => {
+    expect(
+      linesWith(describeWatermark(floor, { to: 'birch', from: 'amber' }), where),
+    ).toMatchSnapshot();
   });
   test('is described as unknown if it cannot be determined', () => {
-    expect(describeWatermark(null, { to: 'birch', from: 'amber' })).toBe(
-      'The starting watermark of birch cannot be determined from here. ReleaseKey queries the vantages itself, and releases nothing until they respond.',
-    );
+    expect(describeWatermark(null, { to: 'birch', from: 'amber' })).toMatchSnapshot();
   });
 });

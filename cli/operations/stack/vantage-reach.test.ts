@@ -31,7 +31,7 @@ test('validators that share a vantage share its warnings, which show no secret',
   const output = { progress: (line: string) => void warnings.push(line) };
   await reviewVantages({ network: network(false), output }, [{ config }, { config }]);
   expect(warnings).toEqual([
-    expect.stringMatching(/^! hub-1 and 1 more: Vantage east has the private .* VantageSubnetIds/),
+    expect.stringMatching(/^! hub-1 .* east .* VantageSubnetIds/),
     expect.stringContaining('auth.basic'),
   ]);
   expect(warnings.join()).not.toContain('SECRET');

@@ -24,7 +24,7 @@ import {
   alive,
   client,
   createTestContext,
-  dynamo,
+  restoreTable,
   file,
   hub,
   records,
@@ -32,6 +32,8 @@ import {
   statement,
   text,
   useCli,
+  errorText,
+  printedJson,
 } from '../../support/cli/cli-harness.ts';
 import {
   amber,
@@ -45,7 +47,7 @@ import {
   t,
 } from '../../support/core.ts';
 
-useCli();
+useCli({ inMemory: true });
 
 const newKey = makeKeyFromSeed(Buffer.alloc(32, 9));
 const renamed = 'cosmos-main' as ValidatorId;
@@ -91,7 +93,8 @@ describe.each([
       expect(await enrolKey('hub-1', hubKey, { custody })).toBe('ok');
       await age();
       expect(await enrolKey(renamed)).toBe('KeyInUse');
-      expect(text).toContain(`cosmos-main: the key ${hubKey.publicKey} belongs to hub-1`);
+      expect(text).toContain(hubKey.publicKey);
+      expect(errorText()).toMatchSnapshot();
       expect([await readLease(renamed), await records().readConfig(renamed)]).toEqual([
         undefined,
         undefined,
@@ -115,7 +118,7 @@ describe.each([
       { node: null, watermark: watermarkAt(130) },
     ]);
     expect(await run('undo', 'hub-1', '--yes')).toBe('ValidatorRetired');
-    expect(text).toContain('went to cosmos-main');
+    expect(errorText()).toMatchSnapshot();
   });
 
   test('stays claimed after a key change, until the holder has opened the new key', async () => {
@@ -211,11 +214,19 @@ describe('a second id', () => {
   test('that an earlier release admitted is reported by doctor', async () => {
     await enrolKey('hub-1');
     await run('doctor');
-    expect(text).toContain('No two validators share a key');
+    expect(printedJson['findings']).toContainEqual(
+      expect.objectContaining({ check: 'shared-keys', state: 'ok' }),
+    );
     await records().writeConfig({ ...makeConfig(), id: renamed });
     await records().writeFleet([renamed]);
     expect(await run('doctor')).toBe('exit 7');
-    expect(text).toContain(`hub-1 and cosmos-main share the key ${hubKey.publicKey}`);
+    expect(printedJson['findings']).toContainEqual(
+      expect.objectContaining({
+        check: 'shared-keys',
+        state: 'fail',
+        sentence: expect.stringContaining(hubKey.publicKey) as string,
+      }),
+    );
   });
 
   test('that an earlier release admitted keeps the first from being restored', async () => {
@@ -468,7 +479,7 @@ describe('a restored table', () => {
   const restored = async (custody: string) => {
     chainSignedBy();
     await enrolKey('hub-1', hubKey, { custody });
-    await dynamo.restore(await dynamo.backup(), 'baton');
+    await restoreTable();
   };
 
   test('takes the key change that its backup lacks, so that it can be adopted', async () => {

@@ -18,8 +18,10 @@ import {
   typed,
   useCli,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch, makeReport, t } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 beforeEach(() => {
@@ -49,21 +51,21 @@ describe('a restored table', () => {
   test('is reported first by status, doctor and apply, with the next command', async () => {
     const path = await restoreTable();
     await batonText('status');
-    expect(text).toMatch(
-      /^The table was restored from baton as it was at .* UTC\. Baton releases no key until an operator adopts the table\.\n.*\n.*Who may sign now: not known/,
-    );
+    expect(
+      text
+        .split('\n')
+        .slice(0, 3)
+        .join('\n')
+        .replaceAll(/\d{4}-\S+ \S+ UTC/g, '<time>'),
+    ).toMatchSnapshot();
     expect(text.split('\n')[1]).toBe('  next: baton adopt-table validators.yaml');
     await batonText('doctor');
     expect(text).toContain('next: baton adopt-table validators.yaml');
     expect(await batonText('explain', 'gates', 'hub-1')).toBe(0);
-    expect(text).toContain(
-      'table: The table was restored from a copy, and nobody has adopted it for hub-1.; required: every node uses this table',
-    );
+    expect(linesWith(text, /FAILS +table: /)).toMatchSnapshot();
     await baton('adopt-table', path, '--yes');
     await batonText('status');
-    expect(text.split('\n')[0]).toBe(
-      'hub-1 is in an unknown state. Who may sign now: amber, in term 1.',
-    );
+    expect(text.split('\n')[0]).toMatchSnapshot();
   });
   test('is adopted after a prompt that shows which nodes use it', async () => {
     const path = await restoreTable();
@@ -83,16 +85,14 @@ describe('a restored table', () => {
             { name: 'amber', place: 'here', without: false },
             { name: 'birch', place: 'unknown', without: false },
           ],
-          next: 'start the guard of birch with this table, then: baton status hub-1',
+          next: expect.stringMatching(/birch.*baton status hub-1$/) as string,
         },
       ],
     });
     await writeReports({ node: birch });
     expect(await batonText('adopt-table', path)).toBe(0);
-    expect(text).toContain(
-      'next: baton failover hub-1 --to amber --reason "the table was restored"',
-    );
-    expect(text).toContain('There is nothing to adopt.');
+    expect(text).toContain('baton failover hub-1 --to amber --reason');
+    expect(text.split('\n').at(-2)).toMatchSnapshot();
   });
   test('is not adopted with a different file, because the backup may lack a node', async () => {
     const path = await restoreTable();
@@ -114,10 +114,8 @@ describe('a machine that is permanently gone', () => {
     await writeReports({ node: amber });
     typed.word = 'birch';
     expect(await without(path, 'birch')).toBe(2);
-    expectError({
-      field: '--without',
-      message: `the confirmation did not match ${birch}: nothing was written`,
-    });
+    expectError({ code: 'InputInvalid', field: '--without' });
+    expect(errorText()).toMatchSnapshot();
     typed.word = birch;
     expect(await without(path, 'birch')).toBe(0);
     const found = await new TableCheck({ client, table: 'baton' }).adoption();
@@ -145,14 +143,10 @@ test('lists the validators that are only in the file, or only in the table', asy
   const path = await restoreTable();
   const other = file('other.yaml', readFileSync(path, 'utf8').replace('id: hub-1', 'id: hub-9'));
   expect(await batonText('adopt-table', other, '--yes')).toBe(0);
-  expect(text).toContain(
-    `hub-9: not in this table. Stop its guards, then enrol it again: baton apply ${other}`,
-  );
-  expect(text).toContain(
-    `hub-1: not in ${other}. Baton will not release its key until you adopt the table with a file that lists it.`,
-  );
+  expect(linesWith(text, `baton apply ${other}`)).toMatchSnapshot();
+  expect(linesWith(text, /^hub-1: .*\.yaml/)).toMatchSnapshot();
   await batonText('explain', 'gates', 'hub-1');
-  expect(text).toContain('nobody has adopted it for hub-1');
+  expect(linesWith(text, /FAILS +table: /)).toMatchSnapshot();
 });
 
 test('a table that was never restored needs no adoption', async () => {

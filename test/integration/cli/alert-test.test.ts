@@ -10,6 +10,7 @@ import {
   printedJson,
   useCli,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { alex, robin } from '../../support/core.ts';
 
@@ -28,7 +29,7 @@ describe('alert-test', () => {
     expect(notices).toEqual([
       {
         kind: 'test',
-        subject: 'Baton: alert test',
+        subject: expect.any(String) as string,
         message: expect.stringMatching(/baton alert-test --ack [a-f0-9]{8}$/) as string,
         test: printedJson['test'],
       },
@@ -66,7 +67,8 @@ describe('alert-test', () => {
     async (code) => {
       await send();
       expect(await baton('alert-test', '--ack', code)).toBe(2);
-      expectError({ code: 'InputInvalid', fix: 'Type the code as the message shows it.' });
+      expectError({ code: 'InputInvalid' });
+      expect(errorText()).toMatchSnapshot();
     },
   );
   test('refuses a code if no test was sent', async () => {
@@ -110,7 +112,7 @@ describe('the relay’s results', () => {
     });
     expect(await baton('alert-test', '--wait')).toBe(6);
     expect([printedJson['relays'], polls]).toEqual([relays, 3]);
-    expect(text).toContain('Waiting for the relay’s results.');
+    expect(text.split('\n')[0]).toMatchSnapshot();
   });
   test('succeed if every destination accepted the message', async () => {
     set({ onSleep: () => note({ hook: relays.hook }) });

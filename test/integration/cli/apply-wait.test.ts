@@ -22,10 +22,12 @@ import { getHeight } from '../../../core/safety/watermark.ts';
 import * as cli from '../../support/cli/cli-harness.ts';
 import { makeCommit, makeStatus } from '../../support/chains/cometbft-rpc.ts';
 import * as core from '../../support/core.ts';
+import { expectFailure, linesWith } from '../../support/cli/messages.ts';
+import { toStableText } from '../../support/wording.ts';
 
 /** `apply --wait` against a CometBFT RPC with a block every 6 s, on a clock that never waits. */
 
-cli.useCli();
+cli.useCli({ inMemory: true });
 
 const { hub, records } = cli;
 const { amber, birch, hubKey } = core;
@@ -183,9 +185,19 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close().closeAllConnections();
 });
 
+const handOverCommand =
+  '    sudo /opt/baton/hub-1/current/install.sh --validator hub-1 --unit gaiad.service --hand-over';
+
 const expectUntouched = async (): Promise<void> => {
   expect(await cli.leases().read(hub)).toBeUndefined();
-  expect(world.lines.join('\n')).not.toContain('Everything is ready');
+  expect(world.lines).not.toContain(handOverCommand);
+};
+
+const expectSigning = async (): Promise<void> => {
+  const { exitCode = 0, lines } = await protect();
+  expect(exitCode).toBe(0);
+  expect(await cli.leases().read(hub)).toMatchObject({ holder: amber, term: 1 });
+  expect(toStableText(lines)).toMatchSnapshot();
 };
 
 test.each([2_000, 5_000])(
@@ -193,14 +205,12 @@ test.each([2_000, 5_000])(
   async (reactionMs) => {
     world.reactionMs = reactionMs;
     const { json, lines } = await protect();
-    expect(world.lines).toContain(
-      '    sudo /opt/baton/hub-1/current/install.sh --validator hub-1 --unit gaiad.service --hand-over',
-    );
+    expect(world.lines).toContain(handOverCommand);
     // Three blocks show the silence once a fourth makes them final, and the margin is two more.
     expect(world.resumesAt - toHeight(world.stoppedMs) - 1).toBe(6);
     expect(json).toMatchObject({ applied: true, downMs: 7 * blockMs });
-    expect(lines).toContain('hub-1 signs through Baton. Downtime: 42 s.');
-    expect((await protect()).lines).toContain('hub-1 signs through Baton.');
+    expect(linesWith(lines, '42 s')).toMatchSnapshot();
+    await expectSigning();
   },
 );
 
@@ -223,7 +233,7 @@ test.each<[string, string, () => unknown]>([
   ],
   [
     'fences',
-    '',
+    'an old test',
     () => {
       world.nowMs += 400 * 86_400_000;
     },
@@ -248,7 +258,7 @@ test.each<[string, string, () => unknown]>([
   ],
   [
     'admission',
-    'the validator’s public key is',
+    'another sealed key',
     async () =>
       records().vaults.replace(
         hub,
@@ -256,13 +266,13 @@ test.each<[string, string, () => unknown]>([
         await records().vaults.read(hub),
       ),
   ],
-])('stops nothing if the check %s fails: %s', async (check, sentence, plant) => {
+])('stops nothing if the check %s fails: %s', async (check, _, plant) => {
   await plant();
   const { json, exitCode } = await protect();
   expect(exitCode).toBe(7);
-  expect(json.checks?.filter(({ state }) => state === 'fail')).toMatchObject([
-    { check, sentence: expect.stringContaining(sentence) as string },
-  ]);
+  const failed = json.checks?.filter(({ state }) => state === 'fail') ?? [];
+  expect(failed).toMatchObject([{ check }]);
+  expect(toStableText(failed.map(({ sentence }) => sentence))).toMatchSnapshot();
   await expectUntouched();
 });
 
@@ -310,24 +320,27 @@ test.each([true, false])(
 test('--yes does not waive the recovery copy, and the statement comes before the stop', async () => {
   rmSync(copy());
   const withoutIdentity = { wait: true, yes: true };
-  await expect(applyAndWait(createContext(), path, withoutIdentity)).rejects.toThrow(
-    'no recovery copy',
+  await expectFailure(
+    () => applyAndWait(createContext(), path, withoutIdentity),
+    'ApprovalInvalid',
   );
-  await expect(
-    applyAndWait(createContext(), path, { ...withoutIdentity, withoutRecovery: true }),
-  ).rejects.toThrow('needs your statement');
+  await expectFailure(
+    () => applyAndWait(createContext(), path, { ...withoutIdentity, withoutRecovery: true }),
+    'InputInvalid',
+  );
   await expectUntouched();
 });
 
 test('does not enrol while the key signs elsewhere, and continues after an interruption', async () => {
   Object.assign(world, { hasOtherSigner: true, reactionMs: 0, interruptMs: 40_000 });
-  await expect(protect()).rejects.toMatchObject({
-    message: expect.stringContaining('not enrolled: the wait was interrupted') as string,
-    fix: expect.stringContaining('--hand-back on amber') as string,
+  const interrupted = protect();
+  await expect(interrupted).rejects.toMatchObject({
+    fix: expect.stringMatching(/--hand-back.*amber/) as string,
   });
+  await expect(interrupted).rejects.toThrowErrorMatchingSnapshot();
   expect(await cli.leases().read(hub)).toBeUndefined();
   Object.assign(world, { hasOtherSigner: false, interrupt: new AbortController() });
-  expect((await protect()).lines).toContain('hub-1 signs through Baton.');
+  await expectSigning();
 });
 
 test('a validator that is silent but keeps its key is not enrolled, with or without --wait', async () => {
@@ -337,9 +350,10 @@ test('a validator that is silent but keeps its key is not enrolled, with or with
     restartMs: Infinity,
     interruptMs: 40_000,
   });
-  await expect(protect()).rejects.toThrow('amber still has its own key');
-  await expect(apply(createContext(), path, { yes: true, attest: cli.statement })).rejects.toThrow(
-    'hub-1/amber still has its own key',
+  await expectFailure(protect, 'SetupFailed');
+  await expectFailure(
+    () => apply(createContext(), path, { yes: true, attest: cli.statement }),
+    'StillInUse',
   );
   expect(await cli.leases().read(hub)).toBeUndefined();
 });
@@ -347,8 +361,9 @@ test('a validator that is silent but keeps its key is not enrolled, with or with
 test('no other node than the one that has kept a copy of the key is enrolled', async () => {
   Object.assign(world, { stoppedMs: 0, restartMs: 0 });
   await writeKeyFiles(birch, { handOver: 'reversible' });
-  await expect(apply(createContext(), path, { yes: true, attest: cli.statement })).rejects.toThrow(
-    'hub-1/birch can take its key back',
+  await expectFailure(
+    () => apply(createContext(), path, { yes: true, attest: cli.statement }),
+    'StillInUse',
   );
 });
 
@@ -357,9 +372,10 @@ test('says before the stop what a chain that halts will need', async () => {
   const { lines, exitCode } = await protect();
   const said = world.lines.join('\n');
   expect(said.indexOf('baton lower-floor hub-1')).toBeGreaterThan(0);
-  expect(said.indexOf('baton lower-floor hub-1')).toBeLessThan(said.indexOf('Everything is ready'));
+  expect(said.indexOf('baton lower-floor hub-1')).toBeLessThan(said.search(/--hand-over$/m));
   expect(world.nowMs - world.stoppedMs).toBeGreaterThanOrEqual(60_000 - blockMs);
-  expect([exitCode, lines.at(-1)]).toEqual([10, expect.stringContaining('stays halted')]);
+  expect(exitCode).toBe(10);
+  expect(lines.at(-1)).toMatchSnapshot();
 });
 
 test.each([

@@ -24,9 +24,11 @@ import {
   seal,
   applyAttested,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { amber, makeConfig, robin, yaml, hubKey, type Change } from '../../support/core.ts';
 import { pbkdf2Keystore, vector } from '../../support/chains/keystore.ts';
+import { expectFailure, linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 const lease = () => leases().read(hub);
@@ -63,7 +65,7 @@ describe('apply', () => {
     const before = await lease();
     await records().dropFromFleet(hub);
     await batonText('plan', path);
-    expect(text).toContain('Baton does not watch it');
+    expect(linesWith(text, '~ ')).toMatchSnapshot();
     expect(await baton('apply', path, '--yes')).toBe(0);
     expect([await records().readFleet(), await lease()]).toEqual([[hub], before]);
   });
@@ -182,8 +184,9 @@ describe('apply', () => {
     expect(await applyAttested(writeValidators())).toBe(2);
     expectError({
       code: 'KeyMissing',
-      fix: 'baton seal hub-1 --key-file FILE, then run this again. To store only its nodes and test their fences first, add --prepare.',
+      fix: expect.stringContaining('baton seal hub-1 --key-file FILE') as string,
     });
+    expect(errorText()).toMatchSnapshot();
     expect(await records().readConfig(hub)).toBe(undefined);
   });
   test('a file that would drop the holder is refused', async () => {
@@ -200,10 +203,8 @@ describe('apply', () => {
   test('a missing file and invalid YAML are reported', async () => {
     expect(await baton('apply', join(dir, 'nothing.yaml'))).toBe(2);
     expect(await baton('apply', file('bad.yaml', 'a: [1'))).toBe(2);
-    expectError({
-      code: 'ConfigInvalid',
-      message: expect.stringContaining('invalid YAML') as string,
-    });
+    expectError({ code: 'ConfigInvalid' });
+    expect(errorText()).toMatchSnapshot();
   });
 });
 
@@ -224,10 +225,8 @@ describe('seal', () => {
     expect(found.plaintext.equals(seed)).toBe(true);
     expect(found.publicKey).toBe(getRawPublicKey(toPrivateKey(seed)).toString('base64'));
   });
-  test('a key file that contradicts itself is refused, and the key is not in the message', () => {
-    expect(() => keyMaterial(Buffer.from(cometbft(Buffer.alloc(32))))).toThrow(
-      'the public half of priv_key does not belong to its private half',
-    );
+  test('a key file that contradicts itself is refused, and the key is not in the message', async () => {
+    await expectFailure(() => keyMaterial(Buffer.from(cometbft(Buffer.alloc(32)))), 'KeyInvalid');
     try {
       keyMaterial(Buffer.from(cometbft(Buffer.alloc(32))));
     } catch (error) {
@@ -259,7 +258,7 @@ describe('seal', () => {
     const publicKey = hashKeySet([vector.publicKey]);
     expect(printedJson).toMatchObject({ sealed: true, publicKey });
     expect(await batonText(...sealKeystore(), '--replace')).toBe(0);
-    expect(text).toContain(`hub-1: the key is sealed: ${vector.publicKey}.`);
+    expect(linesWith(text, vector.publicKey)).toMatchSnapshot();
     expect(text).not.toMatch(new RegExp(`${vector.secret}|${vector.password}`));
     expect(await records().readVault(hub)).toMatchObject({ publicKey });
   });
@@ -280,7 +279,7 @@ describe('seal', () => {
 
     await records().writeConfig(makeConfig({ chain: chain([`0x${'ab'.repeat(48)}`]) }));
     expect(await batonText(...sealKeystore(), '--replace')).toBe(0);
-    expect(text).toContain('the validator’s public key is sha256:');
+    expect(linesWith(text, /^! hub-1: .*sha256:/)).toMatchSnapshot();
   });
   test('a bad validator id is refused', async () => {
     expect(await baton('seal', '../etc', '--key-file', file('key', 'x'))).toBe(2);

@@ -18,6 +18,7 @@ import {
 } from '../../support/cli/cli-harness.ts';
 import { alex, amber, birch, makeConfig } from '../../support/core.ts';
 import { putPendingApproval } from '../../support/approvals.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 
@@ -54,7 +55,7 @@ describe('a list of moves', () => {
     await waitForApproval();
     expect(await batonText('approve', 'hub-1', '--show')).toBe(0);
     expect(text).toMatch(/hub-999,\s+hub-1000\./);
-    expect(text).toContain('Still needed: 1 of role/approver; and 1 of user/kim.');
+    expect(text.split('\n').at(-3)).toMatchSnapshot();
     expect(await baton('approve', 'hub-1', '--show')).toBe(0);
     expect(printedJson).toMatchObject({ state: 'pending', counted: 0 });
     expect(printedJson).toHaveProperty('moves.999', {
@@ -67,7 +68,7 @@ describe('a list of moves', () => {
   test('a script that names no plan approves no drain', async () => {
     await waitForApproval();
     expect(await batonText('approve', 'hub-1')).not.toBe(0);
-    expect(text).toContain('there is no terminal to confirm this list of 1000 moves');
+    expect(linesWith(text, 'ApprovalInvalid')).toMatchSnapshot();
   });
   test('a script that names no plan still approves the failovers of a lost machine', async () => {
     await waitForApproval({ kind: 'lost-machine' });
@@ -77,8 +78,8 @@ describe('a list of moves', () => {
   test('the execution goes on only when every policy is met', async () => {
     await waitForApproval();
     expect(await batonText('approve', 'hub-1', '--plan', plan)).toBe(0);
-    expect(text).toContain('One approval for a list of 1000 moves, to drain amber.');
-    expect(text).toContain('Still needed: 1 of user/kim.');
+    expect(linesWith(text, '1000')).toMatchSnapshot();
+    expect(linesWith(text, 'user/kim')).toMatchSnapshot();
     expect(answers).toEqual([]);
     set({ caller: 'arn:aws:iam::123456789012:user/kim' });
     expect(await baton('approve', 'hub-1', '--plan', plan)).toBe(0);
@@ -87,6 +88,6 @@ describe('a list of moves', () => {
   test('a stored list that the request does not name is not shown', async () => {
     await waitForApproval({ isStoredListOther: true });
     expect(await batonText('approve', 'hub-1', '--show')).not.toBe(0);
-    expect(text).toContain('which is missing, was changed');
+    expect(text).toMatchSnapshot();
   });
 });

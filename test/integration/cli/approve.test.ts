@@ -3,6 +3,7 @@ import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import { createOutput } from '../../../cli/io/output.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { putPendingApproval } from '../../support/approvals.ts';
+import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
 import {
   answers,
   baton,
@@ -20,6 +21,7 @@ import {
   useCli,
   executions,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import {
   alex,
@@ -32,6 +34,7 @@ import {
   sam,
 } from '../../support/core.ts';
 import { makeBaselines } from '../../support/cli/stop-signing.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 
@@ -74,7 +77,7 @@ describe('approve and deny', () => {
           answer: 'approved',
           approvalId: 'a'.repeat(32),
           by: [alex],
-          sentence: 'Approved by alex.',
+          sentence: expect.stringContaining('alex') as string,
         },
       },
     ]);
@@ -143,10 +146,8 @@ describe('approve and deny', () => {
     set({ onProbe: silent });
     await approvals.saveBaselines('b'.repeat(32), makeBaselines());
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
-    expectError({
-      code: 'ApprovalInvalid',
-      message: expect.stringContaining('does not name the node') as string,
-    });
+    expectError({ code: 'ApprovalInvalid' });
+    expect(errorText()).toMatchSnapshot();
     expect(await baton('attest', 'hub-1', '--statement', 'Plug of amber pulled.')).toBe(0);
     expect((await approvals.read('b'.repeat(32)))?.decisions).toMatchObject([
       { by: alex, statement: 'Plug of amber pulled.' },
@@ -193,8 +194,7 @@ describe('attest', () => {
     await approvals().saveBaselines(id, makeBaselines());
     typed.lines = ['I pulled both cords.', 'birch'];
     expect(await batonText('attest', 'hub-1')).toBe(2);
-    expect(text).toContain('If the old node can still sign, the validator will double-sign');
-    expect(text).toContain(`you typed birch; the node that was fenced is amber, ${amber}`);
+    expect(text).toMatchSnapshot();
     typed.lines = ['I pulled both cords.', 'Amber'];
     expect(await batonText('attest', 'hub-1')).toBe(0);
     expect(await counted()).toMatchObject([{ by: alex, statement: 'Amber: I pulled both cords.' }]);
@@ -217,8 +217,7 @@ describe('attest', () => {
     });
     typed.lines = ['I pulled both cords.', 'amber'];
     expect(await batonText('attest', 'hub-1')).toBe(0);
-    expect(text).toContain('Not counted yet: hub-1 is still signing, so amber may be running.');
-    expect(text).toContain('Attested; your answer is counted.');
+    expect(text).toMatchSnapshot();
   });
   test('from a script, is refused immediately while the node signs', async () => {
     await requestAttestation();
@@ -238,12 +237,12 @@ describe('attest', () => {
     await requestAttestation();
     typed.lines = ['I pulled both cords.', 'amber'];
     expect(await batonText('attest', 'hub-1')).toBe(4);
-    expect(text).toContain('the chain cannot confirm that amber has stopped');
+    expect(linesWith(text, 'ECONNREFUSED')).toMatchSnapshot();
     set({ onConfirm: async () => true });
     typed.lines = ['I pulled both cords.', 'amber'];
     expect(await batonText('attest', 'hub-1')).toBe(0);
     expect(await counted()).toMatchObject([
-      { statement: 'amber: I pulled both cords.; chain not seen' },
+      { statement: `amber: I pulled both cords.; ${chainNotSeenPhrase}` },
     ]);
   });
 });
@@ -283,12 +282,12 @@ describe('other commands', () => {
     expect(printedJson).toMatchObject({ paused: true, untilMs });
     expect(await records().readPause(hub)).toEqual({
       by: robin,
-      reason: 'paused by hand',
+      reason: expect.any(String) as string,
       atMs: 1_700_000_000_000,
       untilMs,
     });
     expect(await batonText('status', 'hub-1')).toBe(0);
-    expect(text).toContain('  Paused until 2023-11-15 00:13:20 UTC by ');
+    expect(linesWith(text, '2023-11-15 00:13:20 UTC')).toMatchSnapshot();
     await records().pause(hub, { by: robin, reason: 'x', atMs: 1, untilMs: 1_700_000_000_000 });
     await baton('status', 'hub-1');
     expect(printedJson).toMatchObject({ validators: [{ paused: null }] });
@@ -302,10 +301,8 @@ describe('other commands', () => {
     expect(started[0]).toMatch(/^hub-1\.t1\.by-hand-[a-f0-9]{8}$/);
     expect(await baton('switchover', 'hub-1', '--to', birch, '--no-wait')).toBe(0);
     expect(await baton('failover', 'hub-1', '--to', 'zebra')).toBe(2);
-    expectError({
-      code: 'HolderUnknown',
-      message: 'zebra is not a node of this validator, expected one of amber, birch',
-    });
+    expectError({ code: 'HolderUnknown' });
+    expect(errorText()).toMatchSnapshot();
   });
   test('explain shows how the execution ended', async () => {
     expect(await baton('explain', run('hub-1.t1.x'))).toBe(0);

@@ -20,6 +20,7 @@ import {
 } from '../../support/cli/cli-harness.ts';
 import { fencing, robin, t } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 afterEach(() => {
@@ -27,7 +28,6 @@ afterEach(() => {
 });
 
 const reason = 'both vantages show no signature; the explorer shows them all';
-const stopped = `robin stopped all failovers (2023-11-14 22:13:20 UTC): ${reason}`;
 const put = (item: Record<string, unknown>) =>
   client.send(new PutItemCommand({ TableName: 'baton', Item: toItem(item) }));
 
@@ -35,20 +35,16 @@ describe('an operator stops all failovers', () => {
   test('with one command, which is shown everywhere as a stop and not as a slashing', async () => {
     await enrolled();
     expect(await batonText('breaker', '--trip', '--reason', reason)).toBe(0);
-    expect(text).toContain(
-      `${stopped} No failover starts and no key is released. Holders keep signing.`,
-    );
-    expect(text).toContain('to let failovers start again: baton breaker --clear 1');
+    expect(text).toMatchSnapshot();
+    expect(text).toContain('baton breaker --clear 1');
     await batonText('status');
-    expect(text.split('\n')[0]).toBe(
-      `${stopped} No failover starts and no key is released. Holders keep signing.`,
-    );
+    expect(linesWith(text.split('\n', 1), reason)).toMatchSnapshot();
     await batonText('breaker');
     expect(text).not.toMatch(/slashed|frozen|TwoSigners/i);
     await baton('doctor', 'hub-1');
     expect(
       (printedJson['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
-    ).toMatchObject({ state: 'fail', sentence: stopped });
+    ).toMatchObject({ state: 'fail', sentence: expect.stringContaining(reason) as string });
     await baton('breaker');
     expect(printedJson).toMatchObject({
       frozen: true,
@@ -61,14 +57,14 @@ describe('an operator stops all failovers', () => {
     await enrolled();
     set({ unreachable: true });
     expect(await batonText('breaker', '--trip')).toBe(0);
-    expect(text).toContain('No alert was sent. Tell the on-call engineer.');
-    expect(text).not.toContain('Sending the alert failed');
+    expect(text).toMatchSnapshot();
+    expect(await records().readBreaker()).toMatchObject({ suspicions: { last: 1 } });
   });
   test('--verbose shows why the alert was not sent', async () => {
     await enrolled();
     set({ unreachable: true });
     expect(await batonText('--verbose', 'breaker', '--trip')).toBe(0);
-    expect(text).toMatch(/Sending the alert failed: \w+: ./);
+    expect(text).toMatchSnapshot();
   });
   test('the stop needs no reason, sends an alert, and is recorded once', async () => {
     await enrolled();
@@ -77,13 +73,12 @@ describe('an operator stops all failovers', () => {
       frozen: true,
       stopped: true,
       last: 1,
-      reason: 'no reason was given',
       told: true,
       halfway: [],
     });
-    expect(notices).toMatchObject([
-      { kind: 'trouble', subject: 'Baton: an operator stopped all failovers' },
-    ]);
+    expect(printedJson['reason']).toMatchSnapshot();
+    expect(notices).toMatchObject([{ kind: 'trouble' }]);
+    expect(notices[0]?.subject).toMatchSnapshot();
     expect(await baton('breaker', '--trip', '--reason', reason)).toBe(0);
     expect(printedJson).toMatchObject({ stopped: false, last: 1, told: false });
     expect(notices).toHaveLength(1);
@@ -92,12 +87,10 @@ describe('an operator stops all failovers', () => {
     await enrolled();
     await put({ pk: 'lease#hub-1', ...fencing() });
     await batonText('breaker', '--trip');
-    expect(text).toContain(
-      'Nobody signs for hub-1: the holder is fenced, or is being fenced, and no other node has received the key.',
-    );
-    expect(text).toContain('  after the stop: baton failover hub-1');
+    expect(text).toMatchSnapshot();
+    expect(text).toContain('baton failover hub-1');
     expect(await batonText('breaker', '--clear', '1', '--reason', reason)).toBe(0);
-    expect(text).toContain('The breaker is closed: failovers may start.');
+    expect(text).toMatchSnapshot();
     expect(text).toContain('  next: baton failover hub-1');
   });
   test('with a corrupt breaker record, reports that everything is already stopped', async () => {
@@ -129,16 +122,11 @@ describe('failovers that are held back', () => {
     });
     executions.set(execution, { found: { status: 'SUCCEEDED' }, events: [] });
     await batonText('breaker');
-    expect(text.split('\n').slice(1, 5)).toEqual([
-      'cometbft hub: 1 failover started automatically within an hour, and 1 may. The rest is held back.',
-      `  ${execution}: SUCCEEDED`,
-      '  first: check the vantages. If a moved validator signs now (SUCCEEDED), the vantages were right',
-      '  to let the rest start: baton breaker --lift hub-1',
-    ]);
+    expect(text).toContain('baton breaker --lift hub-1');
+    expect(text.split('\n').slice(1, 5)).toMatchSnapshot();
     await batonText('status');
-    expect(text).toMatch(
-      /^Failovers of cometbft hub are held back: too many would start automatically\.\n {2}next: baton breaker\n/,
-    );
+    expect(text).toMatch(/^.*cometbft hub.*\n.*baton breaker\n/);
+    expect(text.split('\n')[0]).toMatchSnapshot();
     await baton('breaker');
     expect(printedJson).toMatchObject({
       chains: [
@@ -163,7 +151,7 @@ describe('failovers that are held back', () => {
       untilMs: nowMs + 3_600_000,
     });
     await batonText('breaker');
-    expect(text).toContain('all may until 2023-11-14 23:13:20 UTC');
+    expect(linesWith(text, '2023-11-14 23:13:20 UTC')).toMatchSnapshot();
   });
   test("by the fleet's limit are shown, and start when an operator lifts it", async () => {
     await enrolled();
@@ -171,9 +159,10 @@ describe('failovers that are held back', () => {
     await full.count('all chains', { execution, nowMs });
     await full.markNotified('all chains', { notification: { id: 'one', by: 'limit' }, nowMs });
     await batonText('status');
-    expect(text).toMatch(/^Failovers of all chains are held back: /);
+    expect(text).toContain('baton breaker');
+    expect(text.split('\n')[0]).toMatchSnapshot();
     await batonText('breaker');
-    expect(text).toContain('all chains: 1 failover started automatically within an hour, and 1');
+    expect(text).toMatchSnapshot();
     expect(text).toContain('baton breaker --lift-fleet');
     await baton('breaker');
     expect(printedJson).toMatchObject({ fleet: { most: 1, started: 1, heldBy: 'limit' } });
@@ -181,15 +170,13 @@ describe('failovers that are held back', () => {
     expect(await baton('breaker', '--lift-fleet', '--trip', '--reason', reason)).toBe(2);
     expect(await baton('breaker', '--lift-fleet', '--reason', reason)).toBe(0);
     await batonText('status');
-    expect(text).not.toContain('held back');
+    expect(text).not.toContain('baton breaker');
   });
   test('report a corrupt count, and the limit can still be lifted', async () => {
     await enrolled();
     await put({ pk: 'breaker#starts#cometbft hub', version: 'x' });
     expect(await batonText('breaker')).toBe(0);
-    expect(text).toContain(
-      'cometbft hub: no failover starts automatically, because the hourly count cannot be read: breaker#starts#cometbft hub',
-    );
+    expect(linesWith(text, 'breaker#starts#cometbft hub')).toMatchSnapshot();
     expect(await baton('breaker', '--lift', 'hub-1', '--reason', reason)).toBe(0);
   });
 });

@@ -15,13 +15,13 @@ import {
   expectError,
 } from '../../support/cli/cli-harness.ts';
 import { robin } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 
 const reason = 'birch ran from an old image; it is wiped';
 const suspect = (kind: 'two-signers' | 'slashed' = 'two-signers') =>
   records().suspect({ kind, validator: hub, what: 'Seen.', by: 'survey', atMs: 0 });
-const frozen = 'The fleet is frozen: 1. hub-1: Seen. (survey, 1970-01-01 00:00:00 UTC)';
 
 describe('the breaker', () => {
   test('is closed at first, and every command shows that', async () => {
@@ -46,16 +46,13 @@ describe('the breaker', () => {
     await enrolled();
     await suspect();
     expect(await batonText('breaker')).toBe(0);
-    expect(text).toContain(frozen);
-    expect(text).toContain('  then:  baton breaker --clear 1');
+    expect(text).toMatchSnapshot();
+    expect(text).toContain('baton breaker --clear 1');
     expect(text).not.toContain('--reason');
     await batonText('status');
-    expect(text.split('\n').slice(0, 2)).toEqual([
-      `${frozen} No failover starts and no key is released. Holders keep signing.`,
-      '  next: baton breaker',
-    ]);
+    expect(text.split('\n').slice(0, 2)).toMatchSnapshot();
     await batonText('explain', 'gates', 'hub-1');
-    expect(text).toContain(`breaker: ${frozen}; required: closed`);
+    expect(linesWith(text, /FAILS +waived +waived +breaker: /)).toMatchSnapshot();
     expect(await baton('doctor', 'hub-1')).toBe(7);
     expect(
       (printedJson['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
@@ -78,8 +75,7 @@ describe('the breaker', () => {
     expect(await baton('breaker', '--clear', '2', '--reason', reason)).toBe(0);
     expect(printedJson).toEqual({ frozen: false, cleared: 2, by: robin, reason, halfway: [] });
     await batonText('breaker');
-    expect(text).toContain('The breaker is closed: failovers may start.');
-    expect(text).toContain(`  cleared through 2 by ${robin}, 2023-11-14 22:13:20 UTC: ${reason}`);
+    expect(text).toMatchSnapshot();
     await suspect();
     expect(await baton('breaker')).toBe(0);
     expect(printedJson).toMatchObject({ frozen: true, last: 3 });

@@ -29,8 +29,9 @@ import {
   makePlan,
   token,
 } from '../../support/incident.ts';
+import { toStableText } from '../../support/wording.ts';
 
-useCli();
+useCli({ inMemory: true });
 
 describe('bundle', () => {
   test('contains everything that is known about the execution', async () => {
@@ -130,7 +131,11 @@ describe('bundle', () => {
     const file = join(dir, 'two.jsonl');
     writeFileSync(file, 'mine', { mode: 0o644 });
     expect(await baton('bundle', name, '--out', file)).toBe(2);
-    expectError({ code: 'InputInvalid', field: '--out', message: `${file} already exists` });
+    expectError({
+      code: 'InputInvalid',
+      field: '--out',
+      message: expect.stringContaining(file) as string,
+    });
     expect(readFileSync(file, 'utf8')).toBe('mine');
     expect(await baton('bundle', name, '--out', file, '--force')).toBe(0);
     expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -206,10 +211,9 @@ describe('verify-bundle', () => {
   test('says what it proves and what it does not', async () => {
     const { file, last } = await writeBundle();
     expect(await batonText('verify-bundle', file)).toBe(0);
-    expect(text).toContain('It proves that the records agree with each other, and nothing more');
-    expect(text).toContain('It does not prove who wrote it');
+    expect(text.split('\n').slice(-3).join('\n')).toMatchSnapshot();
     expect(await batonText('verify-bundle', file, '--expect', last)).toBe(0);
-    expect(text).toContain('It proves that no record was changed, removed, moved or added');
+    expect(text.split('\n').slice(-3).join('\n')).toMatchSnapshot();
     expect(await baton('verify-bundle', file, '--expect', last)).toBe(0);
     expect(states()).toEqual([
       'records holds',
@@ -247,13 +251,10 @@ describe('verify-bundle', () => {
     expect(printedJson).toMatchObject({ ok: false, expected: false });
     writeFileSync(file, content.replace('"by":"arn:', '"by":"xrn:'));
     expect(await baton('verify-bundle', file)).toBe(8);
-    expect(printedJson).toMatchObject({
-      ok: false,
-      broken: { why: 'its content does not match its hash' },
-      claims: [],
-    });
+    expect(printedJson).toMatchObject({ ok: false, claims: [] });
+    expect(printedJson['broken']).toMatchSnapshot();
     expect(await batonText('verify-bundle', file)).toBe(8);
-    expect(text).toMatch(/^BROKEN: .* is not what was written\.\n {2}Line \d+: its content/);
+    expect(toStableText(text)).toMatchSnapshot();
     expect(await baton('verify-bundle', join(dir, 'nowhere'))).toBe(2);
     expect(await baton('verify-bundle', dir)).toBe(2);
     expect(await baton('verify-bundle', file, '--expect', 'abc')).toBe(2);

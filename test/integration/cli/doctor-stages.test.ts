@@ -37,10 +37,11 @@ import {
   yaml,
 } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /** The stage and the next command that `baton doctor` shows along the manual's path. */
 
-useCli();
+useCli({ inMemory: true });
 
 const nowMs = new VirtualClock().epochMs();
 const [hubEntry] = (yaml() as { validators: [Record<string, unknown>] }).validators;
@@ -84,7 +85,7 @@ test('names the next command at each step from an empty stack to a drilled valid
     expect(code, step).toBe(exitCode);
   };
   await batonText('doctor');
-  expect(text).toContain('There is no validator yet');
+  expect(text.split('\n\n').at(-1)).toMatchSnapshot();
   await expectStage(7, 'none', 'not-stored', `baton apply ${path}`);
   await baton('apply', path, '--yes');
   await expectStage(0, 'watch', 'watched', 'baton init --add');
@@ -120,7 +121,7 @@ test('names the next command at each step from an empty stack to a drilled valid
   });
   await expectStage(0, 'protect', 'dry-run', 'DryRun=false');
   await batonText('doctor');
-  expect(text).toContain('nothing will move: the stack has DryRun=true');
+  expect(linesWith(text, 'DryRun=true')).toMatchSnapshot();
   set({ stack: {} });
   await expectStage(0, 'protect', 'not-drilled', 'baton switchover hub-1');
   await records().addHistory(hub, { execution: run('drill'), atMs: nowMs });
@@ -149,9 +150,8 @@ test('validators at the same step share two lines', async () => {
   }));
   await baton('apply', writeFile(...entries), '--yes');
   expect(await batonText('doctor')).toBe(0);
-  expect(text).toMatch(
-    /\n\nsolo-0, .* more: Stage 1 of 3, Watch\..*\n {2}next: baton init --add\n$/,
-  );
+  expect(text).toMatch(/\n\nsolo-0, .*\n.*baton init --add\n$/);
+  expect(text.split('\n').at(-3)).toMatchSnapshot();
 });
 
 test('a stack that cannot be read is not reported as live', async () => {

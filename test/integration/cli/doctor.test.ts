@@ -21,8 +21,9 @@ import {
   leases,
 } from '../../support/cli/cli-harness.ts';
 import { amber, attempt, birch, makeReport, robin, run } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
-useCli();
+useCli({ inMemory: true });
 
 let sequence = 1;
 const writeReports = async (nodes: readonly (typeof amber)[]): Promise<void> => {
@@ -64,7 +65,7 @@ describe('doctor', () => {
       checksInState('unchecked'),
       checksInState('warn'),
     ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences', 'outage', 'region']]);
-    expect(printedJson['counts']).toEqual({ ok: 36, warn: 5, fail: 0, unknown: 0, unchecked: 0 });
+    expect(printedJson['counts']).toEqual({ ok: 37, warn: 5, fail: 0, unknown: 0, unchecked: 0 });
     expect(await leases().read(hub)).toEqual(before);
   });
   test('warns about an untested client, and fails a setting that stops a standby', async () => {
@@ -79,9 +80,9 @@ describe('doctor', () => {
     expect(findings().filter(({ check }) => check === 'client')).toMatchObject([
       {
         state: 'warn',
-        sentence: expect.stringMatching(/runs CometBFT 2\.0\.0-rc1.*only with.*0\.38/) as string,
+        sentence: expect.stringMatching(/CometBFT 2\.0\.0-rc1.*0\.38/) as string,
       },
-      { state: 'ok', sentence: 'It runs CometBFT 1.0.0. Baton was tested with CometBFT 1.0.1.' },
+      { state: 'ok', sentence: expect.stringMatching(/1\.0\.0.*1\.0\.1/) as string },
     ]);
   });
   test('leaves the client of an older guard unchecked', async () => {
@@ -101,7 +102,7 @@ describe('doctor', () => {
   test('fails with its own exit code if a guard has stopped reporting', async () => {
     await enrolHealthy([amber]);
     expect(await baton('doctor', 'hub-1')).toBe(7);
-    expect(checksInState('fail')).toEqual(['guard birch']);
+    expect(checksInState('fail')).toEqual(['guard birch', 'failover']);
     expect(checksInState('unknown')).toEqual(['ready birch']);
   });
   test('reports an acknowledged alert test, and a pause', async () => {
@@ -111,7 +112,14 @@ describe('doctor', () => {
     await tests.acknowledge({ code: '1a2b3c4d', atMs: 1_700_000_000_000, by: robin });
     await baton('pause', 'hub-1');
     expect(await baton('doctor', 'hub-1')).toBe(0);
-    expect(checksInState('warn')).toEqual(['pause', 'drill', 'fences', 'outage', 'region']);
+    expect(checksInState('warn').toSorted()).toEqual([
+      'drill',
+      'failover',
+      'fences',
+      'outage',
+      'pause',
+      'region',
+    ]);
   });
   test('reports a term whose execution has ended', async () => {
     await enrolHealthy();
@@ -181,23 +189,12 @@ describe('doctor', () => {
     expect(text).not.toMatch(/^ok /m);
     expect(await batonText('doctor', 'hub-1', '--all')).toBe(7);
     const lines = text.split('\n');
-    expect(lines).toContain('ok           hub-1 guard amber             Its guard is alive.');
-    expect(lines).toContain(
-      'fail         hub-1 guard birch             Its guard has stopped reporting.',
+    expect(text).toMatch(/^ok +hub-1 guard amber /m);
+    expect(text).toMatch(
+      /^fail +hub-1 guard birch .*\n.*sudo systemctl restart baton-guard@hub-1.service/m,
     );
-    expect(lines).toContain(
-      '             next: On that machine: sudo systemctl restart baton-guard@hub-1.service',
-    );
-    expect(lines).toContain(
-      'not checked  hub-1 key                     Only a custodian may check whether the key is sealed.',
-    );
-    expect(lines.slice(-5)).toEqual([
-      '33 ok, 5 warnings, 1 failed, 1 unknown, 1 not checked.',
-      '',
-      'hub-1: Stage 3 of 3, Protect. A check failed: see above.',
-      '  next: On that machine: sudo systemctl restart baton-guard@hub-1.service',
-      '',
-    ]);
+    expect(linesWith(lines, / hub-1 (guard|key) /)).toMatchSnapshot();
+    expect(lines.slice(-5)).toMatchSnapshot();
   });
   test('reports a firing alarm and a missing document, but not an absent optional alarm', async () => {
     await enrolHealthy();
@@ -210,11 +207,9 @@ describe('doctor', () => {
     };
     set({ stack: { alarms: async () => [alarm], document: async () => null } });
     await batonText('doctor');
-    expect(text).toMatch(
-      /Firing now: baton-GuardSilent\. Missing: .*\n.*docs\/runbooks\/GuardSilent\.md/,
-    );
+    expect(text).toMatch(/baton-GuardSilent.*\n.*docs\/runbooks\/GuardSilent\.md/);
     expect(text).not.toContain('SlackFailing');
-    expect(text).toMatch(/^fail +documents +Missing: baton-fence.*\n.*sam deploy/);
+    expect(text).toMatch(/^fail +documents .*baton-fence.*\n.*sam deploy/);
   });
   test('reports the state of the stack and the machines in AWS', async () => {
     await enrolHealthy();

@@ -23,6 +23,7 @@ import {
   started,
   text,
   useCli,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch, cedar, makeReport, robin } from '../../support/core.ts';
 import {
@@ -39,10 +40,11 @@ import {
   settleMoves,
   startAllWaves,
 } from '../../support/cli/drain-harness.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /** `baton drain` against a table. The tests write what Watch and the executions would. */
 
-useCli();
+useCli({ inMemory: true });
 
 beforeEach(async () => {
   for (const id of hubs) await putValidator(id);
@@ -57,18 +59,7 @@ const expectNothingChanged = async (): Promise<void> => {
 describe('the plan', () => {
   test('--dry-run shows the moves, the waves and the approvers, and changes nothing', async () => {
     expect(await batonText('drain', 'amber', '--dry-run')).toBe(0);
-    expect(text).toMatchInlineSnapshot(`
-      "Drain amber (i-0a11ce0000000001): 3 moves in 2 waves.
-        WAVE  VALIDATOR  FROM   TO
-        1     hub-1      amber  birch
-        2     hub-2      amber  birch
-        2     hub-3      amber  birch
-      One approval covers the whole list. It needs 1 of role/approver. You cannot approve your own request.
-      A validator can miss a duty while it moves.
-      Baton stops choosing amber for any validator until you undo the drain.
-      Nothing was changed.
-      "
-    `);
+    expect(text).toMatchSnapshot();
     await expectNothingChanged();
   });
 
@@ -112,9 +103,8 @@ describe('the plan', () => {
     await baton('pause', 'hub-2', '--reason', 'Audit');
     await putValidator('hub-3', (config) => ({ ...config, nodes: config.nodes.slice(0, 2) }));
     expect(await batonText('drain', 'amber', '--dry-run')).toBe(6);
-    expect(text).toContain('2 moves in 2 waves');
-    expect(text).toContain('Without a standby until then: hub-3.');
-    expect(text).toContain('hub-2 is paused by robin: Audit.\n    next: baton resume hub-2');
+    expect(text).toMatchSnapshot();
+    expect(text).toContain('baton resume hub-2');
   });
 
   test('an active-active validator is in the way only if no other member signs', async () => {
@@ -136,11 +126,11 @@ describe('the plan', () => {
   });
 
   test.each([
-    [{ ApprovalRequired: 'false' }, 'No approval is needed: the moves start at once.'],
-    [{ ApprovalRequired: 'true' }, 'You cannot approve your own request.'],
-    [{ ApprovalRequired: 'true', SingleOperator: 'true' }, 'You may approve it yourself.'],
-    [{ DryRun: 'true' }, 'The stack has DryRun=true, so nothing will move.'],
-  ])('in mode auto with %j it says "%s"', async (parameters, expected) => {
+    { ApprovalRequired: 'false' },
+    { ApprovalRequired: 'true' },
+    { ApprovalRequired: 'true', SingleOperator: 'true' },
+    { DryRun: 'true' },
+  ])('in mode auto with %j it says who must approve', async (parameters) => {
     for (const id of hubs) {
       await putValidator(id, (config) => ({
         ...config,
@@ -149,7 +139,7 @@ describe('the plan', () => {
     }
     set({ stack: { parameters: async () => parameters } });
     await batonText('drain', 'amber', '--dry-run');
-    expect(text).toContain(expected);
+    expect(text.split('\n').slice(5).join('\n')).toMatchSnapshot();
   });
 
   test('it shows the duties that each move may miss', async () => {
@@ -164,6 +154,12 @@ describe('the plan', () => {
   });
 });
 
+/** The output from the line that names the drain's id. */
+const readProgress = async (): Promise<string> => {
+  const { id } = (await readLatestList()).drain;
+  return text.slice(text.lastIndexOf('\n', text.indexOf(id)) + 1).replaceAll(id, 'ID');
+};
+
 describe('following', () => {
   test('it prints the command of the approver and each move, and ends with safe to reboot', async () => {
     onEachPoll(
@@ -174,21 +170,8 @@ describe('following', () => {
       () => endList('safe'),
     );
     expect(await batonText('drain', 'amber', '--yes')).toBe(0);
-    const { id } = (await readLatestList()).drain;
-    expect(text.slice(text.indexOf('Started')).replaceAll(id, 'ID')).toMatchInlineSnapshot(`
-      "Started the drain of amber (ID).
-      Ctrl-C or a closed terminal stops nothing. To follow it again: baton drain amber. To stop it: baton cancel ID
-      Waiting for approval. Answer by 2023-11-14 22:23:20 UTC, 10 min from now.
-        an approver types: baton approve hub-1 --plan ffffffffffff
-        hub-1 signs on birch.
-      Wave 2 of 2: moving 2 validators.
-        hub-2 signs on birch.
-        hub-3 signs on birch.
-      Checking that no validator depends on what is drained…
-      amber is safe to reboot. 3 of 3 validators moved.
-        afterwards: baton drain amber --undo
-      "
-    `);
+    expect(text).toContain('baton approve hub-1 --plan ffffffffffff');
+    expect(await readProgress()).toMatchSnapshot();
   });
 
   test('a failed move ends with the cause, what is left and exit code 6', async () => {
@@ -197,16 +180,8 @@ describe('following', () => {
       await endList('stopped', 'Moved 0 of 3 validators. The move of hub-1 failed.');
     });
     expect(await batonText('drain', 'amber', '--yes')).toBe(6);
-    expect(text.slice(text.indexOf('  hub-1 did not'))).toMatchInlineSnapshot(`
-      "  hub-1 did not move to birch: birch is not ready: its guard is silent.
-      amber is NOT safe to reboot.
-        The drain stopped: Moved 0 of 3 validators. The move of hub-1 failed.
-          next: baton doctor hub-1
-        Still to move: hub-1, hub-2, hub-3.
-      To plan what is left: baton drain amber
-      To give up: baton drain amber --undo
-      "
-    `);
+    expect(text).toContain('baton doctor hub-1');
+    expect(await readProgress()).toMatchSnapshot();
   });
 
   test('if several moves fail, the next command is for the one that stopped the drain', async () => {
@@ -218,7 +193,7 @@ describe('following', () => {
       await failMove(1, 'The drain has stopped.', 'baton status hub-2');
     });
     expect(await batonText('drain', 'amber', '--yes')).toBe(6);
-    expect(text).toContain('did not succeed: birch is not ready.\n    next: baton doctor hub-3\n');
+    expect(text).toMatch(/did not succeed: birch is not ready\.\n.*baton doctor hub-3\n/);
   });
 
   test('after a failure it waits for the other moves of the wave', async () => {
@@ -230,13 +205,13 @@ describe('following', () => {
     };
     onEachPoll(failSecond, settleMoves);
     expect(await batonText('drain', 'amber', '--yes')).toBe(6);
-    expect(text).toContain('hub-3 signs on birch.');
+    expect(linesWith(await readProgress(), /hub-3 .* birch/)).toMatchSnapshot();
   });
 
   test.each([
-    ['stopped', 'FAILED', 'hub-3 did not move to birch: It ended as TakeTermFailed'],
-    ['cancelled', 'ABORTED', 'hub-3 did not move to birch: It ended as Aborted'],
-    ['stopped', 'RUNNING', 'hub-3 signs on birch.'],
+    ['stopped', 'FAILED', /hub-3 .*TakeTermFailed/],
+    ['cancelled', 'ABORTED', /hub-3 .*Aborted/],
+    ['stopped', 'RUNNING', /hub-3 .* birch\.$/],
   ] as const)(
     'a %s drain reports a move that is %s and recorded no end',
     async (state, status, line) => {
@@ -249,14 +224,14 @@ describe('following', () => {
       };
       onEachPoll(endEarly, ...Array.from({ length: 15 }, () => () => undefined), settleMoves);
       expect(await batonText('drain', 'amber', '--yes')).toBe(6);
-      expect(text).toContain(line);
+      expect(linesWith(text, line)).toMatchSnapshot();
     },
   );
 
   test('Ctrl-C stops nothing, and the same command attaches without a question', async () => {
     onEachPoll(interruptNow);
     expect(await batonText('drain', 'amber', '--yes')).toBe(6);
-    expect(text).toContain('It continues without this command.\namber is not safe to reboot yet.');
+    expect(await readProgress()).toMatchSnapshot();
     const { drain: running } = await readLatestList();
     expect(running.end).toBeUndefined();
 
@@ -317,7 +292,7 @@ describe('following', () => {
   test('it says when Watch is not running', async () => {
     onEachPoll(...Array.from({ length: 10 }, () => () => undefined), interruptNow);
     await batonText('drain', 'cedar', '--yes');
-    expect(text).toContain('! Watch is not running');
+    expect(linesWith(text, /^ *! /)).toMatchSnapshot();
   });
 });
 
@@ -326,13 +301,7 @@ describe('--undo and cancel', () => {
     await baton('drain', 'amber', '--yes', '--no-wait');
     await settleMoves(1);
     expect(await batonText('drain', 'amber', '--undo')).toBe(0);
-    expect(text).toMatchInlineSnapshot(`
-      "amber can take validators again. Nothing moves back by itself.
-      The drain of amber starts no further move. Moves under way finish.
-      Away from their preferred node: hub-1.
-        next: baton switchover --preferred
-      "
-    `);
+    expect(text).toMatchSnapshot();
     expect(await records().drains.readExcluded()).toEqual({});
     expect(started).toHaveLength(1);
 
@@ -349,7 +318,7 @@ describe('--undo and cancel', () => {
     await finishList();
     await batonText('drain', 'amber', '--undo');
     expect(text).toContain('  baton switchover hub-1 --to amber\n');
-    expect(text).toContain('Away from their preferred node: hub-2, hub-3.');
+    expect(linesWith(text, 'hub-2, hub-3')).toMatchSnapshot();
   });
 
   test('--undo accepts a machine that no validator lists any more', async () => {
@@ -385,19 +354,17 @@ describe('--undo and cancel', () => {
 
 describe('bad input', () => {
   test.each([
-    [[], 'no machine was given', 'baton drain MACHINE'],
-    [['ambre'], 'no node has the name or id "ambre"', 'Did you mean amber?'],
-    [['--label', 'site=fr'], 'no node has the label site=fr', 'Did you mean site=fra?'],
-    [['--label', 'fra'], 'expected one KEY=VALUE', '--label site=fra'],
-    [['amber', '--to', 'amber'], 'which is to be drained', 'leave --to out'],
-    [['amber', '--to', 'brich'], '"brich"', 'Did you mean birch?'],
-    [['ambre', '--undo'], '"ambre"', 'Did you mean amber?'],
-  ])('drain %j', async (args, message, fix) => {
+    [[], 'baton drain MACHINE'],
+    [['ambre'], 'amber'],
+    [['--label', 'site=fr'], 'site=fra'],
+    [['--label', 'fra'], '--label site=fra'],
+    [['amber', '--to', 'amber'], '--to'],
+    [['amber', '--to', 'brich'], 'birch'],
+    [['ambre', '--undo'], 'amber'],
+  ])('drain %j', async (args, fix) => {
     expect(await baton('drain', ...args, '--yes')).toBe(2);
-    expectError({
-      message: expect.stringContaining(message) as string,
-      fix: expect.stringContaining(fix) as string,
-    });
+    expectError({ fix: expect.stringContaining(fix) as string });
+    expect(errorText()).toMatchSnapshot();
     await expectNothingChanged();
   });
 
@@ -408,7 +375,8 @@ describe('bad input', () => {
       nodes: config.nodes.map((node) => (node.id === birch ? { ...node, id: other } : node)),
     }));
     expect(await baton('drain', 'birch', '--yes')).toBe(2);
-    expectError({ message: expect.stringContaining('birch is the name of 2 machines') as string });
+    expectError({ code: 'InputInvalid' });
+    expect(errorText()).toMatchSnapshot();
     expect(await baton('drain', other, '--dry-run')).toBe(0);
   });
 });

@@ -22,6 +22,7 @@ import {
   useCli,
   leases,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import {
   amber,
@@ -39,7 +40,7 @@ import {
  * if a leg fails.
  */
 
-useCli();
+useCli({ inMemory: true });
 
 let sequence = 1;
 const writeReports = async (nodes: readonly NodeId[] = [amber, birch]): Promise<void> => {
@@ -146,37 +147,30 @@ describe('the two legs', () => {
   test('are announced first, with a prompt for the validator’s id', async () => {
     typed.word = 'hub-1';
     expect(await batonText('drill', '--real', '--validator', 'hub-1', '--to', 'birch')).toBe(0);
-    expect(text).toContain('This moves the real validator hub-1 from amber');
-    expect(text).toContain('up to 1 missed duty each way');
-    expect(text).toContain('there: ');
-    expect(text).toContain('Who may sign now: amber, in term 3.');
+    expect(
+      started.reduce((rest, name) => rest.replaceAll(name, '<execution>'), text),
+    ).toMatchSnapshot();
     expect(inputs[0]).toMatchObject({ to: birch });
   });
   test('start only if the id was typed', async () => {
     for (const input of ['', 'y', 'hub-2']) {
       typed.word = input;
       expect(await drill()).toBe(4);
-      expectError({ code: 'DrillRefused', message: 'it was not confirmed' });
+      expectError({ code: 'DrillRefused' });
+      expect(errorText()).toMatchSnapshot();
     }
     expect(started).toEqual([]);
   });
 });
 
 describe('nothing is started', () => {
-  const cases: [string, () => unknown, string[], number, string][] = [
-    [
-      'while paused',
-      () => baton('pause', 'hub-1', '--reason', 'Upgrade.'),
-      [],
-      4,
-      `hub-1 is paused by ${robin}: Upgrade.`,
-    ],
+  const cases: [string, () => unknown, string[], number][] = [
+    ['while paused', () => baton('pause', 'hub-1', '--reason', 'Upgrade.'), [], 4],
     [
       'while anything runs',
       () => listed.push({ name: 'hub-9.t1.a', status: 'RUNNING', startedMs: 1 }),
       [],
       4,
-      'hub-9.t1.a is running; a drill cannot start until it ends',
     ],
     [
       'while a person is waited for',
@@ -187,7 +181,6 @@ describe('nothing is started', () => {
         ),
       [],
       4,
-      'hub-1 is waiting for an approver: Fence amber.',
     ],
     [
       'of a term that is moving',
@@ -201,49 +194,18 @@ describe('nothing is started', () => {
         ),
       [],
       4,
-      'term 2 of hub-1 is FENCING, driven by one',
     ],
-    [
-      'with a silent guard',
-      () => set({ onSleep: () => writeReports([amber]) }),
-      [],
-      4,
-      'a failover could not succeed now: guard of birch: Its guard has stopped reporting',
-    ],
-    ['towards the active', () => undefined, ['--to', 'amber'], 4, 'amber is already the holder'],
-    [
-      'towards a stranger',
-      () => undefined,
-      ['--to', 'zebra'],
-      2,
-      'zebra is not a node of this validator',
-    ],
-    [
-      'outside the window',
-      () => undefined,
-      ['--window', '03:00-03:00'],
-      4,
-      'it is not between 03:00 and 03:00 UTC',
-    ],
-    [
-      'in a window that is none',
-      () => undefined,
-      ['--window', '3-5'],
-      2,
-      '--window: from is "3": expected a time like 03:30',
-    ],
-    [
-      'in two windows',
-      () => undefined,
-      ['--window', '03:00-05:00-07:00'],
-      2,
-      '--window: from is nothing',
-    ],
+    ['with a silent guard', () => set({ onSleep: () => writeReports([amber]) }), [], 4],
+    ['towards the active', () => undefined, ['--to', 'amber'], 4],
+    ['towards a stranger', () => undefined, ['--to', 'zebra'], 2],
+    ['outside the window', () => undefined, ['--window', '03:00-03:00'], 4],
+    ['in a window that is none', () => undefined, ['--window', '3-5'], 2],
+    ['in two windows', () => undefined, ['--window', '03:00-05:00-07:00'], 2],
   ];
-  test.each(cases)('%s', async (_, before, options, code, message) => {
+  test.each(cases)('%s', async (_, before, options, code) => {
     await before();
     expect(await drill('--yes', ...options)).toBe(code);
-    expectError({ message: expect.stringContaining(message) as string });
+    expect(errorText()).toMatchSnapshot();
     expect(started).toEqual([]);
   });
   test('without a validator, or if its options are used without --real', async () => {
@@ -256,7 +218,10 @@ describe('nothing is started', () => {
       ['--window', '03:00-05:00'],
     ]) {
       expect(await baton('drill', String(option), ...value)).toBe(2);
-      expectError({ message: `${option} applies only together with --real` });
+      expectError({
+        code: 'InputInvalid',
+        message: expect.stringMatching(`${option} .*--real`) as string,
+      });
     }
   });
 });
@@ -268,9 +233,9 @@ describe('it stops and reports the current state', () => {
     expect(printedJson).toMatchObject({
       ok: false,
       holder: amber,
-      why: 'The move to the standby failed: Denied. As it says.',
       next: `baton explain ${started[0]}`,
     });
+    expect(printedJson['why']).toMatchSnapshot();
     expect(started.length).toBe(1);
   });
   test('when the validator moved but the execution failed', async () => {
@@ -281,10 +246,8 @@ describe('it stops and reports the current state', () => {
       },
     });
     expect(await drill('--yes')).toBe(6);
-    expect(printedJson).toMatchObject({
-      holder: birch,
-      why: 'The validator moved, but the execution ended RejoinFailed. It stays on the new node.',
-    });
+    expect(printedJson).toMatchObject({ holder: birch });
+    expect(printedJson['why']).toMatchSnapshot();
     expect(started.length).toBe(1);
   });
   test('when the old node does not become a standby again', async () => {
@@ -295,12 +258,8 @@ describe('it stops and reports the current state', () => {
       },
     });
     expect(await batonText('drill', '--real', '--validator', 'hub-1', '--yes')).toBe(6);
-    expect(text).toContain(
-      'amber has not become a ready standby: its guard is silent. It stays where it is.',
-    );
-    expect(text).toContain(
-      'next: when it is ready: baton switchover hub-1 --to amber --reason drill',
-    );
+    expect(text.split('\n').slice(-4).join('\n')).toMatchSnapshot();
+    expect(text).toContain('baton switchover hub-1 --to amber --reason drill');
   });
   test('when the validator is paused between the legs', async () => {
     set({
@@ -312,9 +271,11 @@ describe('it stops and reports the current state', () => {
     expect(await drill('--yes')).toBe(6);
     expect(printedJson).toMatchObject({
       holder: birch,
-      why: 'The move back did not start: hub-1 is paused by kim: Enough.',
-      next: 'baton resume hub-1   (then: baton switchover hub-1 --to amber --reason drill)',
+      next: expect.stringMatching(
+        /^baton resume hub-1 .*baton switchover hub-1 --to amber --reason drill/,
+      ) as string,
     });
+    expect(printedJson['why']).toMatchSnapshot();
   });
   test('when the second leg is refused', async () => {
     set({
@@ -325,8 +286,8 @@ describe('it stops and reports the current state', () => {
     expect(printedJson).toMatchObject({
       holder: birch,
       legs: [{ status: 'SUCCEEDED' }, { status: 'FAILED', error: 'Expired' }],
-      why: 'The move back ended Expired. As it says.',
     });
+    expect(printedJson['why']).toMatchSnapshot();
   });
   test('when it is interrupted: the execution continues, and nothing more is started', async () => {
     set({
@@ -339,14 +300,12 @@ describe('it stops and reports the current state', () => {
         started.length === 0 ? writeReports() : Promise.reject(new Error('aborted')),
     });
     expect(await drill('--yes')).toBe(6);
-    expect(printedJson).toMatchObject({
-      ok: false,
-      open: started[0],
-      why: 'Interrupted: this command starts nothing more.',
-      holder: amber,
-    });
-    expect(printedJson['next']).toBe(
-      `baton explain ${started[0]}   (to go back when it has ended: baton switchover hub-1 --to ${amber} --reason drill)`,
+    expect(printedJson).toMatchObject({ ok: false, open: started[0], holder: amber });
+    expect(printedJson['why']).toMatchSnapshot();
+    expect(printedJson['next']).toMatch(
+      new RegExp(
+        `^baton explain ${started[0]} .*baton switchover hub-1 --to ${amber} --reason drill`,
+      ),
     );
     expect(started.length).toBe(1);
   });

@@ -18,6 +18,7 @@ import { fakeLookup, hubChain, scriptedTerminal } from '../../support/cli/init.t
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';
 import { runInShell } from '../accounts/terminal.ts';
+import { expectFailure, linesWith } from '../../support/cli/messages.ts';
 
 const { address = '', publicKey } = hubChain.members[0] ?? {};
 const rpc = 'https://hub.example';
@@ -37,12 +38,7 @@ const ask = async (lines: string[], options: AnswerOptions = {}) => {
 describe('the questions', () => {
   test('four answers give the settings and a validator without nodes', async () => {
     const { answers, questions } = await ask(['', 'ops@example.com', rpc, address]);
-    expect(questions).toEqual([
-      'Region of the stack [eu-west-1]: ',
-      'Alert email: ',
-      'RPC endpoint: ',
-      'Validator: ',
-    ]);
+    expect(questions).toMatchSnapshot();
     expect(answers).toMatchObject({
       region: 'eu-west-1',
       email: 'ops@example.com',
@@ -56,37 +52,28 @@ describe('the questions', () => {
       ...['', 'nobody', address],
     ]);
     expect(answers).toMatchObject({ region: 'us-east-2', entries: [{ chain: { publicKey } }] });
-    for (const cause of [
-      'expected an AWS Region',
-      'expected an email address',
-      'The endpoint needs a URL that starts with http',
-      'https://dead.example does not respond',
-      'https://website.example serves no chain that Baton knows',
-      '"nobody" is not in the validator set',
-    ]) {
-      expect(printed).toContain(cause);
-    }
+    expect(printed).toMatchSnapshot();
   });
   test('endpoints of two chains are asked again', async () => {
     const both = `${rpc}, https://testnet.example`;
     const { printed } = await ask(['', '', both, address, rpc, address]);
-    expect(printed).toContain('serves cometbft testnet');
+    expect(linesWith(printed, 'cometbft testnet')).toMatchSnapshot();
   });
-  test.each([
-    ['http://localhost:26657', 'which the stack can never reach'],
-    ['http://10.0.1.10:26657', 'has the private address 10.0.1.10'],
-    ['https://me:hunter2@hub.example', 'has a password in its URL'],
-  ])('%s is explained before the next question, and can be replaced', async (url, warning) => {
-    const { answers, printed } = await ask(['', '', url, '<', rpc, address]);
-    expect(printed).toContain(warning);
-    expect(printed).not.toContain('hunter2');
-    expect(answers.entries).toMatchObject([{ vantages: [{ url: rpc }] }]);
-  });
+  test.each(['http://localhost:26657', 'http://10.0.1.10:26657', 'https://me:hunter2@hub.example'])(
+    '%s is explained before the next question, and can be replaced',
+    async (url) => {
+      const { answers, printed } = await ask(['', '', url, '<', rpc, address]);
+      expect(linesWith(printed, /^ *! /)).toMatchSnapshot();
+      expect(printed).not.toContain('hunter2');
+      expect(answers.entries).toMatchObject([{ vantages: [{ url: rpc }] }]);
+    },
+  );
   test('options replace their questions, and a wrong one is not retried', async () => {
     const given = { region: 'us-west-2', email: 'ops@example.com', rpc: [rpc] };
-    expect((await ask([address], given)).questions).toEqual(['Validator: ']);
-    await expect(ask([address], { ...given, rpc: ['https://dead.example'] })).rejects.toThrow(
-      'does not respond',
+    expect((await ask([address], given)).questions).toHaveLength(1);
+    await expectFailure(
+      () => ask([address], { ...given, rpc: ['https://dead.example'] }),
+      'EndpointUnreachable',
     );
   });
   test('the email and the validator can be skipped', async () => {
@@ -100,8 +87,8 @@ describe('the questions', () => {
     [{ email: 'a@b.c" DryRun="true' }, '--email'],
     [{ region: 'Frankfurt' }, '--region'],
     [{ stack: 'my stack' }, '--stack'],
-    [{ rpc: [rpc] }, '--rpc needs --validator'],
-    [{ validator: [address] }, '--validator needs --rpc'],
+    [{ rpc: [rpc] }, '--validator'],
+    [{ validator: [address] }, '--rpc'],
   ])('%j is refused', async (options, message) => {
     await expect(readAnswers(deps, options)).rejects.toThrow(message);
   });

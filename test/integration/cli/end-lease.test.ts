@@ -35,7 +35,7 @@ import {
   makeReport,
 } from '../../support/core.ts';
 
-useCli();
+useCli({ inMemory: true });
 beforeEach(() => {
   chainSignedBy();
 });
@@ -116,11 +116,11 @@ test('export-state of a retired validator warns until the lease has ended', asyn
   await enrolKey('hub-1');
   await retirement();
   expect(await run('export-state', 'hub-1', '--format', 'tmkms')).toBe('ok');
-  expect(text).toContain('end the lease: baton retire hub-1 --stop');
+  expect(text).toContain('baton retire hub-1 --stop');
   await runGuard();
   await stop();
   expect(await run('export-state', 'hub-1', '--format', 'tmkms')).toBe('ok');
-  expect(text).not.toContain('end the lease');
+  expect(text).not.toContain('baton retire hub-1 --stop');
 });
 
 test('export-state refuses once the key has gone to another id', async () => {

@@ -18,6 +18,7 @@ import {
   arbiter,
   writeValidators,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { amber, yaml, hubKey } from '../../support/core.ts';
 import {
@@ -26,13 +27,14 @@ import {
   expectNothingStarted,
   recover,
 } from '../../support/cli/recover-harness.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /**
  * The operator's statement, imported sign states and chain changes, checked against what the chain
  * shows.
  */
 
-useCli();
+useCli({ inMemory: true });
 
 const lease = () => leases().read(hub);
 const seal = (...more: string[]) =>
@@ -64,13 +66,8 @@ describe('an enrolment', () => {
     await seal();
     advancingChain(() => 'signing');
     expect(await baton('apply', writeValidators(), ...enrolling)).toBe(4);
-    expectError({
-      code: 'HolderSigns',
-      message: expect.stringMatching(
-        /^somebody signs for hub-1 now; nothing was written\. The chain shows its signature at \d+, seen from east\. If the old node can still sign/,
-      ) as string,
-      fix: 'Stop the old signer and move its key to offline storage, then run the same command again.',
-    });
+    expectError({ code: 'HolderSigns' });
+    expect(errorText()).toMatchSnapshot();
     await expectNothingWritten();
   });
   test('is not blocked by a chain that is halted for lack of this validator', async () => {
@@ -126,17 +123,14 @@ describe('an enrolment', () => {
   test('on an unobservable chain depends on the operator’s statement, after a warning', async () => {
     await seal();
     expect(await batonText('apply', writeValidators(), ...enrolling)).toBe(0);
-    const warningIndex = text.indexOf(
-      '! hub-1: the chain cannot confirm that nobody signs with this key.',
-    );
-    expect(warningIndex).toBeGreaterThan(-1);
-    expect(warningIndex).toBeLessThan(text.indexOf('enrolled in term 1'));
+    expect(text).toContain('! hub-1: ');
+    expect(text.slice(text.indexOf('! hub-1: '))).toMatchSnapshot();
   });
   test('on a halted chain does too', async () => {
     await seal();
     advancingChain(() => 'halted');
     expect(await batonText('apply', writeValidators(), ...enrolling)).toBe(0);
-    expect(text).toContain('The chain has halted.');
+    expect(linesWith(text, '! hub-1: ')).toMatchSnapshot();
   });
   test.each([
     'I removed the key from … and no other copy of it can sign',
@@ -168,9 +162,7 @@ describe('the sign state of another chain', () => {
   test('is not enrolled without a warning that shows the downtime', async () => {
     await seal('--state', stateFile(height));
     await batonText('plan', writeValidators());
-    expect(text).toContain(
-      '! The sealed sign state is far above the head. hub-1 would sign nothing until the chain is at 25,000,000, for about 4.8 years',
-    );
+    expect(linesWith(text, '25,000,000')).toMatchSnapshot();
     expect(await baton('apply', writeValidators(), ...enrolling)).toBe(2);
     expectError({
       code: 'InputInvalid',
@@ -211,9 +203,7 @@ describe('the sign state of another chain', () => {
     await seal('--state', stateFile(7));
     set({ head: 9_000_000 });
     expect(await batonText('apply', writeValidators(), ...enrolling)).toBe(0);
-    expect(text).toContain(
-      '! hub-1: the sealed sign state ends at 7, and the chain is at 9,000,000',
-    );
+    expect(linesWith(text, '9,000,000')).toMatchSnapshot();
     expect((await lease())?.watermark).toMatchObject({ height: 9_000_002 });
   });
 });
@@ -231,9 +221,7 @@ describe('another chain for an enrolled validator', () => {
     set({ head: 9 });
     const path = writeValidators(relaunched);
     await batonText('plan', path);
-    expect(text).toContain(
-      '! This is another chain, and the watermark never falls. hub-1 would sign nothing until the chain is at 9,000,002, for about 1.7 years',
-    );
+    expect(linesWith(text, '9,000,002')).toMatchSnapshot();
     expect(await baton('apply', path, '--yes')).toBe(2);
     expectError({
       field: '--accept-floor',
@@ -265,9 +253,8 @@ describe('another chain for an enrolled validator', () => {
     // key.
     await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5' });
     expect(await baton('apply', writeValidators(near), '--yes')).toBe(2);
-    expectError({
-      message: expect.stringContaining('a watermark from another kind of chain') as string,
-    });
+    expectError({ code: 'InputInvalid' });
+    expect(errorText()).toMatchSnapshot();
   });
   test('can use the same key under a new id with its own watermark, which leaves the old one alone', async () => {
     await onOld();
@@ -293,11 +280,9 @@ describe('a machine that is reported lost', () => {
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
     expectError({
       code: 'HolderSigns',
-      message: expect.stringMatching(
-        /^hub-1 signs now, so amber is not lost; nothing was started\. The chain shows its signature at \d+/,
-      ) as string,
-      fix: 'Move it while it works: baton switchover hub-1 --to birch. Or stop amber first, and type this again.',
+      fix: expect.stringContaining('baton switchover hub-1 --to birch') as string,
     });
+    expect(errorText()).toMatchSnapshot();
     await expectNothingStarted();
   });
   test('and has stopped signing is recovered', async () => {

@@ -33,8 +33,9 @@ import {
   useCli,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch, hubKey } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
-useCli();
+useCli({ inMemory: true });
 
 const keyArn = (digit: string) =>
   `arn:aws:kms:us-east-1:${digit.repeat(12)}:key/${digit.repeat(8)}-2222-3333-4444-555555555555`;
@@ -103,8 +104,11 @@ test('a key is exported to one other stack, still sealed and with its watermark,
   const secret = Buffer.alloc(32, 77);
   expect(readFileSync(out, 'utf8')).not.toContain(secret.subarray(0, 30).toString('base64'));
   expect(
-    await first.type('export-key', 'hub-1', '--to', keyArn('2'), '--out', path, '--yes'),
-  ).toContain('is not an exported key');
+    linesWith(
+      await first.type('export-key', 'hub-1', '--to', keyArn('2'), '--out', path, '--yes'),
+      'InputInvalid',
+    ),
+  ).toMatchSnapshot();
 
   // The other stack's table is empty, and its vantages lag.
   for (const pk of [itemKeys.config(hub), itemKeys.lease(hub), itemKeys.vault(hub)]) {
@@ -156,12 +160,12 @@ test('a closed arbiter does not export a key that another validator has taken ov
   await run('retire', 'hub-1', '--yes');
   const exportKey = (id: string) =>
     first.type('export-key', id, '--to', keyArn('2'), '--out', join(dir, 'taken.json'), '--yes');
-  expect(await exportKey('hub-1')).toContain('belongs to hub-2');
+  expect(linesWith(await exportKey('hub-1'), /^KeyInUse: .*hub-2/)).toMatchSnapshot();
   await first.type('seal', 'hub-2', '--key-file', file('key.json', hubKey.file), '--replace');
   await runGuard('hub-2');
   await run('retire', 'hub-2', '--yes');
   expect(await exportKey('hub-2')).toContain('baton import-key');
-  expect(await exportKey('hub-1')).toContain('was exported as hub-2');
+  expect(linesWith(await exportKey('hub-1'), /^KeyInUse: .*hub-2/)).toMatchSnapshot();
 });
 
 test('a vote that a halted chain has not decided is exported with the key', async () => {

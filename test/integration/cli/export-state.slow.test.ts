@@ -10,10 +10,11 @@ import {
   printedJson,
   useCli,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch } from '../../support/core.ts';
 
-useCli();
+useCli({ inMemory: true });
 beforeEach(() => {
   chainSignedBy();
 });
@@ -40,11 +41,8 @@ test('is refused while the holder signs', async () => {
   await enrolled();
   alive([amber, birch]);
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(4);
-  expectError({
-    code: 'HolderSigns',
-    message:
-      'amber (i-0a11ce0000000001) is still signing, so the file would miss its later signatures',
-  });
+  expectError({ code: 'HolderSigns' });
+  expect(errorText()).toMatchSnapshot();
 });
 
 test('prints nothing if the watermark is unknown', async () => {
@@ -57,10 +55,7 @@ test('prints nothing if the watermark is unknown', async () => {
 test('refuses a format that the chain does not have', async () => {
   await enrolled();
   expect(await baton('export-state', 'hub-1', '--format', 'eip3076')).toBe(2);
-  expectError({
-    code: 'InputInvalid',
-    message: '--format is "eip3076": expected cometbft, horcrux, horcrux-single, tmkms',
-    field: '--format',
-  });
+  expectError({ code: 'InputInvalid', field: '--format' });
+  expect(errorText()).toMatchSnapshot();
   expect(await baton('export-state', 'hub-1', '--format', 'toString')).toBe(2);
 });

@@ -23,6 +23,7 @@ import {
   expectError,
 } from '../../support/cli/cli-harness.ts';
 import { amber, attempt, birch, makeReport } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /** Commands for an active-active validator in a restored table. */
 
@@ -90,8 +91,8 @@ describe('adopt-table', () => {
   test('adopts nothing while a node may use the previous table', async () => {
     const path = await restoredWith(amber);
     expect(await batonText('adopt-table', path, '--yes')).toBe(4);
-    expect(text).toContain('uses ANOTHER table');
-    expect(text).toContain(`start the guard of birch with this table, then: baton adopt-table`);
+    expect(linesWith(text, birch)).toMatchSnapshot();
+    expect(text).toMatch(/birch.*baton adopt-table/);
     expect(await readArbiter()).toMatchObject({ watermark: upTo(102) });
     expect(await baton('gate', 'add', 'hub-1', 'amber')).toBe(4);
   });

@@ -11,6 +11,7 @@ import {
   printedJson,
   useCli,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { run } from '../../support/core.ts';
 
@@ -55,7 +56,7 @@ describe('history', () => {
   test('is empty for a validator that was never moved', async () => {
     await enrolled();
     expect(await batonText('history', 'hub-1')).toBe(0);
-    expect(text).toBe('No failover of hub-1 has been attempted.\n');
+    expect(text).toMatchSnapshot();
     expect(await baton('history', 'hub-9')).toBe(2);
   });
   test('shows how each move ended, newest first', async () => {
@@ -77,14 +78,7 @@ describe('history', () => {
       events: [],
     });
     expect(await batonText('history', 'hub-1')).toBe(0);
-    expect(text.split('\n')).toEqual([
-      '2023-11-14 22:15:20 UTC  hub-1.t3.c: FAILED (RejoinFailed), no node was fenced',
-      '    amber is no standby.',
-      '2023-11-14 22:14:20 UTC  hub-1.t2.b: SUCCEEDED, fence proof: powered-off',
-      '    birch signs.',
-      '2023-11-14 22:13:20 UTC  hub-1.t1.a: Step Functions no longer has its history',
-      '',
-    ]);
+    expect(text).toMatchSnapshot();
     expect(await baton('history', 'hub-1', '--last', '2')).toBe(0);
     expect(printedJson).toEqual({
       validator: 'hub-1',
@@ -122,11 +116,8 @@ describe('history', () => {
     expect(names().length).toBe(8);
     for (const wrong of ['0', '51', '1.5', 'all', '']) {
       expect(await baton('history', 'hub-1', '--last', wrong)).toBe(2);
-      expectError({
-        code: 'InputInvalid',
-        field: '--last',
-        fix: 'Give a whole number from 1 to 50.',
-      });
+      expectError({ code: 'InputInvalid', field: '--last' });
+      expect(errorText()).toMatchSnapshot();
     }
   });
 });
@@ -152,7 +143,8 @@ describe('explain with a validator', () => {
   test('says so if there was none, or if the validator is unknown', async () => {
     await enrolled();
     expect(await baton('explain', 'hub-1')).toBe(2);
-    expectError({ message: 'no failover of hub-1 has been attempted yet' });
+    expectError({ code: 'InputInvalid' });
+    expect(errorText()).toMatchSnapshot();
     expect(await baton('explain', 'hub-9')).toBe(2);
     expectError({ code: 'ValidatorUnknown' });
   });

@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Connect } from '../../../chains/index.ts';
 import { registry } from '../../../chains/registry.ts';
 import { init, type InitOptions } from '../../../cli/commands/init/init.ts';
+import * as prompts from '../../../cli/io/prompt.ts';
 import { guardFilePath } from '../../../cli/operations/draft/next-steps.ts';
 import { readGuardFile } from '../../../cli/commands/node/guard-file.ts';
 import { parseYaml } from '../../../cli/io/yaml.ts';
@@ -11,11 +12,14 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';
 import { amber, birch } from '../../support/core.ts';
-import { answeringTerminal, fakeLookup, hubChain } from '../../support/cli/init.ts';
+import { fakeLookup, hubChain } from '../../support/cli/init.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { networks } from '../../system/watch/networks.ts';
+import { linesWith } from '../../support/cli/messages.ts';
+import { toStableText } from '../../support/wording.ts';
 
-type Answers = Parameters<typeof answeringTerminal>[0];
+/** The lines to type for each field, in order. `change` and `write` answer the yes/no questions. */
+type Answers = Readonly<Record<string, string | readonly string[]>>;
 
 let out = '';
 beforeEach(() => {
@@ -28,20 +32,16 @@ beforeEach(() => {
 const { address = '', publicKey = '' } = hubChain.members[0] ?? {};
 const recipient = `0x${'ab'.repeat(20)}`;
 const blsKey = `0x${'a'.repeat(96)}`;
-const machines = {
-  'Names of the nodes': 'amber birch',
-  'Instance id': [amber, birch],
-  Unit: 'gaiad',
+const nodes = {
+  vantages: 'https://west.example',
+  nodes: 'amber birch',
+  id: [amber, birch],
+  unit: 'gaiad',
 };
-const nodes = { 'Second RPC': 'https://west.example', ...machines };
-const online = {
-  'RPC endpoint': 'https://east.example',
-  Validator: address,
-  'Id of': 'hub-1',
-  ...nodes,
-};
-const offline = { 'Id of': 'hub-1', 'First RPC': 'https://east.example', ...nodes };
-const advanced = { ...online, 'Change the custody': 'y' };
+const named = { ...nodes, id: ['hub-1', amber, birch] };
+const online = { ...named, rpc: 'https://east.example', validator: address };
+const offline = { ...named, vantages: ['https://east.example', 'https://west.example'] };
+const advanced = { ...online, change: 'y' };
 
 const read = (): ValidatorConfig => {
   const file = parseDraftFile(parseYaml(readFileSync(out, 'utf8'), out), registry);
@@ -56,38 +56,48 @@ const readGuard = (name: string): Record<string, unknown> => {
   return readGuardFile(out, { config, node });
 };
 
+/** Presses Enter wherever no answer is left. */
 const run = async (answers: Answers, options: Partial<InitOptions> = {}) => {
-  const { terminal, questions, printed, listUnused } = answeringTerminal(answers);
-  const result = await init({ out, lookup: fakeLookup, terminal: () => terminal, ...options });
-  expect(listUnused()).toEqual([]);
-  return { ...result, questions, printed: printed.join('\n') };
+  const queues = new Map(
+    Object.entries({ write: 'y', ...answers }).map(([field, lines]) => [field, [lines].flat()]),
+  );
+  const fields: string[] = [];
+  const questions: string[] = [];
+  const printed: string[] = [];
+  const prompt = vi.spyOn(prompts, 'prompt');
+  const findField = (question: string): string => {
+    const asked = prompt.mock.lastCall?.[1];
+    if (asked && question.startsWith(asked.text)) return asked.field;
+    return question.includes(out) ? 'write' : 'change';
+  };
+  const terminal: prompts.Terminal = {
+    ask: async (question) => {
+      const field = findField(question);
+      fields.push(field);
+      questions.push(question);
+      return queues.get(field)?.shift() ?? '';
+    },
+    print: (line) => void printed.push(line),
+    close: () => undefined,
+  };
+  const result = await init({
+    out,
+    lookup: fakeLookup,
+    terminal: () => terminal,
+    ...options,
+  }).finally(() => prompt.mockRestore());
+  expect([...queues].filter(([, lines]) => lines.length > 0)).toEqual([]);
+  return { ...result, fields, questions, printed: printed.join('\n') };
 };
 
 describe('with an endpoint', () => {
   test('asks 17 questions for two Cosmos nodes, and prints the stages', async () => {
     const { questions, printed, lines, json } = await run({
       ...online,
-      'Region of amber': 'eu-west-1',
+      region: 'eu-west-1',
     });
-    expect(questions).toEqual([
-      'RPC endpoint: ',
-      'Validator: ',
-      `Id of the validator [cometbft-${address.slice(0, 8).toLowerCase()}]: `,
-      'Second RPC endpoint: ',
-      'Names of the nodes: ',
-      'Instance id of amber: ',
-      'Region of amber [home]: ',
-      'Power switch of amber (ec2, redfish, webhook, none) [ec2]: ',
-      'Instance id of birch: ',
-      'Region of birch [eu-west-1]: ',
-      'Power switch of birch (ec2, redfish, webhook, none) [ec2]: ',
-      'Unit on the nodes: ',
-      'Path of the signer socket [/run/gaiad/privval.sock]: ',
-      'Port or URL of each node’s own RPC [http://127.0.0.1:26657]: ',
-      'Who approves, two people or one alone [two]: ',
-      'Change the custody, policy or timing? [y/N]: ',
-      `Write this to ${out}? [y/N]: `,
-    ]);
+    expect(questions).toHaveLength(17);
+    expect(toStableText(questions)).toMatchSnapshot();
     expect(read()).toMatchObject({
       id: 'hub-1',
       chain: { kind: 'cometbft', chainId: 'hub', publicKey },
@@ -121,7 +131,7 @@ describe('with an endpoint', () => {
       'baton switchover hub-1 --to birch --reason "first drill" --profile requester',
     ]);
     expect(printed).toContain('  - id: hub-1');
-    expect(`${printed}${lines.join()}`).not.toContain('read timeout');
+    expect(`${printed}${lines.join()}`).not.toContain(json.timing);
   });
 
   test.each([
@@ -138,19 +148,19 @@ describe('with an endpoint', () => {
       join(folder, 'config.toml'),
       '[p2p]\nladdr = "tcp://0.0.0.0:14956"\n[rpc]\nladdr = "tcp://0.0.0.0:14957"\n',
     );
-    await run({ ...online, 'Port or URL': typed });
+    await run({ ...online, rpc: [online.rpc, typed] });
     expect(readGuard('birch')).toMatchObject({ chain: { rpc } });
   });
 
   const base58 = '4vJ9JU1bJJE96FWSJKvHsmmFADCg4gpZQff4P3bkLKi';
   const sessionKeys = (byte: string): string => `0x${'00'.repeat(32)}${byte.repeat(32)}`;
   test.each<[string, Answers, object]>([
-    ['ethereum', { 'Fee recipients': recipient }, { mode: 'signer', feeRecipients: [recipient] }],
-    ['solana', { 'Public key of that identity': [base58, base58] }, { spareIdentity: base58 }],
+    ['ethereum', { feeRecipients: recipient }, { mode: 'signer', feeRecipients: [recipient] }],
+    ['solana', { spareIdentity: [base58, base58] }, { spareIdentity: base58 }],
     ['near', {}, { publicKey: expect.stringMatching(/^ed25519:\w{43,44}$/) as string }],
     [
       'polkadot',
-      { 'Public session keys': [sessionKeys('11'), sessionKeys('22')] },
+      { sessionKeys: [sessionKeys('11'), sessionKeys('22')] },
       { babeKey: `0x${'22'.repeat(32)}`, witness: 'https://east.example' },
     ],
   ])('finds a validator of %s, and leaves no placeholder', async (kind, answers, expected) => {
@@ -164,7 +174,7 @@ describe('with an endpoint', () => {
     const fields = ['voteAccount', 'accountId', 'stash', 'publicKeys'];
     const query = String(fields.map((field) => chain[field]).find(Boolean));
     const { questions } = await run(
-      { ...online, Validator: query, ...answers },
+      { ...online, validator: query, ...answers },
       { lookup: { ...fakeLookup, connect } },
     );
     expect(read().chain).toMatchObject(chain);
@@ -173,53 +183,63 @@ describe('with an endpoint', () => {
   });
 
   test('only the owner can read a file with a secret in a URL', async () => {
-    const { printed } = await run({ ...online, 'Second RPC': 'https://west.example/?key=1' });
-    expect(printed).toContain('has a query in its URL');
+    const { printed } = await run({ ...online, vantages: 'https://west.example/?key=1' });
+    expect(linesWith(printed, /^ *! /)).toMatchSnapshot();
     expect(statSync(out).mode & 0o777).toBe(0o600);
   });
 });
 
 describe('offline', () => {
   test.each<[string, Answers, object]>([
-    ['cosmoshub', { 'Public key': publicKey }, { kind: 'cometbft', chainId: 'cosmoshub-4' }],
-    ['cometbft', { 'Chain id': 'Osmosis', 'Public key': publicKey }, { chainId: 'osmosis-1' }],
+    ['cosmoshub', { 'chain.publicKey': publicKey }, { kind: 'cometbft', chainId: 'cosmoshub-4' }],
+    [
+      'cometbft',
+      { 'chain.chainId': 'Osmosis', 'chain.publicKey': publicKey },
+      { chainId: 'osmosis-1' },
+    ],
     [
       'Mainnet',
-      { 'BLS public keys': blsKey, 'Fee recipients': recipient },
+      { 'chain.publicKeys': blsKey, feeRecipients: recipient },
       { kind: 'ethereum', genesisValidatorsRoot: expect.stringMatching(/^0x4b363db9/) as string },
     ],
     [
       'ethereum',
-      { 'BLS public keys': blsKey, genesis_validators_root: 'gnosis', 'Fee recipients': recipient },
+      {
+        'chain.publicKeys': blsKey,
+        'chain.genesisValidatorsRoot': 'gnosis',
+        feeRecipients: recipient,
+      },
       { genesisValidatorsRoot: expect.stringMatching(/^0xf5dcb556/) as string, slotsPerEpoch: 16 },
     ],
     [
       'systemd',
       {
-        'URL path, on each': '/duties',
-        'JSON pointer': ['/slot', '/slot'],
-        'URL path of the JSON': '/head',
-        Command: ['/bin/ctl health', '/bin/ctl ready'],
+        'chain.progressPath': '/duties',
+        'chain.progressPointer': '/slot',
+        'chain.headPath': '/head',
+        'chain.headPointer': '/slot',
+        healthCommand: '/bin/ctl health',
+        readinessCommand: '/bin/ctl ready',
       },
       { kind: 'systemd', progressPath: '/duties', headPath: '/head' },
     ],
   ])('%s needs no endpoint', async (network, answers, chain) => {
     const lookup = { ...fakeLookup, connect: () => expect.fail('it made a request') };
-    await run({ ...offline, Network: network, ...answers }, { lookup });
+    await run({ ...offline, network, ...answers }, { lookup });
     expect(read().chain).toMatchObject(chain);
     expect(readGuard('amber')).toMatchObject({ unit: 'gaiad.service' });
   });
 
-  const ethereum = { ...offline, Network: 'hoodi', 'BLS public keys': blsKey };
+  const ethereum = { ...offline, network: 'hoodi', 'chain.publicKeys': blsKey };
   test('mode keymanager asks for the client’s API, and sets the fee recipient and the stop time', async () => {
     const { printed } = await run({
       ...ethereum,
-      'Mode, signer': 'keymanager',
-      'Fee recipient': recipient,
-      'File with': 'none',
-      Folders: '/var/lib/vc/keys, /var/lib/vc/secrets',
+      'chain.mode': 'keymanager',
+      'keymanager.proposers.default.feeRecipient': recipient,
+      'keymanager.tokenFile': 'none',
+      'keymanager.keystoreDirs': '/var/lib/vc/keys, /var/lib/vc/secrets',
     });
-    expect(printed).toContain('keymanager: Baton imports the keys');
+    expect(linesWith(printed, /^keymanager: /)).toMatchSnapshot();
     expect(readGuard('amber')).toMatchObject({
       timing: { stopMs: 7_000 },
       chain: {
@@ -233,10 +253,10 @@ describe('offline', () => {
     });
   });
   test('an empty list of fee recipients is never written', async () => {
-    const { lines, printed } = await run({ ...ethereum, 'Fee recipients': ['', '0x12', 'any'] });
-    expect(printed).toContain('expected at least one address');
+    const { lines, printed } = await run({ ...ethereum, feeRecipients: ['', '0x12', 'any'] });
+    expect(linesWith(printed, 'feeRecipients: ')).toMatchSnapshot();
     expect(readGuard('amber')['chain']).not.toHaveProperty('feeRecipients');
-    expect(lines.join()).toContain('signs any MEV-Boost registration');
+    expect(linesWith(lines, 'MEV-Boost')).toMatchSnapshot();
   });
 });
 
@@ -246,14 +266,13 @@ describe('the nodes', () => {
     const { json, printed } = await run(
       {
         ...online,
-        'Instance id': ['', ''],
-        'Region of amber': '022222222222/eu-west-1',
-        'Region of birch': 'home',
-        'Power switch': ['ec2', 'redfish', 'webhook'],
-        'URL of': ['https://10.0.8.21', 'https://fence.example.com/power'],
-        'System id': '1',
-        UUID: uuid,
-        'SHA-256': `sha256 Fingerprint=${Array(32).fill('AB').join(':')}`,
+        id: 'hub-1',
+        region: ['022222222222/eu-west-1', 'home'],
+        power: ['ec2', 'redfish', 'webhook'],
+        'power.url': ['https://10.0.8.21', 'https://fence.example.com/power'],
+        'power.system': '1',
+        'power.uuid': uuid,
+        'power.fingerprint': `sha256 Fingerprint=${Array(32).fill('AB').join(':')}`,
       },
       { stackName: 'ours' },
     );
@@ -274,7 +293,7 @@ describe('the nodes', () => {
       url: 'https://fence.example.com/power',
       parameter: 'birch',
     });
-    expect(printed).toContain('none: when this machine is lost');
+    expect(linesWith(printed, /^none: /)).toMatchSnapshot();
     expect(json.commands.join('\n')).toMatch(
       /--name \/ours\/power\/amber .*\n.*\/ours\/power\/birch/,
     );
@@ -282,29 +301,18 @@ describe('the nodes', () => {
   test('a repeated name, id or endpoint is asked again at once', async () => {
     const { printed } = await run({
       ...online,
-      'Second RPC': ['http://EAST.example/', 'https://website.example', 'https://dead.example'],
-      'Names of the nodes': ['amber, amber', 'amber, birch'],
-      'Instance id': [amber, amber, birch],
+      vantages: ['http://EAST.example/', 'https://website.example', 'https://dead.example'],
+      nodes: ['amber, amber', 'amber, birch'],
+      id: ['hub-1', amber, amber, birch],
     });
-    for (const cause of [
-      'given twice',
-      'no chain',
-      'keeps this endpoint',
-      'each name once',
-      'has this id',
-    ]) {
-      expect(printed).toContain(cause);
-    }
+    expect(linesWith(printed, /^ {2}[^ -]/)).toMatchSnapshot();
   });
 });
 
 describe('the policy', () => {
   test('one person alone gets the operator’s role, and the command that allows it', async () => {
-    const { json, printed } = await run(
-      { ...online, 'Who approves': 'one' },
-      { stackName: 'ours' },
-    );
-    expect(printed).toContain('Nobody else checks your moves');
+    const { json, printed } = await run({ ...online, approvers: 'one' }, { stackName: 'ours' });
+    expect(linesWith(printed, /^one: /)).toMatchSnapshot();
     expect(read().policy).toMatchObject({ approvers: ['role/ours-operator'], quorum: 1 });
     expect(json.commands[0]).toBe('sam deploy --parameter-overrides SingleOperator=true');
     expect(json.commands.join()).not.toMatch(/custodian|requester/);
@@ -313,14 +321,14 @@ describe('the policy', () => {
     const assumption = 'Both clocks are kept by chrony with two sources.';
     const { printed } = await run({
       ...advanced,
-      'Mode, approve': 'auto',
-      'Accepted evidence': 'stopped, lapsed',
-      'lapsed depends': ['trust me', assumption],
-      'Change the timing': 'y',
-      leaseMs: '20000',
+      'policy.mode': 'auto',
+      'policy.evidence': 'stopped, lapsed',
+      'policy.assumptions.lapsed': ['trust me', assumption],
+      change: ['y', 'y'],
+      'timing.leaseMs': '20000',
     });
     expect(printed).toContain('  policy.assumptions.lapsed: ');
-    expect(printed.match(/read timeout/g)).toHaveLength(1);
+    expect(linesWith(printed, ' ms < ')).toMatchSnapshot();
     expect(read()).toMatchObject({
       policy: { mode: 'auto', assumptions: { lapsed: assumption }, onControlPlaneLoss: 'stop' },
       timing: { leaseMs: 20_000, stopMs: 300, marginMs: 1_000 },
@@ -329,23 +337,22 @@ describe('the policy', () => {
   test('an inconsistent policy and unsafe timing are asked again', async () => {
     const { printed } = await run({
       ...advanced,
-      'Who may approve': ['', 'role/baton-approver, user/robin'],
-      'How many': ['2', '2'],
-      'Change the timing': ['y', 'n'],
-      leaseMs: '5000',
+      'policy.approvers': ['', 'role/baton-approver, user/robin'],
+      'policy.quorum': ['2', '2'],
+      change: ['y', 'y', 'n'],
+      'timing.leaseMs': '5000',
     });
-    expect(printed).toContain('1 approver for a quorum of 2');
-    expect(printed).toContain('= 10000 ms ≥ lease 5000 ms');
+    expect(linesWith(printed, /^ {2}[^ -].*(quorum|5000 ms)/)).toMatchSnapshot();
     expect(read()).toMatchObject({ policy: { quorum: 2 }, timing: { leaseMs: 15_000 } });
   });
   test('custody gate asks for the key’s location, but not what happens without AWS', async () => {
     const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
-    const { json, questions } = await run({
+    const { json, fields } = await run({
       ...advanced,
-      Custody: 'gate',
-      ARN: ['alias/hub-1', kmsKey],
+      custody: 'gate',
+      kmsKey: ['alias/hub-1', kmsKey],
     });
-    expect(questions.join()).not.toContain('cannot reach AWS');
+    expect(fields).not.toContain('policy.onControlPlaneLoss');
     expect(read()).toMatchObject({
       custody: 'gate',
       kmsKey,
@@ -365,7 +372,7 @@ describe('the policy', () => {
     ]);
   });
   test('custody gate with a sealed key suggests seal', async () => {
-    const { json } = await run({ ...advanced, Custody: 'gate' });
+    const { json } = await run({ ...advanced, custody: 'gate' });
     expect(json.commands[1]).toMatch(/^baton seal hub-1 .* --state .* --recovery /);
   });
 });
@@ -389,7 +396,7 @@ validators:
   test('gives a watched validator its nodes in 15 questions, and keeps the rest', async () => {
     writeFileSync(out, watched);
     const { questions, json } = await run(nodes, { add: true });
-    expect(questions[0]).toBe('Add nodes to [hub-1]: ');
+    expect(questions[0]).toContain('[hub-1]');
     expect(questions).toHaveLength(15);
     expect(listComments(readFileSync(out, 'utf8'))).toEqual(listComments(watched));
     expect(read()).toMatchObject({
@@ -402,9 +409,9 @@ validators:
   });
   test('recognizes a validator that the file has under another id', async () => {
     writeFileSync(out, watched);
-    const lookup = { 'RPC endpoint': 'https://east.example', Validator: address };
-    const { printed } = await run({ 'Add nodes to': 'new', ...lookup, ...nodes }, { add: true });
-    expect(printed).toContain('This validator is already in the file as hub-1');
+    const lookup = { rpc: 'https://east.example', validator: ['new', address] };
+    const { printed } = await run({ ...lookup, ...nodes }, { add: true });
+    expect(linesWith(printed, /(?<!id:) hub-1/)).toMatchSnapshot();
     expect(read().id).toBe('hub-1');
   });
   test('does not change another watched validator that shares its vantages', async () => {
@@ -419,9 +426,9 @@ validators:
     expect(file.monitored?.[0]?.vantages).toHaveLength(1);
   });
   test('a further node takes the settings of the others as its defaults', async () => {
-    await run({ ...online, Unit: 'cosmovisor', 'Path of the signer': '/srv/hub/signer.sock' });
+    await run({ ...online, unit: 'cosmovisor', socket: '/srv/hub/signer.sock' });
     const { json } = await run(
-      { 'Add nodes to': ['hub-9', ''], 'Name of the new': ['amber', 'cedar'] },
+      { validator: ['hub-9', ''], name: ['amber', 'cedar'] },
       { add: true },
     );
     expect(read().nodes.map(({ name }) => name)).toEqual(['amber', 'birch', 'cedar']);
@@ -440,7 +447,7 @@ validators:
 
 describe('the dialogue', () => {
   test.each(['n', ''])('without a yes (%j) nothing is written', async (last) => {
-    const result = await run({ ...online, 'Write this': last });
+    const result = await run({ ...online, write: last });
     expect(result).toMatchObject({ exitCode: 4, json: { written: false } });
     expect(existsSync(out)).toBe(false);
   });
@@ -450,12 +457,12 @@ describe('the dialogue', () => {
   test('goes back over a mistaken answer, a rejected one and the last question', async () => {
     await run({
       ...online,
-      'RPC endpoint': ['<', 'https://east.example'],
-      'Id of': ['hub-9', 'hub-1'],
-      'Second RPC': ['west', '<', 'https://west.example'],
-      'Change the custody': ['', 'y'],
-      'Write this': ['<', 'y'],
-      'Mode, approve': 'watch',
+      rpc: ['<', 'https://east.example'],
+      id: ['hub-9', 'hub-1', amber, birch],
+      vantages: ['west', '<', 'https://west.example'],
+      change: ['', 'y'],
+      write: ['<', 'y'],
+      'policy.mode': 'watch',
     });
     expect(read()).toMatchObject({ id: 'hub-1', policy: { mode: 'watch' } });
   });

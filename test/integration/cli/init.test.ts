@@ -14,6 +14,7 @@ import {
   printedJson,
   useCli,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { amber, yaml } from '../../support/core.ts';
 import { cedar } from '../../support/cli/init.ts';
@@ -37,41 +38,34 @@ describe('init --answers', () => {
   test('writes a file that plan accepts unchanged', async () => {
     expect(await initFrom(answers({ validator: plain, unit: 'gaiad.service' }))).toBe(0);
     expect(printedJson).toMatchObject({ written: true, validator: 'hub-1' });
-    expect(readFileSync(out(), 'utf8').split('\n').slice(0, 4)).toEqual([
-      '# One file for the whole fleet (docs/reference/validators.md). `baton plan` previews a change, and `baton apply` stores it.',
-      '',
-      'version: 1',
-      'validators:',
-    ]);
+    expect(readFileSync(out(), 'utf8').split('\n').slice(0, 4)).toMatchSnapshot();
     expect(await baton('plan', out())).toBe(0);
     expect(printedJson).toMatchObject({ counts: { enrol: 1 } });
   });
-  test.each<[string, unknown, string, string]>([
-    ['no JSON', undefined, 'InputInvalid', 'answers.json:1:2'],
-    ['another field', { validator: plain, colour: 'red' }, 'InputInvalid', 'colour'],
+  test.each<[string, unknown, string]>([
+    ['no JSON', undefined, 'InputInvalid'],
+    ['another field', { validator: plain, colour: 'red' }, 'InputInvalid'],
     [
       'a node that is none',
       { validator: { ...plain, nodes: [{ name: 'amber', id: 'amber' }] } },
       'ConfigInvalid',
-      'hub-1: nodes.0.id',
     ],
     [
       'one vantage',
       { validator: { ...plain, vantages: [{ name: 'a', url: 'http://a' }] } },
       'ConfigInvalid',
-      '1 vantage, but 2 must agree',
     ],
     [
       'a node for a file that is not there',
       { node: { ...cedar, validator: 'hub-1' } },
       'InputInvalid',
-      'a node can only be added to an existing file',
     ],
-    ['a unit that is none', { validator: plain, unit: 'gaiad; reboot' }, 'InputInvalid', 'unit'],
-  ])('%s writes nothing', async (_, value, code, message) => {
+    ['a unit that is none', { validator: plain, unit: 'gaiad; reboot' }, 'InputInvalid'],
+  ])('%s writes nothing', async (_, value, code) => {
     const path = value === undefined ? file('answers.json', '{') : answers(value);
     expect(await initFrom(path)).toBe(2);
-    expectError({ code, message: expect.stringContaining(message) as string });
+    expectError({ code });
+    expect(errorText()).toMatchSnapshot();
     expect(
       readdirSync(dir).filter((name) => name.startsWith('.baton') || name === 'fleet.yaml'),
     ).toEqual([]);
@@ -105,9 +99,7 @@ describe('init --answers', () => {
   });
   test('without answers and without a terminal, suggests --answers', async () => {
     expect(await batonText('init', '--out', out())).toBe(2);
-    expect(text).toBe(
-      'InputInvalid: baton init needs a terminal to ask its questions\n  next: baton init --answers FILE.json --yes\n',
-    );
+    expect(text).toMatch(/^InputInvalid: .*\n.*baton init --answers FILE\.json --yes\n$/);
   });
 });
 
@@ -155,30 +147,19 @@ validators:
     expect(source(read().validators)).toEqual(expected);
     expect(comments(readFileSync(out(), 'utf8'))).toEqual(comments(kept));
   });
-  test.each<[string, string, unknown, string]>([
-    ['a validator twice', kept, { validator: plain }, 'is listed twice'],
-    [
-      'a node twice',
-      kept,
-      { node: { ...cedar, name: 'amber', validator: 'hub-1' } },
-      'two nodes share "amber"',
-    ],
-    [
-      'a node of nobody',
-      kept,
-      { node: { ...cedar, validator: 'hub-7' } },
-      'hub-7 is not in the file',
-    ],
+  test.each<[string, string, unknown]>([
+    ['a validator twice', kept, { validator: plain }],
+    ['a node twice', kept, { node: { ...cedar, name: 'amber', validator: 'hub-1' } }],
+    ['a node of nobody', kept, { node: { ...cedar, validator: 'hub-7' } }],
     [
       'to a file that is wrong already',
       kept.replace('holder: amber', 'holder: zebra'),
       { validator: { ...plain, id: 'hub-2' } },
-      'zebra',
     ],
-  ])('%s writes nothing', async (_, content, value, message) => {
+  ])('%s writes nothing', async (_, content, value) => {
     file('fleet.yaml', content);
     expect(await initFrom(answers(value), '--add')).toBe(2);
-    expectError({ message: expect.stringContaining(message) as string });
+    expect(errorText()).toMatchSnapshot();
     expect(readFileSync(out(), 'utf8')).toBe(content);
   });
   test('a node is not added to another that shares its list', async () => {
@@ -194,7 +175,8 @@ validators:
     });
     file('fleet.yaml', shared);
     expect(await initFrom(answers({ node: { ...cedar, validator: 'hub-1' } }), '--add')).toBe(2);
-    expectError({ code: 'ConfigInvalid', fix: 'Add it by hand.' });
+    expectError({ code: 'ConfigInvalid' });
+    expect(errorText()).toMatchSnapshot();
     expect(readFileSync(out(), 'utf8')).toBe(shared);
   });
   test('is refused if the file does not exist', async () => {
@@ -217,7 +199,7 @@ describe('the guards and the next steps of init --answers', () => {
   test('lists baton node add and the stages, and no manual step', async () => {
     await batonText('init', '--answers', answers({ validator: plain }), '--out', out(), '--yes');
     expect(text).toMatch(/baton node add amber birch[^]*--prepare[^]*--recovery[^]*--wait/);
-    expect(text).not.toMatch(/aws iam|install\.sh|read timeout/);
+    expect(text).not.toMatch(/aws iam|install\.sh| ms </);
   });
   test.each([
     [
@@ -236,16 +218,20 @@ describe('the guards and the next steps of init --answers', () => {
     expect(read().validators[0]?.chain).toMatchObject(expected);
   });
   test.each([
-    [{ network: 'moon' }, {}, 'Baton does not know'],
-    [{ network: 'testnet' }, {}, 'without chain.kind'],
-    [{ network: 'hoodi', genesisValidatorsRoot: 'mainnet', ...keys }, {}, 'contradicts'],
-    [{ network: 'hoodi', ...keys }, { feeRecipients: [] }, 'at least one address'],
-    [{ network: 'hoodi', ...keys }, { unit: 'vc', guard: { beacon: 5 } }, 'beacon'],
-    [{ network: 'hoodi', ...keys }, { guards: { elm: {} } }, 'elm'],
-    [plain['chain'] as object, { feeRecipients: [recipient] }, 'is for Ethereum'],
-  ])('refuses %j with %j', async (chain, rest, message) => {
+    [{ network: 'moon' }, {}],
+    [{ network: 'testnet' }, {}],
+    [{ network: 'hoodi', genesisValidatorsRoot: 'mainnet', ...keys }, {}],
+    [{ network: 'hoodi', ...keys }, { feeRecipients: [] }],
+    [
+      { network: 'hoodi', ...keys },
+      { unit: 'vc', guard: { beacon: 5 } },
+    ],
+    [{ network: 'hoodi', ...keys }, { guards: { elm: {} } }],
+    [plain['chain'] as object, { feeRecipients: [recipient] }],
+  ])('refuses %j with %j', async (chain, rest) => {
     expect(await initFrom(withChain(chain, rest))).toBe(2);
-    expectError({ message: expect.stringContaining(message) as string });
+    expectError({ code: 'InputInvalid' });
+    expect(errorText()).toMatchSnapshot();
   });
   test('writes the unit, the fee recipients and each guard’s settings', async () => {
     const beacon = 'http://127.0.0.1:3500';
@@ -265,9 +251,9 @@ describe('the guards and the next steps of init --answers', () => {
     expect(await initFrom(withChain({ network: 'hoodi', ...keys }), '--force')).toBe(0);
     const chain = readGuard('amber')['chain'] as { kind: string };
     expect(chain).not.toHaveProperty('feeRecipients');
-    expect(registry['ethereum']?.getWarning?.({ ...chain, feeRecipients: [] })).toContain(
-      'signs no',
-    );
+    const warning = registry['ethereum']?.getWarning?.({ ...chain, feeRecipients: [] });
+    expect(warning).toBeTypeOf('string');
+    expect(warning).toMatchSnapshot();
   });
   test('does not suggest a beacon node’s port for the signer', () => {
     const chain = {

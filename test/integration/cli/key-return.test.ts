@@ -19,7 +19,7 @@ import {
 import { makeBeaconState, serveBeacon, slotsPerEpoch } from '../../support/chains/beacon.ts';
 import {
   createTestContext,
-  dynamo,
+  restoreTable,
   hub,
   records,
   set,
@@ -32,7 +32,7 @@ import { chainRoot } from '../../support/chains/ethereum.ts';
 
 /** A key that may sign outside Baton: on one of its nodes, or anywhere else. */
 
-useCli();
+useCli({ inMemory: true });
 
 const context = () => createTestContext(createSilentOutput(() => undefined));
 const undo = (...more: string[]) => run('undo', 'hub-1', '--yes', ...more);
@@ -40,7 +40,7 @@ const stop = (...more: string[]) => run('retire', 'hub-1', '--stop', '--yes', ..
 const adopt = (...more: string[]) => run('adopt-table', fileFor('hub-1'), '--yes', ...more);
 const exportState = (...more: string[]) =>
   run('export-state', 'hub-1', '--format', 'tmkms', ...more);
-const restoreTable = async () => dynamo.restore(await dynamo.backup(), 'baton');
+
 const voteAt = (height: number): Watermark => ({ kind: 'consensus', height, round: 0, step: 3 });
 const destroyed = 'The provider destroyed the machine and its disk on Monday.';
 

@@ -18,9 +18,11 @@ import {
   seal,
   applyAttested,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch, cedar, robin, makeKeyFromSeed } from '../../support/core.ts';
 import { publicKey, seed } from '../../support/chains/privval.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /** Commands for an active-active validator whose key is in KMS. */
 
@@ -83,16 +85,8 @@ describe('apply', () => {
     expect(await records().readVault(hub)).toBe(undefined);
   });
   test.each<[string, Parameters<typeof kmsWith>[0], string]>([
-    [
-      'another key',
-      { der: Buffer.concat([spki.subarray(0, 12), Buffer.alloc(32, 1)]) },
-      'its public key is AQEB',
-    ],
-    [
-      'another curve',
-      { spec: 'ECC_NIST_P256' },
-      'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519',
-    ],
+    ['another key', { der: Buffer.concat([spki.subarray(0, 12), Buffer.alloc(32, 1)]) }, 'AQEB'],
+    ['another curve', { spec: 'ECC_NIST_P256' }, 'ECC_NIST_P256'],
   ])('opens nothing for %s', async (_, options, reason) => {
     kmsWith(options);
     expect(await apply()).toBe(2);
@@ -101,7 +95,8 @@ describe('apply', () => {
   });
   test('opens nothing if KMS does not respond', async () => {
     expect(await apply()).toBe(5);
-    expectError({ code: 'KeyServiceFailed', message: 'KMS did not return the public key: Error' });
+    expectError({ code: 'KeyServiceFailed' });
+    expect(errorText()).toMatchSnapshot();
     expect(await arbiter().read(hub)).toBe(undefined);
   });
   test('is refused with custody release, and for a key alias', async () => {
@@ -125,9 +120,7 @@ describe('members', () => {
     kmsWith();
     await apply();
     expect(await batonText('gate', 'add', 'hub-1', 'amber')).toBe(0);
-    expect(text).toContain(
-      'amber is a member of hub-1: its guard checks the key in KMS at its next read',
-    );
+    expect(linesWith(text, 'KMS')).toMatchSnapshot();
     expect(await members().read(hub, amber)).toEqual({
       validator: hub,
       node: amber,
@@ -148,9 +141,7 @@ describe('members', () => {
       ],
     });
     expect(await batonText('gate', 'remove', 'hub-1', 'amber')).toBe(0);
-    expect(text).toContain(
-      'Its role may still sign in KMS: detach SigningNodePolicy from it, and take it out of the key policy.',
-    );
+    expect(linesWith(text, 'SigningNodePolicy')).toMatchSnapshot();
     expect(await members().read(hub, amber)).toMatchObject({ version: 2, sealed: null });
     expect((await members().read(hub, amber))?.kmsKey).toBe(undefined);
   });
@@ -169,7 +160,7 @@ describe('members', () => {
     await baton('gate', 'add', 'hub-1', 'birch');
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, sealed: { node: birch } });
     expect(await batonText('plan', yamlFile())).toBe(0);
-    expect(text).toContain('Anyone else who may call kms:Sign on it can bypass the arbiter.');
+    expect(linesWith(text, 'kms:Sign')).toMatchSnapshot();
     await baton('apply', yamlFile(), '--yes');
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(0);
     expect(await members().read(hub, birch)).toMatchObject({ version: 2, sealed: null, kmsKey });
@@ -183,14 +174,8 @@ test('doctor checks the key, and who may sign with it', async () => {
   await baton('doctor', 'hub-1');
   const findByCheck = (check: string) =>
     (printedJson['findings'] as Finding[]).find((finding) => finding.check === check);
-  expect(findByCheck('key')).toMatchObject({
-    state: 'ok',
-    sentence: 'The key is in KMS, so none is sealed.',
-  });
-  expect(findByCheck('kms-key')).toMatchObject({
-    state: 'ok',
-    sentence: 'The key in KMS is usable and belongs to this validator.',
-  });
+  expect(findByCheck('key')).toMatchObject({ state: 'ok' });
+  expect(findByCheck('kms-key')).toMatchObject({ state: 'ok' });
   expect(findByCheck('kms-signers')).toMatchObject({ state: 'warn' });
   kmsWith();
   await baton('doctor', 'hub-1');

@@ -51,9 +51,7 @@ beforeEach(() => fill(parameters));
 
 test('doctor lists the exposed secrets and names lock-secrets, which leaves no readable version', async () => {
   await batonText('doctor');
-  expect(text).toMatch(
-    /may read \/baton\/slack, \/baton\/power\/amber\.\n +next: baton lock-secrets/,
-  );
+  expect(text).toMatch(/\/baton\/slack, \/baton\/power\/amber.*\n.*baton lock-secrets/);
   expect(await baton('lock-secrets', '--yes')).toBe(0);
   expect(printedJson).toEqual({ key: stackKey, locked: names, stranded: [] });
   expect(text).not.toContain('SECRET');
@@ -63,7 +61,7 @@ test('doctor lists the exposed secrets and names lock-secrets, which leaves no r
   await batonText('doctor');
   expect(text).not.toContain('lock-secrets');
   expect(await batonText('lock-secrets')).toBe(0);
-  expect(text).toBe('No secret is exposed.\n');
+  expect(text).toMatchSnapshot();
 });
 
 test('nothing changes without confirmation', async () => {
@@ -82,7 +80,11 @@ test.each(Array.from({ length: 14 }, (_, index) => index))(
       calls += 1;
       if (calls === cut + 1) throw new Error('SECRET is refused');
     };
-    await expect(store.secrets().lock()).rejects.toThrow(/failed: Error$/);
+    const failure = store.secrets().lock();
+    await expect(failure).rejects.toMatchObject({
+      code: 'CommandFailed',
+      message: expect.not.stringContaining('SECRET') as string,
+    });
     await store.secrets().lock();
     expect(findExposed(store)).toEqual([]);
     expect(await readByFunctions(store)).toEqual(['SECRET', 'SECRET']);

@@ -29,8 +29,9 @@ import {
   expectError,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch, fencing, yaml } from '../../support/core.ts';
+import { expectFailure, linesWith } from '../../support/cli/messages.ts';
 
-useCli();
+useCli({ inMemory: true });
 
 const context = () => createTestContext(createSilentOutput(() => undefined));
 const stored = async () => (await records().readConfig(hub))?.config;
@@ -56,7 +57,7 @@ test('a group is changed in one place; undo reverts that, and a second undo rest
   await baton('apply', withGroup(['user/alex', 'user/kim']), '--yes');
   await baton('apply', withGroup(['permission-set/ops']), '--yes');
   expect(await refusal('undo', 'hub-1')).toEqual([4, 'ApprovalInvalid']);
-  expect(text).toContain('user/alex may approve');
+  expect(linesWith(text, 'user/alex')).toMatchSnapshot();
   await baton('undo', 'hub-1', '--yes');
   expect((await stored())?.policy.approvers).toEqual(['user/alex', 'user/kim']);
   await baton('undo', 'hub-1', '--yes');
@@ -117,8 +118,9 @@ test('nothing is removed during a failover, even one that begins in the meantime
     4,
     'StillInUse',
   ]);
-  await expect(removeFromConfig(context(), await findEntry(path, 'birch'))).rejects.toThrow(
-    'about to take over',
+  await expectFailure(
+    async () => removeFromConfig(context(), await findEntry(path, 'birch')),
+    'StillInUse',
   );
   expect((await stored())?.nodes).toHaveLength(2);
 });
@@ -127,7 +129,9 @@ test('an active-active member cannot be removed, and the arbiter must be closed 
   const path = await enrolled({ custody: 'gate' });
   await baton('gate', 'add', 'hub-1', 'amber');
   alive([amber, birch]);
-  expect(await findHealthProblem(context(), hub)).toBe('fewer than two members sign');
+  const problem = await findHealthProblem(context(), hub);
+  expect(problem).toBeTypeOf('string');
+  expect(problem).toMatchSnapshot();
   expect(await refusal('node', 'remove', 'amber', '--file', path, '--yes')).toEqual([
     4,
     'StillInUse',
@@ -148,13 +152,16 @@ test('an upgrade waits for an unhealthy validator', async () => {
     episode: 'e',
     paged: false,
   });
-  expect(await findProblem()).toBe('the vantages show it as failing');
+  expect(await findProblem()).toContain('failing');
   alive([amber]);
-  expect(await findProblem()).toBe('birch is not ready: its guard is silent');
+  expect(await findProblem()).toContain('birch');
+  expect(await findProblem()).toMatchSnapshot();
   await moving();
-  expect(await findProblem()).toBe('its lease is FENCING');
+  expect(await findProblem()).toContain('FENCING');
   await baton('pause', 'hub-1', '--reason', 'Work.');
-  expect(await findProblem()).toBe('it is paused');
+  const problem = await findProblem();
+  expect(problem).toBeTypeOf('string');
+  expect(problem).toMatchSnapshot();
 });
 
 test.each([
@@ -183,9 +190,7 @@ test('nodes that two validators share through an anchor are written once, and ne
     'shared.yaml',
     stringify({ version: 1, validators }).replace('ACCOUNT', '012345678901 # ours'),
   );
-  await expect(chooseNodes(['birch'], { file: path })).rejects.toThrow(
-    'hub-0/birch or hub-1/birch',
-  );
+  await expectFailure(() => chooseNodes(['birch'], { file: path }), 'InputInvalid');
   await writeField(path, await findEntry(path, 'birch'), 'id', birch);
   expect(await dropEntry(path, await findEntry(path, 'birch'), 'amber')).toBe(false);
   const [first, second] = [{ node: { account: '012345678901' } }, { node: { id: birch } }];

@@ -25,13 +25,16 @@ import {
   text,
   useCli,
   writeValidators,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch, hubKey, makeConfig, yaml } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { expectFailure, linesWith } from '../../support/cli/messages.ts';
+import { toStableText } from '../../support/wording.ts';
 
 /** Validators without nodes, and duty health, in the commands. */
 
-useCli();
+useCli({ inMemory: true });
 
 const nowMs = new VirtualClock().epochMs();
 const solo = validatorId.parse('solo');
@@ -82,7 +85,7 @@ describe('apply', () => {
 
     const muted = { ...soloEntry, health: { mute: ['NotInSet'] } };
     await batonText('plan', writeFile(muted));
-    expect(text).toContain('~ solo: change\n  + health.mute.0: "NotInSet"');
+    expect(text).toContain('+ health.mute.0: "NotInSet"');
     await apply(muted);
     expect((await records().monitored.read(solo))?.config.health).toEqual(muted.health);
   });
@@ -92,7 +95,7 @@ describe('apply', () => {
     await apply(hubWithoutNodes);
     expect(await records().monitored.list()).toEqual([solo, hub]);
     expect(await batonText('plan', writeFile(hubWithoutNodes), '--detailed-exitcode')).toBe(0);
-    expect(text).toContain('solo: not in this file; it is monitored until you run: baton retire');
+    expect(linesWith(text, 'baton retire')).toMatchSnapshot();
   });
 
   test('refuses a plan after somebody has changed one', async () => {
@@ -137,7 +140,7 @@ describe('apply', () => {
   test('says so if the stack is too old to monitor it', async () => {
     await startWatcher('0123456789abcdef');
     await batonText('apply', writeFile(soloEntry), '--yes');
-    expect(text).toMatch(/! The stack is older .* baton upgrade/);
+    expect(linesWith(text, 'baton upgrade')).toMatchSnapshot();
     await baton('plan', writeFile(soloEntry));
     expect(printedJson).toHaveProperty('warning');
     expect(await baton('doctor', solo)).toBe(7);
@@ -153,9 +156,7 @@ describe('status', () => {
     await startWatcher();
     await storeSoloVerdict('failing');
     expect(await batonText('status', solo)).toBe(0);
-    expect(text).toContain('solo is down. It has no nodes, so Baton only alerts.');
-    expect(text).toContain('recent duties: ++x');
-    expect(text).toContain('Baton would have started a failover at');
+    expect(toStableText(text)).toMatchSnapshot();
     expect(text).not.toContain('fence');
     await baton('status');
     expect(printedJson).toMatchObject({
@@ -169,13 +170,14 @@ describe('status', () => {
   test.each<[string, () => Promise<void>]>([
     ['has not probed it yet', () => Promise.resolve()],
     ['last probed it 10 min ago', () => storeSoloVerdict('healthy', nowMs - 600_000)],
-  ])('is unknown if the watch %s', async (reason, prepare) => {
+  ])('is unknown if the watch %s', async (_, prepare) => {
     await apply(soloEntry);
     await startWatcher();
     await prepare();
     await batonText('status');
-    expect(text).toContain('solo is in an unknown state.');
-    expect(text).toContain(reason);
+    expect(toStableText(text)).toMatchSnapshot();
+    await baton('status');
+    expect(printedJson).toMatchObject({ monitored: [{ health: 'unknown' }] });
   });
 
   test('names the cause for a jailed validator with nodes, as do doctor and explain', async () => {
@@ -200,15 +202,16 @@ describe('status', () => {
     );
     await records().health.write(hub, { record, savedMs: nowMs, chain: hashChain(makeConfig()) });
     await batonText('status');
-    expect(text).toMatch(/^hub-1 is jailed\. .*\n {2}It is jailed\. Unjail it\./);
-    expect(text).toContain('duty health: jailed; rank 3');
+    expect(text.split('\n')[0]).toMatchSnapshot();
+    expect(text).toContain('It is jailed. Unjail it.');
+    expect(linesWith(text, 'rank 3')).toMatchSnapshot();
     await baton('status');
     expect(printedJson).toMatchObject({
       validators: [{ health: 'inactive', duty: { status: 'jailed', level: 'critical' } }],
     });
     expect(printedJson).not.toHaveProperty('monitored');
     await batonText('doctor', hub);
-    expect(text).toContain('It is not in the active set');
+    expect(linesWith(text, /^warn +hub-1 chain /)).toMatchSnapshot();
     await baton('explain', 'policy', hub);
     expect(printedJson).toMatchObject({ verdict: 'inactive' });
   });
@@ -232,7 +235,8 @@ describe('the other commands', () => {
     expect(await baton('retire', solo)).toBe(4);
     expect(await baton('retire', solo, '--yes')).toBe(0);
     await baton('status', solo);
-    expectError({ message: 'no validator solo is configured' });
+    expectError({ code: 'ValidatorUnknown' });
+    expect(errorText()).toMatchSnapshot();
   });
 
   test('cost and adopt-table serve a file that has no other', async () => {
@@ -279,8 +283,8 @@ describe('the other commands', () => {
     const load = (path: string) =>
       loadFleetSpec({ file: path, chain: 'ticker' }, (line) => warnings.push(line));
     expect(await load(writeFile(soloEntry, hubEntry))).toMatchObject([{ id: hub }]);
-    expect(warnings).toContain('solo is left out, because it has no nodes.');
-    await expect(load(writeFile(soloEntry))).rejects.toThrow('has nodes to simulate');
+    expect(warnings).toMatchSnapshot();
+    await expectFailure(() => load(writeFile(soloEntry)), 'InputInvalid');
   });
 });
 

@@ -7,6 +7,7 @@ import {
   records,
   useCli,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 
 /** An older command line, used on what a newer version has stored. */
@@ -27,11 +28,8 @@ test('apply does not drop fields that this version does not know', async () => {
     ['apply', path, '--yes'],
   ]) {
     expect(await baton(...command)).toBe(4);
-    expectError({
-      code: 'LeaseInvalid',
-      message: 'hub-1: a newer version of Baton stored its configuration, with regions',
-      fix: 'Upgrade baton on this machine (docs/operations/upgrade.md), or make the change with the newer version.',
-    });
+    expectError({ code: 'LeaseInvalid' });
+    expect(errorText()).toMatchSnapshot();
   }
   expect(await records().readConfig(hub)).toEqual(before);
   expect(await baton('status', 'hub-1')).toBe(0);

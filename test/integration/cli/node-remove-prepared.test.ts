@@ -15,6 +15,7 @@ import {
   writeValidators,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch, makeReport, type Change } from '../../support/core.ts';
+import { toStableText } from '../../support/wording.ts';
 
 /** `baton node remove` in the Prepare stage. On amber, the validator signs with its own key. */
 
@@ -75,9 +76,9 @@ const remove = async (file: string, names: readonly string[]) => {
 test('removing every node goes back to Watch, in the table and in the file, and stops nothing', async () => {
   const path = await prepare();
   const { lines, jobs, questions, untagged } = await remove(path, []);
-  expect(questions).toEqual([expect.stringContaining('signs with its own key keeps running')]);
+  expect(questions).toMatchSnapshot();
   expect(jobs).toEqual(Array(2).fill(expect.stringContaining('act=uninstall\nstop=no\n')));
-  expect(lines).toContain('hub-1/amber is removed. Its validator keeps running with its own key.');
+  expect(toStableText(lines)).toMatchSnapshot();
   expect(untagged).toEqual([amber, birch]);
   expect(await records().monitored.readPrepared(hub)).toBeUndefined();
   expect(await records().monitored.list()).toEqual([hub]);
@@ -109,5 +110,5 @@ test('a guard that has seen a term is not promised that its validator keeps runn
   const path = await prepare();
   await records().writeReport(makeReport({ validator: hub, node: birch, signing: false }));
   const { questions } = await remove(path, ['birch']);
-  expect(questions).toEqual([expect.stringMatching(/^The validator on hub-1\/birch/)]);
+  expect(questions).toMatchSnapshot();
 });

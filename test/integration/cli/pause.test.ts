@@ -15,8 +15,10 @@ import {
   records,
   text,
   useCli,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { makeConfig } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 
@@ -76,15 +78,16 @@ test('one validator keeps the short JSON', async () => {
 });
 
 test.each([
-  [[], 'give either validators, --label or --all'],
-  [['hub-1', '--all'], 'give either validators, --label or --all, not several of them'],
-  [['hub-1', 'hub-9'], 'no validator hub-9 is configured'],
-  [['--label', 'site=far'], 'no node has the label site=far'],
-  [['--label', 'fra'], '--label is "fra": expected one KEY=VALUE'],
-  [['--all', '--for', 'ever'], expect.stringContaining('--for') as string],
-])('pause %j pauses nothing', async (selection, message) => {
+  [[], 'InputInvalid'],
+  [['hub-1', '--all'], 'InputInvalid'],
+  [['hub-1', 'hub-9'], 'ValidatorUnknown'],
+  [['--label', 'site=far'], 'InputInvalid'],
+  [['--label', 'fra'], 'InputInvalid'],
+  [['--all', '--for', 'ever'], 'InputInvalid'],
+])('pause %j pauses nothing', async (selection, code) => {
   expect(await baton('pause', ...selection)).toBe(2);
-  expectError({ message });
+  expectError({ code });
+  expect(errorText()).toMatchSnapshot();
   expect(await listPaused()).toEqual([]);
 });
 
@@ -94,13 +97,11 @@ test('a pause of several extends a shorter pause and keeps a longer one', async 
   await batonText('pause', '--label', 'site=fra', '--for', '1h', '--reason', 'Network work');
   expect(await records().readPause(v('hub-1'))).toMatchObject({ reason: 'Network work' });
   expect(await records().readPause(v('hub-2'))).not.toHaveProperty('untilMs');
-  expect(text).toMatch(
-    /hub-2 stays paused by \w+ until resume: Disk is corrupt\n {2}next: baton resume hub-1\n?$/,
-  );
+  expect(text).toMatch(/baton resume hub-1\n?$/);
+  expect(linesWith(text, /Disk is corrupt|baton resume/)).toMatchSnapshot();
 
   await batonText('resume', '--all');
-  expect(text).toContain('Resumed 2 of 4 validators. The others were not paused.');
-  expect(text).toMatch(/hub-2: had been paused by \w+ until resume: Disk is corrupt/);
+  expect(text).toMatchSnapshot();
 });
 
 test('a malformed pause does not stop the others', async () => {
@@ -120,6 +121,6 @@ test('a failed write names the validators that are left', async () => {
     id === 'hub-2' ? Promise.reject(new Error('throttled')) : records().pause(id, record);
   const failing = { ...context, records: { ...context.records, pause: write } };
   await expect(pause(failing, [], { all: true, reason: 'Work' })).rejects.toThrow('throttled');
-  expect(progress).toEqual(['! Done for 3 of 4 validators. Run the same command again for hub-2.']);
+  expect(progress).toMatchSnapshot();
   expect(await listPaused()).toEqual(['hub-1', 'hub-3', 'solo']);
 });

@@ -26,6 +26,7 @@ import {
   text,
   useCli,
   writeValidators,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import {
   amber,
@@ -40,6 +41,7 @@ import {
 import { never } from '../../support/deps.ts';
 import { daisy, formatNodes, makePlaced, type Nodes } from '../../support/placement.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 
@@ -82,12 +84,8 @@ describe('the fields in validators.yaml', () => {
     const before = await records().readConfig(hub);
     const path = writeValidators(withNodes(placed));
     expect(await batonText('plan', path)).toBe(0);
-    expect(text).toContain(
-      '+ nodes.amber.priority: 10\n      A move prefers amber, then birch. Nothing moves until',
-    );
-    expect(text).toContain('--label site=fra selects amber.');
-    expect(text).toContain('hub-1 does not move to birch while that machine holds 1 or more');
-    expect(text).not.toMatch(/fence-test|Warning|marked with/);
+    expect(linesWith(text, /^ {2}\+|^ {6}/)).toMatchSnapshot();
+    expect(text).not.toMatch(/fence-test|!/);
 
     expect(await baton('apply', path, '--yes')).toBe(0);
     expect((await records().readConfig(hub))?.config.nodes).toMatchObject(Object.values(placed));
@@ -120,11 +118,10 @@ describe('the fields in validators.yaml', () => {
     const line = source.split('\n').findIndex((entry) => entry.includes('rack')) + 1;
     expect(await baton('plan', file('validators.yaml', source))).not.toBe(0);
     expectError({
-      message: expect.stringMatching(
-        new RegExp(`yaml:${line}:\\d+: hub-1: nodes.0.labels.rack is 12: expected text`),
-      ) as string,
-      fix: 'Put it in quotes.',
+      code: 'ConfigInvalid',
+      message: expect.stringMatching(`yaml:${line}:\\d+: hub-1: nodes.0.labels.rack `) as string,
     });
+    expect(errorText()).toMatchSnapshot();
   });
 
   test('plan and doctor warn about validators from other files', async () => {
@@ -136,7 +133,7 @@ describe('the fields in validators.yaml', () => {
       { code: 'CapacityConflict', machine: 'birch' },
     ]);
     await batonText('doctor');
-    expect(text).toMatch(/warn +placement amber +If amber is lost, 1 of its 2 validators/);
+    expect(linesWith(text, /warn +placement amber /)).toMatchSnapshot();
   });
 });
 
@@ -145,15 +142,15 @@ describe('commands that predict a move', () => {
     await enrolled(withNodes(placed));
     await storeFleet({ other: { birch: {} } }, [makePlaced(hub, placed)]);
     alive([amber, birch]);
-    const full = 'its machine is full (capacity 1, in use 1)';
     await batonText('explain', 'policy', 'hub-1');
-    expect(text).toContain(`birch: not ready, ${full}`);
+    expect(linesWith(text, 'capacity 1')).toMatchSnapshot();
     await records().takeWatcher('home', { owner: 'watch', plan: '' });
     await records().keepWatcher('home', { owner: 'watch', atMs: new VirtualClock().epochMs() });
     await batonText('status', 'hub-1');
-    expect(text).toContain(full);
+    expect(linesWith(text, 'capacity 1')).toMatchSnapshot();
     await baton('drill', '--real', '--validator', 'hub-1', '--yes');
-    expectError({ code: 'DrillRefused', message: expect.stringContaining(full) as string });
+    expectError({ code: 'DrillRefused' });
+    expect(errorText()).toMatchSnapshot();
     expect(started).toEqual([]);
   });
 
@@ -162,9 +159,7 @@ describe('commands that predict a move', () => {
     await exclude(birch, 'draining');
     alive([amber, birch]);
     await batonText('explain', 'gates', 'hub-1');
-    expect(text).toContain(
-      'waived  waived    FAILS       drain birch: its machine is being drained',
-    );
+    expect(linesWith(text, /waived +waived +FAILS +drain birch/)).toMatchSnapshot();
     expect(text).toContain('ok      ok        FAILS       candidate');
   });
 });
@@ -190,9 +185,7 @@ describe("TakeTerm's reservation", () => {
     const configs = await storeFleet(Object.fromEntries(ids.map((id) => [id, spare(5)])));
     const results = await Promise.all(configs.map((config) => reserve(config)));
     expect(results.filter((result) => result === 'reserved')).toHaveLength(5);
-    expect(results.filter((result) => /^MachineUnavailable: .* is full/.test(result))).toHaveLength(
-      11,
-    );
+    expect(results.filter((result) => result.startsWith('MachineUnavailable'))).toHaveLength(11);
   });
 
   test('uses the lowest capacity, and knows a machine under another id', async () => {
@@ -202,13 +195,13 @@ describe("TakeTerm's reservation", () => {
       b: { amber: {}, daisy: { capacity: 1, power } },
     });
     expect(await reserve(second, { candidate: daisy })).toBe('reserved');
-    expect(await reserve(first)).toContain('full (capacity 1, in use 1)');
+    expect(linesWith(await reserve(first), 'MachineUnavailable')).toMatchSnapshot();
   });
 
   test('can be repeated, and ends when the lease moves elsewhere', async () => {
     const [first, second] = await storeFleet({ a: spare(1), b: spare(1) });
     expect([await reserve(first), await reserve(first)]).toEqual(['reserved', 'reserved']);
-    expect(await reserve(second)).toContain('full');
+    expect(linesWith(await reserve(second), 'MachineUnavailable')).toMatchSnapshot();
     const lease = (await leases().read(first?.id ?? hub)) as Lease;
     await leases().mustWrite(
       takeTerm(lease, { claim: run('other'), candidate: cedar, attempt: attempt('other') }),
@@ -245,12 +238,12 @@ describe("TakeTerm's reservation", () => {
   test('refuses a machine that was drained after the plan, but never the holder', async () => {
     const [config] = await storeFleet({ a: { amber: {}, birch: {} } });
     await exclude(birch, 'draining');
-    expect(await reserve(config)).toBe(
-      'MachineUnavailable: birch cannot take a: its machine is being drained',
-    );
+    expect(linesWith(await reserve(config), 'MachineUnavailable')).toMatchSnapshot();
     expect(await reserve(config, { lastResort: true })).toBe('reserved');
     await exclude(birch, 'drained');
-    expect(await reserve(config, { lastResort: true })).toContain('its machine is drained');
+    expect(
+      linesWith(await reserve(config, { lastResort: true }), 'MachineUnavailable'),
+    ).toMatchSnapshot();
     await exclude(amber, 'drained');
     expect(await reserve(config, { candidate: amber })).toBe('reserved');
   });

@@ -26,6 +26,8 @@ import {
   makeKeyFromSeed,
   type Change,
 } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
+import { toStableText } from '../../support/wording.ts';
 
 useCli();
 
@@ -97,32 +99,10 @@ describe('plan', () => {
     });
     const before = await everything();
     expect(await batonText('plan', path, '--detailed-exitcode')).toBe(9);
-    const [lines, id] = [text.trimEnd().split('\n'), /Plan ([a-f0-9]{12})\./.exec(text)?.[1] ?? ''];
-    expect(lines).toEqual([
-      '~ hub-1: change',
-      '  ~ holder: "amber" → "birch"',
-      '      ! This moves nothing: Baton reads holder only at enrolment. To move the key, run baton switchover.',
-      '  - policy.approvers: "role/approver"',
-      '      role/approver can no longer approve.',
-      '  + policy.approvers: "role/other"',
-      '      ! role/other may approve failovers, as may everyone who can assume that role.',
-      '  + policy.assumptions.lapsed: "Our clocks are disciplined by two sources."',
-      '      ! Key releases depend on this assumption.',
-      '  - policy.evidence: "powered-off"',
-      '      powered-off will no longer count as proof. Without another proof, nobody signs and Baton alerts you.',
-      '  + policy.evidence: "lapsed"',
-      '      ! An expired lease will count as proof that a node stopped. It assumes: Our clocks are disciplined by two sources.',
-      '  ~ policy.mode: "approve" → "auto"',
-      '      ! Baton fails over without approval, unless the stack has ApprovalRequired=true.',
-      '  ~ timing.leaseMs: 15000 → 20000',
-      '      ! The stack uses this value at once. Change it in each guard file too (docs/reference/validators.md#timing).',
-      '  timing: poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms < lease 20000 ms; a silent guard has stopped after 24106 ms',
-      '0 to enrol, 1 to change, 0 unchanged, 0 not in the file.',
-      'Review the 6 changes marked with "!" carefully.',
-      'If a changed validator has a failover waiting for approval, that failover ends with PlanChanged.',
-      `Plan ${id}. Nothing was written.`,
-      `  next: baton apply ${path} --plan ${id}`,
-    ]);
+    const [lines, id] = [text.trimEnd().split('\n'), /--plan ([a-f0-9]{12})/.exec(text)?.[1] ?? ''];
+    expect(lines.at(-1)).toContain(`baton apply ${path} --plan ${id}`);
+    expect(lines.filter((line) => /^ +! /.test(line))).toHaveLength(6);
+    expect(toStableText(lines).replaceAll(id, 'ID')).toMatchSnapshot();
     expect(await everything()).toEqual(before);
   });
   test.each<[string, Change, string[]]>([
@@ -184,10 +164,9 @@ describe('plan', () => {
     expect(await baton('plan', path)).toBe(0);
     expect(printedJson).toMatchObject({ counts: { enrol: 1, kept: 1 }, kept: ['hub-1'] });
     await batonText('plan', path);
-    expect(text).toContain(
-      '  hub-1: not in this file; its stored configuration stays, and Baton still protects it\n' +
-        '      to stop that: baton pause hub-1, or permanently: baton retire hub-1\n',
-    );
+    expect(text).toContain('baton pause hub-1');
+    expect(text).toContain('baton retire hub-1');
+    expect(linesWith(text, 'hub-1')).toMatchSnapshot();
     await baton('seal', 'hub-2', '--key-file', file('key', otherKey.file));
     expect(await applyAttested(path)).toBe(0);
     expect(await records().readFleet()).toEqual(['hub-1', 'hub-2']);
@@ -250,7 +229,7 @@ describe('apply --plan', () => {
     expectError({
       code: 'PlanChanged',
       field: '--plan',
-      fix: `Review the current plan: baton plan ${path}`,
+      fix: expect.stringContaining(`baton plan ${path}`) as string,
     });
     expect(await records().readConfig(hub)).toEqual(before);
   });

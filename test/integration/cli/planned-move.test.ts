@@ -19,6 +19,7 @@ import {
   expectError,
 } from '../../support/cli/cli-harness.ts';
 import { alex, birch, cedar, robin } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 
@@ -110,9 +111,9 @@ describe('a planned switchover', () => {
       reason: 'Kernel.',
     });
     await batonText('status', 'hub-1');
-    expect(text).toContain(
-      `  planned: to birch (${birch}) between 2023-11-15 02:00:00 UTC and 2023-11-15 02:15:00 UTC, by ${robin}: Kernel.   or: baton cancel ${execution}\n`,
-    );
+    expect(
+      linesWith(text, `baton cancel ${execution}`).replace(execution, '<execution>'),
+    ).toMatchSnapshot();
     await baton('status', 'hub-1');
     expect(printedJson).toMatchObject({ validators: [{ planned: { execution, to: birch } }] });
   });
@@ -186,9 +187,7 @@ describe('cancel', () => {
     expect(await baton('cancel', execution)).toBe(4);
     expect(printedJson).toMatchObject({ cancelled: false });
     await batonText('cancel', execution);
-    expect(text).toContain(
-      'It has already started and may continue. Baton never stops a move half-way.\n',
-    );
+    expect(text.split('\n')[0]).toMatchSnapshot();
   });
   test.each([
     ['hub-1.t1.by-hand-00000000', 'MoveUnknown'],

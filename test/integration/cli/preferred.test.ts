@@ -30,7 +30,7 @@ import {
 
 /** `baton switchover --preferred`, and what `status` and `doctor` show of drains and preferred nodes. */
 
-useCli();
+useCli({ inMemory: true });
 
 beforeEach(async () => {
   for (const id of hubs) await putValidator(id);
@@ -46,8 +46,8 @@ describe('switchover --preferred', () => {
   test('it returns every validator that is away, in one list', async () => {
     onEachPoll(() => finishList('done'));
     expect(await batonText('switchover', '--preferred', '--yes')).toBe(0);
-    expect(text).toContain('Return to the preferred nodes: 2 moves in 2 waves.');
-    expect(text).toContain('Done: 2 of 2 validators moved.');
+    expect(text.split('\n')[0]).toMatchSnapshot();
+    expect(text.split('\n').at(-2)).toMatchSnapshot();
     expect((await readLatestList()).batch).toMatchObject({
       kind: 'return',
       moves: [
@@ -113,13 +113,13 @@ describe('switchover --preferred', () => {
 
 describe('switchover without --preferred', () => {
   test.each([
-    [[], "missing required argument 'validator'"],
-    [['hub-1', 'hub-2'], 'only --preferred moves several validators'],
-    [['--label', 'site=fra'], '--label needs --preferred'],
-    [['hub-1', '--dry-run'], '--dry-run needs --preferred'],
-    [['--preferred', '--to', 'birch'], "cannot be used with option '--to <node>'"],
-  ])('%j is a usage error', async (args, message) => {
-    await expect(batonText('switchover', ...args)).rejects.toThrow(message);
+    [[]],
+    [['hub-1', 'hub-2']],
+    [['--label', 'site=fra']],
+    [['hub-1', '--dry-run']],
+    [['--preferred', '--to', 'birch']],
+  ])('%j is a usage error', async (args) => {
+    await expect(batonText('switchover', ...args)).rejects.toThrowErrorMatchingSnapshot();
     expect(started).toEqual([]);
   });
 });
@@ -151,8 +151,9 @@ describe('status', () => {
     await baton('drain', 'amber', '--yes', '--no-wait', '--reason', 'Kernel');
     await requestApproval();
     await batonText('status');
-    expect(text).toContain('The drain of amber waits for approval of 3 moves.');
-    expect(text).toContain('to approve: baton approve hub-1 --plan ffffffffffff');
+    const { id } = (await readLatestList()).drain;
+    expect(text.split('\n\n').at(-1)?.replace(id, 'ID')).toMatchSnapshot();
+    expect(text).toContain('baton approve hub-1 --plan ffffffffffff');
 
     await settleMoves(1);
     await startAllWaves();
@@ -163,14 +164,8 @@ describe('status', () => {
 
     await finishList();
     await batonText('status');
-    expect(text.slice(text.indexOf('amber is drained and'))).toMatchInlineSnapshot(`
-      "amber is drained and safe to reboot.
-        Requested by robin at 2023-11-14 22:13:20 UTC: Kernel
-        to undo: baton drain amber --undo
-
-      3 validators are away from their preferred nodes: hub-1, hub-2, hub-3. None can return now.
-      "
-    `);
+    expect(text).toContain('baton drain amber --undo');
+    expect(text.split('\n\n').slice(-2).join('\n\n')).toMatchSnapshot();
     await baton('status', 'hub-1');
     expect(printedJson['validators']).toMatchObject([
       { awayFrom: { name: 'amber' }, nodes: [{ drain: 'drained' }, {}, {}] },
@@ -178,7 +173,7 @@ describe('status', () => {
 
     await baton('drain', 'amber', '--undo');
     await batonText('status');
-    expect(text).not.toContain('drained');
+    expect(text).not.toContain('baton drain amber --undo');
     expect(text).toContain('hub-1, hub-2, hub-3.\n  next: baton switchover --preferred\n');
   });
 
@@ -186,10 +181,8 @@ describe('status', () => {
     await baton('drain', 'amber', '--yes', '--no-wait');
     await endList('stopped', 'alex denied it.');
     await batonText('status');
-    expect(text).toContain(
-      'amber is excluded, but not safe to reboot.\n  The drain stopped: alex denied it.',
-    );
-    expect(text).toContain('Still to move: hub-1, hub-2, hub-3.');
+    expect(text).toMatch(/alex denied it\.\n.*hub-1, hub-2, hub-3/);
+    expect(text.split('\n\n').at(-1)).toMatchSnapshot();
   });
 
   test('a machine is no longer shown as safe once a validator signs there', async () => {

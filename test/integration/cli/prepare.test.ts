@@ -25,6 +25,7 @@ import {
   writeValidators,
 } from '../../support/cli/cli-harness.ts';
 import { amber, birch, hubKey, makeConfig, makeKeyFromSeed, yaml } from '../../support/core.ts';
+import { expectFailure, linesWith } from '../../support/cli/messages.ts';
 
 /** The Prepare stage in the commands: a validator with nodes, but without a key or a lease. */
 
@@ -117,7 +118,7 @@ describe('a plain apply', () => {
     await prepare();
     const change = { health: { mute: ['NotInSet'] } };
     expect(await batonText('apply', writeValidators(change), '--yes')).toBe(0);
-    expect(text).toContain('hub-1 stays prepared, because no key is sealed');
+    expect(text).toMatchSnapshot();
     expect(await records().monitored.readPrepared(hub)).toEqual(makeConfig(change));
     await expectNotEnrolled();
   });
@@ -156,8 +157,8 @@ describe('a plain apply', () => {
 test('status, fence-test, seal and retire know it', async () => {
   await prepare();
   await batonText('status', hub);
-  expect(text).toContain('It is prepared, and signs with its own key, so Baton only alerts.');
-  expect(text).toMatch(/never passed a test. +next: baton fence-test hub-1/);
+  expect(text.split('\n')[0]).toMatchSnapshot();
+  expect(text).toContain('baton fence-test hub-1');
   await baton('status');
   expect(printedJson['monitored']).toMatchObject([
     { prepared: { nodes: [{ name: 'amber' }, { name: 'birch' }], fences: { ok: false } } },
@@ -170,16 +171,16 @@ test('status, fence-test, seal and retire know it', async () => {
     '--key-file',
     file('key', makeKeyFromSeed(Buffer.alloc(32, 9)).file),
   );
-  expect(text).toMatch(/! .*baton apply checks it again/);
+  expect(linesWith(text, /^! .*baton apply/)).toMatchSnapshot();
   await batonText('retire', hub, '--yes');
-  expect(text).toContain('It keeps signing with its own key');
+  expect(text).toMatchSnapshot();
   expect(await records().monitored.list()).toEqual([]);
 });
 
 test('adopt-table warns that it may have been enrolled after the backup', async () => {
   await prepare();
   await batonText('adopt-table', writeValidators(), '--yes');
-  expect(text).toContain('hub-1: only prepared in this table');
+  expect(linesWith(text, 'baton apply')).toMatchSnapshot();
 });
 
 test('commands that need a lease name the next command, and start nothing', async () => {
@@ -204,7 +205,7 @@ test('an upgrade needs only live guards, and finds no holder to move from', asyn
   const admin = createTestContext({ progress: () => undefined } as unknown as Output) as Admin;
   const options = { client: undefined, waitMs: 0, isPrepared: true };
   const { requireHealthy } = createRollActions(admin, makeConfig(), options);
-  await expect(requireHealthy()).rejects.toThrow('the guard of amber does not report');
+  await expectFailure(requireHealthy, 'UpgradeStopped');
   alive([amber, birch]);
   expect(await requireHealthy()).toBeUndefined();
 });

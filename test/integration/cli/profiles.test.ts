@@ -31,6 +31,8 @@ import { createHealthyStack } from '../../support/cli/healthy-stack.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { setUpProfiles } from '../accounts/profiles.ts';
 import { runInShell } from '../accounts/terminal.ts';
+import { linesWith } from '../../support/cli/messages.ts';
+import { toStableText } from '../../support/wording.ts';
 
 /** The profiles of docs/guides/people.md, through the real SDK, against an STS that enforces the policies. */
 
@@ -99,9 +101,9 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
     expect(await localProfiles.identify('custodian', code)).toBe(
       'arn:aws:sts::123456789012:assumed-role/baton-custodian/robin',
     );
-    expect(await printFailure(openProfile('approver', code))).toMatch(
-      /invalid MFA one time pass code.*\nnext: Run it again with the next code/,
-    );
+    const printed = await printFailure(openProfile('approver', code));
+    expect(printed).toMatch(/^CredentialsInvalid: /);
+    expect(printed).toMatchSnapshot();
   });
 
   const denied =
@@ -110,45 +112,40 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
     [
       'is missing',
       () => edit('custodian]', 'keys]'),
-      'no AWS profile custodian (profiles: requester, approver, keys',
-      'add [profile custodian]',
+      'requester, approver, keys',
+      '[profile custodian]',
     ],
     [
       'has a missing source',
       () => edit('source_profile = robin', 'source_profile = me'),
-      'source_profile = me, which does not exist',
+      'source_profile = me',
       'aws configure --profile me',
     ],
-    [
-      'has no source',
-      () => edit('source_profile = robin', ''),
-      'has a role_arn, but no source_profile',
-      'set source_profile',
-    ],
+    ['has no source', () => edit('source_profile = robin', ''), 'role_arn', 'source_profile'],
     [
       'has no session name',
       () => edit('role_session_name = robin', ''),
       denied,
-      'Set role_session_name = robin in [profile custodian]',
+      'role_session_name = robin',
     ],
     [
       'has the wrong capitals',
       () => edit('name = robin', 'name = Robin'),
       denied,
-      'Set role_session_name = robin',
+      'role_session_name = robin',
     ],
-    ['has no MFA device', withoutMfa, denied, 'baton-custodian requires MFA. Set mfa_serial'],
+    ['has no MFA device', withoutMfa, denied, 'mfa_serial'],
     [
       'names another’s device',
       () => edit('mfa/robin', 'mfa/alex'),
       'unable to validate MFA code',
-      'check that arn:aws:iam::123456789012:mfa/alex is your device',
+      'arn:aws:iam::123456789012:mfa/alex',
     ],
     [
       'names another account',
       () => edit('123456789012:role', '111111111111:role'),
       denied,
-      'Check role_arn',
+      'role_arn',
     ],
     [
       'belongs to no group',
@@ -160,7 +157,7 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
       'starts from an administrator’s role',
       () => [withoutMfa(), edit('source_profile = robin', 'source_profile = default')],
       `${administrator} is not authorized`,
-      'baton-custodian trusts only IAM users',
+      'baton-custodian',
     ],
     [
       'has a deleted key',
@@ -180,7 +177,7 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
           'Signature expired: 20260101T000000Z is now earlier',
         )),
       'Signature expired',
-      'This machine’s clock is wrong',
+      'clock',
     ],
   ])('that %s is reported with the cause and the next step', async (_, change, cause, next) => {
     change();
@@ -190,32 +187,33 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
     expect([message, fix]).toEqual([expect.stringContaining(cause), expect.stringContaining(next)]);
     expect(message).toMatch(/^CredentialsInvalid: /);
     expect(fix).not.toContain('sso login');
+    expect(toStableText(`${message}\n${fix}`)).toMatchSnapshot();
   });
 
   test('with a wrong secret does not print the request that AWS quotes', async () => {
     const message = 'The request signature does not match.\n\nx-amz-security-token:secret-token';
     refusal = new ServiceError('SignatureDoesNotMatch', message);
     const printed = await printFailure(openProfile('custodian', people.nextCode(device)));
-    expect(printed).toMatch(/does not match.*\nnext: The access key is wrong/);
+    expect(printed).toMatchSnapshot();
     expect(printed).not.toContain('secret-token');
   });
 
   test('is refused with a code of five digits', async () => {
-    expect(await printFailure(openProfile('custodian', '12345'))).toContain(
-      'next code of six digits',
-    );
+    const printed = await printFailure(openProfile('custodian', '12345'));
+    expect(printed).toMatch(/^CredentialsInvalid: /);
+    expect(printed).toMatchSnapshot();
   });
 
   test('prompts for one code at a terminal, and shows STS’s refusal with its cause', async () => {
     const type = (line: string) =>
       runInShell({ cwd: root, env: process.env }, `${process.execPath} cli/baton.ts ${line}`, {
         answer: (lastLine) =>
-          lastLine.includes(`Code of ${device}:`) ? people.nextCode(device) : undefined,
+          lastLine.includes(`${device}:`) ? people.nextCode(device) : undefined,
       });
     // This STS serves no stack, so the command ends right after it has its session.
     const accepted = await type('status --profile custodian');
-    expect(accepted.said.match(/Code of/g)).toHaveLength(1);
-    expect(accepted.said).toContain('CloudFormation did not respond');
+    expect(accepted.said.split(`${device}:`)).toHaveLength(2);
+    expect(accepted.said).toContain('CloudFormation');
 
     people.users.get('robin')?.groups.clear();
     const refused = await type('status --profile custodian --verbose');
@@ -223,14 +221,14 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
     expect(refused.said).toMatch(
       /not authorized to perform: sts:AssumeRole.*\s+next: .*add-user-to-group/,
     );
-    expect(refused.said).toContain('The call behind this error failed: AccessDenied');
+    expect(refused.said).toMatch(/add-user-to-group.*AccessDenied/s);
   });
 
   test('never waits for a code in a script', async () => {
     process.env['AWS_PROFILE'] = 'custodian';
-    expect(await printFailure(loadCredentials())).toMatch(
-      /needs a new MFA code, typed at a terminal\nnext: .*export-credentials --profile custodian/,
-    );
+    const printed = await printFailure(loadCredentials());
+    expect(printed).toContain('export-credentials --profile custodian');
+    expect(printed).toMatchSnapshot();
   });
 });
 
@@ -275,7 +273,7 @@ describe('a profile for Identity Center', () => {
     signIn('2999-01-01T00:00:00Z');
     await startPortal(403, { message: 'No access' }, { 'x-amzn-errortype': 'ForbiddenException' });
     const printed = await printFailure(openProfile('custodian'));
-    expect(printed).toMatch(/No access.*\nnext: .*assign you the permission set baton-custodian/);
+    expect(printed).toMatch(/No access.*\nnext: .*baton-custodian/);
     expect(printed).not.toContain('secret-token');
   });
 
@@ -286,9 +284,9 @@ describe('a profile for Identity Center', () => {
     await startPortal(200, {
       roleCredentials: { ...aws.principal(arn), sessionToken: 'local', expiration: 32e12 },
     });
-    expect(await check(async () => null, ['custodian'])).toEqual([
-      'ok: Profile custodian has the role custodian, as robin@example.com.',
-    ]);
+    expect(
+      linesWith(await check(async () => null, ['custodian']), /^ok: .*robin@example\.com/),
+    ).toMatchSnapshot();
   });
 });
 
@@ -316,24 +314,20 @@ describe('doctor’s check of the profiles', { timeout: 60_000 }, () => {
       '[profile far]\nrole_arn = arn:aws:iam::111111111111:role/baton-approver\n',
     );
     people.users.get('robin')?.groups.delete('baton-assume-custodian');
-    expect(await check(async () => people.nextCode(device))).toEqual([
-      'ok: Profile requester has the role requester, as robin.',
-      'ok: Profile approver has the role approver, as robin.',
-      expect.stringMatching(/^fail: The role custodian is not available: .*not authorized/),
-    ]);
+    const findings = await check(async () => people.nextCode(device));
+    expect(findings.map((line) => line.split(':')[0])).toEqual(['ok', 'ok', 'fail']);
+    expect(toStableText(findings)).toMatchSnapshot();
   });
 
   test.each([null, ''])('leaves a profile unchecked if the code is %j', async (typed) => {
-    expect(await check(async () => typed, ['approver'])).toEqual([
-      'unchecked: Profile approver needs an MFA code, so it was not tried.',
-    ]);
+    expect(
+      linesWith(await check(async () => typed, ['approver']), /^unchecked: /),
+    ).toMatchSnapshot();
   });
 
   test('reports a mistake in the file without a code', async () => {
     edit('source_profile = robin', 'source_profile = me');
-    expect(await check(async () => null, ['approver'])).toEqual([
-      expect.stringMatching(/^fail: .*does not exist/),
-    ]);
+    expect(linesWith(await check(async () => null, ['approver']), /^fail: /)).toMatchSnapshot();
   });
 });
 
@@ -345,15 +339,14 @@ test('a terminal of a local cloud that has stopped is not sent to AWS', async ()
     AWS_SHARED_CREDENTIALS_FILE: join(home, 'removed'),
   });
   const printed = await printFailure(loadCredentials());
-  expect(printed).toMatch(
-    /the local cloud of this terminal has stopped\nnext: Start it with baton local/,
-  );
+  expect(printed).toMatch(/\nnext: .*baton local/);
+  expect(toStableText(printed)).toMatchSnapshot();
   expect(printed).not.toContain('sso');
 });
 
 test('a missing profile still falls back to the role of a container, and otherwise fails', async () => {
   process.env['AWS_PROFILE'] = 'unknown';
-  expect(await printFailure(loadCredentials())).toContain('no AWS profile unknown');
+  expect(linesWith(await printFailure(loadCredentials()), /^CredentialsInvalid/)).toMatchSnapshot();
   const session = { AccessKeyId: 'id', SecretAccessKey: 'secret', Token: 'token' };
   const server = createServer((_, response) => {
     response.end(JSON.stringify({ ...session, Expiration: '2999-01-01T00:00:00Z' }));

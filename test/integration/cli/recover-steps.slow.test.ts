@@ -14,8 +14,9 @@ import {
   printedJson,
   useCli,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
-import { amber, attempt, birch, cedar, proof, run } from '../../support/core.ts';
+import { attempt, birch, cedar, proof, run } from '../../support/core.ts';
 import {
   withAmber,
   reportFromBirch,
@@ -28,13 +29,14 @@ import {
   path,
   recover,
 } from '../../support/cli/recover-harness.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /**
  * `baton recover` once the new machine is configured: when it starts a failover, when it refuses,
  * and what it does when it is run again.
  */
 
-useCli();
+useCli({ inMemory: true });
 
 describe('a machine that is not ready', () => {
   beforeEach(() => loseAmber());
@@ -43,19 +45,17 @@ describe('a machine that is not ready', () => {
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
     expectError({
       code: 'CandidateNotReady',
-      message: `birch (${birch}) is not ready: it is not synced; nothing was started`,
-      fix: 'Fix that, or run it again with --wait, and check: baton doctor hub-1',
+      fix: expect.stringContaining('baton doctor hub-1') as string,
     });
+    expect(errorText()).toMatchSnapshot();
     await expectNothingStarted();
   });
   test('an old report does not show that its guard is alive', async () => {
     await reportFromBirch();
     set({ onSleep: async () => undefined });
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expectError({
-      code: 'CandidateNotReady',
-      message: expect.stringContaining('its guard is silent') as string,
-    });
+    expectError({ code: 'CandidateNotReady' });
+    expect(errorText()).toMatchSnapshot();
     await expectNothingStarted();
   });
   test('is awaited with --wait, which prints the reason', async () => {
@@ -77,16 +77,14 @@ describe('a machine that is not ready', () => {
       '--yes',
       '--wait',
     );
-    expect(text).toContain('Waiting until birch is ready: it is not synced.');
+    expect(linesWith(text, /^\w.* birch /)).toMatchSnapshot();
     expect(started).toHaveLength(1);
   });
   test('includes one that was fenced and not readmitted', async () => {
     await records().writeQuarantine(hub, birch, { term: 1 as never, kind: 'stopped', atMs: 1 });
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expectError({
-      code: 'CandidateNotReady',
-      message: expect.stringContaining('it was fenced') as string,
-    });
+    expectError({ code: 'CandidateNotReady' });
+    expect(errorText()).toMatchSnapshot();
   });
 });
 
@@ -100,10 +98,8 @@ describe('when no proof is possible', () => {
   test('nothing starts, and the policy changes that would help are listed, strongest first', async () => {
     await loseAmber(withAmber({ power: false }));
     const { message, fix } = await refused();
-    expect(message).toBe(
-      `at present, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
-    );
-    expect(fix).toMatch(/power: true for amber.* Or: lapsed in policy.* Or: attested in policy/);
+    expect(message).toMatchSnapshot();
+    expect(fix).toMatch(/power: true.*amber.*lapsed.*attested/);
   });
   test('that is reported without waiting, even if the machine is not ready either', async () => {
     await loseAmber(withAmber({ power: false }));

@@ -29,10 +29,11 @@ import {
   principal,
   recover,
 } from '../../support/cli/recover-harness.ts';
+import { toStableText } from '../../support/wording.ts';
 
 /** `baton recover` with one operator, with separate roles, and with nodes that it must not add. */
 
-useCli();
+useCli({ inMemory: true });
 
 /** Adds a comment to the file, which an edit must keep. */
 const addCommentToFile = (): void => {
@@ -98,17 +99,8 @@ describe('one operator with every permission', () => {
   });
   test('prints what is known', async () => {
     await batonText('recover', 'hub-1', '--to', 'birch', '--file', path(), ...newNodeArgs, '--yes');
-    for (const line of [
-      `birch (${birch}) is a node of hub-1.`,
-      `birch (${birch}) is ready to take over.`,
-      'EC2 shows it as terminated: that counts as proof once the term is taken.',
-      'birch will sign nothing at or below height 102,',
-      'Those duties are missed on purpose.',
-      '1 of role/approver must approve it, and the requester cannot: baton approve hub-1',
-      `Started ${String(started[0])}.`,
-    ]) {
-      expect(text).toContain(line);
-    }
+    expect(text).toContain('baton approve hub-1');
+    expect(toStableText(text).replaceAll(String(started[0]), '<execution>')).toMatchSnapshot();
   });
   test('without confirmation nothing is written, and nothing starts', async () => {
     const before = readFileSync(path(), 'utf8');
@@ -129,7 +121,7 @@ describe('separate roles', () => {
     expect(printedJson).toMatchObject({ at: 'apply', wrote: true, applied: false });
     expect((await records().readConfig(hub))?.config.nodes).toHaveLength(1);
     const next = printedJson['next'] as string;
-    const [, plan = ''] = /--plan ([0-9a-f]{12}) {3}\(as custodian/.exec(next) ?? [];
+    const [, plan = ''] = /--plan ([0-9a-f]{12}) .*custodian/.exec(next) ?? [];
     expect(await recover()).toBe(10);
     expect(printedJson).toMatchObject({ at: 'apply', wrote: false, next });
     set({ caller: roleSession('custodian', 'kim') });
@@ -137,7 +129,7 @@ describe('separate roles', () => {
     expect(await recover()).toBe(10);
     expect(printedJson).toMatchObject({
       at: 'start',
-      next: expect.stringContaining('as requester') as string,
+      next: expect.stringContaining('requester') as string,
     });
     await expectNothingStarted();
     set({ caller: roleSession('requester', 'robin') });
@@ -171,7 +163,7 @@ describe('separate roles', () => {
     expect(printedJson).toMatchObject({
       at: 'apply',
       wrote: true,
-      next: expect.stringContaining('as custodian') as string,
+      next: expect.stringContaining('custodian') as string,
     });
     await expectNothingStarted();
   });

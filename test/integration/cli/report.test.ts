@@ -24,6 +24,7 @@ import {
   expectError,
 } from '../../support/cli/cli-harness.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 
@@ -220,12 +221,7 @@ describe('report', () => {
 
   test('handles a validator that was never moved', async () => {
     expect(await batonText('report', 'hub-1')).toBe(0);
-    expect(text.split('\n').slice(1)).toEqual([
-      'hub-1: 0 executions',
-      '  Downtime: none recorded. Previous period: none recorded.',
-      '  A drill is overdue: it has never moved.   next: baton drill --real --validator hub-1',
-      '',
-    ]);
+    expect(text.split('\n').slice(1)).toMatchSnapshot();
   });
   test('compares with the objective and the previous period', async () => {
     put('hub-1.t6.drill-back-20260304', 1, 12_000);
@@ -239,14 +235,7 @@ describe('report', () => {
     });
     await records().addHistory(hub, { execution: 'hub-1.t2.old', atMs: nowMs - 4 * dayMs });
     expect(await batonText('report', 'hub-1', '--objective', '45')).toBe(0);
-    expect(text.split('\n').slice(1)).toEqual([
-      'hub-1: 3 executions, including 1 drill (2 SUCCEEDED, 1 Unfenceable)',
-      '  Downtime: 1 min 42 s in 2 outages (median 1 min 10 s, longest 1 min 10 s). Previous period: 1 min 40 s in 1 outage.',
-      '  ×█▄  (oldest first; × did not restore signing)',
-      '  Objective: 1 of 3 moves (33 %) had a new signature within 45 s of starting. Moves were faster than in the previous period.',
-      '  Not counted: 1 move whose history Step Functions no longer has.',
-      '',
-    ]);
+    expect(text.split('\n').slice(1)).toMatchSnapshot();
     expect(await baton('report')).toBe(0);
     expect(printedJson).toMatchObject({
       days: 30,
@@ -269,12 +258,10 @@ describe('report', () => {
   });
   test('starts where its period does, and mentions the retention only if that cuts it short', async () => {
     await batonText('report', 'hub-1');
-    expect(text).toContain(`The last 30 days, since ${formatUtc(nowMs - 30 * dayMs)},`);
-    expect(text).not.toContain('keeps executions');
+    expect(linesWith(text, formatUtc(nowMs - 30 * dayMs))).toMatchSnapshot();
+    expect(text).not.toContain(formatUtc(nowMs - 90 * dayMs));
     await batonText('report', 'hub-1', '--days', '60');
-    expect(text).toContain(
-      `for 90 days, so those before ${formatUtc(nowMs - 90 * dayMs)} are missing.`,
-    );
+    expect(linesWith(text, formatUtc(nowMs - 90 * dayMs))).toMatchSnapshot();
   });
   test('reports what is missing from its data', async () => {
     expect(await baton('report', 'hub-1', '--days', '90')).toBe(0);
@@ -283,10 +270,8 @@ describe('report', () => {
       listed.push({ name: `hub-1.t${index + 1}.ab`, status: 'ABORTED', startedMs: nowMs });
     }
     expect(await batonText('report', 'hub-1')).toBe(0);
-    expect(text).toContain('300 executions (300 ABORTED)');
-    expect(text).toContain(
-      'Not read: 2 older executions. Use a smaller --days, or name one validator.',
-    );
+    expect(text).toContain('300 ABORTED');
+    expect(linesWith(text, '--days')).toMatchSnapshot();
   });
   test.each([
     ['--days', '0'],

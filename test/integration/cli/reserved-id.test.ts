@@ -9,6 +9,7 @@ import {
   useCli,
   writeValidators,
 } from '../../support/cli/cli-harness.ts';
+import { toStableText } from '../../support/wording.ts';
 
 /** No real key or validator may get an id of the self-test, whose role could decrypt the key. */
 
@@ -29,7 +30,7 @@ test.each([
   ['failover', () => batonText('failover', reserved, '--reason', 'A test.')],
 ])('%s refuses a reserved id', async (_, run) => {
   expect(await run(), text).toBe(2);
-  expect(text).toContain('are reserved for baton doctor --self-test');
+  expect(toStableText(text)).toMatchSnapshot();
   expect(await records().readVault(reserved)).toBe(undefined);
   expect(await records().readFleet()).toEqual([]);
 });

@@ -14,6 +14,7 @@ import { dir, file, batonText, text, useCli } from '../../support/cli/cli-harnes
 import { yaml } from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { savedForms } from '../../support/cli/saved-forms.ts';
+import { expectFailure } from '../../support/cli/messages.ts';
 
 useCli();
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
@@ -32,10 +33,12 @@ describe.each(savedForms)('saved as %s', (_, save) => {
   test('a bundle is sound, and one with a changed record is not', async () => {
     await seedIncident();
     const { content, last } = await writeBundle();
+    await batonText('verify-bundle', file('b', content), '--expect', last);
+    const original = text.split('\n');
     expect(await batonText('verify-bundle', file('b', save(content)), '--expect', last)).toBe(0);
-    expect(text.includes('The file was saved again')).toBe(
-      !save(content).equals(Buffer.from(content)),
-    );
+    const notes = text.split('\n').filter((line) => !original.includes(line));
+    expect(notes).toHaveLength(save(content).equals(Buffer.from(content)) ? 0 : 1);
+    expect(notes).toMatchSnapshot();
     expect(
       await batonText('verify-bundle', file('b', save(content.replace('hub-1', 'hub-2')))),
     ).toBe(8);
@@ -48,13 +51,13 @@ test('a comment in a Windows code page does no harm', async () => {
   );
 });
 test('a missing file and a folder give different errors', async () => {
-  await expect(readValidatorsText(`${dir}/none`)).rejects.toThrow('there is no such file');
-  await expect(readValidatorsText(dir)).rejects.toThrow('it is a folder');
+  await expectFailure(() => readValidatorsText(`${dir}/none`), 'ConfigInvalid');
+  await expectFailure(() => readValidatorsText(dir), 'ConfigInvalid');
 });
-test('a thousand validators may share one policy, by alias or by merge', () => {
+test('a thousand validators may share one policy, by alias or by merge', async () => {
   const shared = parseYaml(`- &p {quorum: 2}\n${'- *p\n- {<<: *p}\n'.repeat(500)}`, 'f');
   expect(shared).toEqual(Array.from({ length: 1_001 }, () => ({ quorum: 2 })));
-  expect(() => parseYaml('&a [*a]', 'f')).toThrow('aliases');
+  await expectFailure(() => parseYaml('&a [*a]', 'f'), 'ConfigInvalid');
 });
 test('names and keys that look like numbers keep their digits', () => {
   const key = `0x${'0a'.repeat(48)}`;
@@ -65,10 +68,11 @@ test('names and keys that look like numbers keep their digits', () => {
     publicKeys: [key],
   });
 });
-test('a day that the month does not have is refused', () => {
-  expect(() =>
-    parseAt('2026-11-31T02:00:00Z', epochMs(Date.parse('2026-11-30T12:00:00Z'))),
-  ).toThrow('a valid date and time');
+test('a day that the month does not have is refused', async () => {
+  await expectFailure(
+    () => parseAt('2026-11-31T02:00:00Z', epochMs(Date.parse('2026-11-30T12:00:00Z'))),
+    'InputInvalid',
+  );
 });
 test('the example names roles that the template creates by default', () => {
   const [example] = parseValidatorsFile(

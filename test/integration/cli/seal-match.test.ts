@@ -15,8 +15,10 @@ import {
   seal,
   applyAttested,
   expectError,
+  errorText,
 } from '../../support/cli/cli-harness.ts';
 import { hubKey } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /** The key, its state, the configuration and the network must all belong together. */
 
@@ -47,41 +49,44 @@ const apply = (fields: object) => applyAttested(fleet(fields));
 const vantagesAt = (...urls: string[]) =>
   urls.map((url, index) => ({ name: `v${index}`, url: `${url}/${index}` }));
 
+/** @param named a value that both errors must name. */
 const expectRefusedAtSealAndApply = async (
-  message: string,
+  named: string,
   fields: object,
   ...args: [string, ...string[]]
 ) => {
   expect(await seal(...args, '--file', fleet(fields)), text).toBe(2);
-  expect(text).toContain(message);
+  expect(errorText()).toContain(named);
   expect(await records().readVault(hub)).toBeUndefined();
   expect(await seal(...args), text).toBe(0);
   expect(await apply(fields), text).toBe(2);
-  expect(text).toContain(message);
+  expect(errorText()).toContain(named);
   expect(await records().readConfig(hub)).toBeUndefined();
 };
 
 describe('a sign state', () => {
   test.each([
     ['another network', ethereum(), twoKeys, slashingExport(testnet, [first, second]), testnet],
-    ['CometBFT, for Ethereum', ethereum(), twoKeys, cometbftState, 'another kind of chain'],
-    ['Ethereum, for CometBFT', {}, hubKey.file, slashingExport(mainnet, [first]), 'another kind'],
+    ['CometBFT, for Ethereum', ethereum(), twoKeys, cometbftState, 'hub-1'],
+    ['Ethereum, for CometBFT', {}, hubKey.file, slashingExport(mainnet, [first]), 'hub-1'],
   ])(
     'of %s is refused, until the key is sealed without it',
-    async (_, fields, key, wrong, reason) => {
-      await expectRefusedAtSealAndApply(reason, fields, key, ...state(wrong));
+    async (_, fields, key, wrong, named) => {
+      await expectRefusedAtSealAndApply(named, fields, key, ...state(wrong));
+      expect(errorText()).toMatchSnapshot();
       expect(await seal(key, '--replace', '--file', fleet(fields))).toBe(0);
-      expect(text).toContain('is dropped');
+      expect(linesWith(text, /^! /)).toMatchSnapshot();
       expect(await apply(fields), text).toBe(0);
     },
   );
 
   test.each([
-    ['other keys', [third], 'lacks 2 of the 2 keys'],
-    ['only some of the keys', [first, third], `lacks 1 of the 2 keys, first ${second}`],
-  ])('of %s is refused without any configuration', async (_, keys, message) => {
+    ['other keys', [third]],
+    ['only some of the keys', [first, third]],
+  ])('of %s is refused without any configuration', async (_, keys) => {
     expect(await seal(twoKeys, ...state(slashingExport(mainnet, keys)))).toBe(2);
-    expect(text).toContain(message);
+    expectError({ code: 'InputInvalid' });
+    expect(errorText()).toMatchSnapshot();
     expect(await records().readVault(hub)).toBeUndefined();
   });
 
@@ -103,7 +108,7 @@ describe('a sign state', () => {
     const { publicKey } = hubKey;
     await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5', publicKey, watermark });
     expect(await apply({}), text).toBe(0);
-    expect(text).toContain('is ignored');
+    expect(linesWith(text.split('\n', 1), /^! /)).toMatchSnapshot();
   });
 });
 
@@ -141,7 +146,7 @@ describe('a Solana key', () => {
     const own = randomPair();
     const fields = { vantages, chain: { ...chain, identity: own.address } };
     await expectRefusedAtSealAndApply(
-      'belongs to the identity',
+      cluster.identity.address,
       fields,
       keyFile(own, cluster.voter),
     );
@@ -168,7 +173,7 @@ describe('a vantage on another network', () => {
       { name: 'wrong', url },
     ];
     expect(await apply({ ...fields, vantages }), text).toBe(2);
-    expect(text).toContain(`vantage wrong is on network ${network}`);
+    expect(errorText()).toMatch(new RegExp(` wrong .* ${network}\\b`));
   };
 
   test.each([

@@ -21,6 +21,7 @@ import {
   seal,
 } from '../../support/cli/cli-harness.ts';
 import { makeConfig, hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /** `seal` works in any order with writing and applying validators.yaml, and loses no key or state. */
 
@@ -73,7 +74,7 @@ test.each(['solana', 'near', 'polkadot'] as const)(
   async (kind) => {
     await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5' });
     expect(await apply(chains[kind]), text).toBe(0);
-    expect(text).toContain('The guard compares it before it signs.');
+    expect(linesWith(text.split('\n', 1), /^! /)).toMatchSnapshot();
   },
 );
 
@@ -86,7 +87,7 @@ describe('before any configuration exists', () => {
     ['of another curve', hubKey.file.replace('Ed25519', 'Secp256k1')],
   ])('a key that is %s is sealed unchanged, and only a daemon enrols it', async (_, key) => {
     expect(await batonText('seal', 'hub-1', '--key-file', file('key', key)), text).toBe(0);
-    expect(text).toContain('is sealed as raw bytes');
+    expect(linesWith(text, /^! /)).toMatchSnapshot();
     expect((await sealed())?.box).toBe(Buffer.from(key).toString('base64'));
     expect(await apply()).toBe(2);
     expect(await apply(chains.systemd), text).toBe(0);
@@ -108,13 +109,13 @@ describe('before any configuration exists', () => {
 });
 
 test.each([
-  ['is no YAML', 'a: [1', 'is not valid yet'],
-  ['lacks fields', 'version: 1\nvalidators:\n  - id: hub-1\n', 'is not valid yet'],
-  ['has an example key', stringify(yaml(withChain(chains.other))), 'the validator’s public key is'],
-])('beside a validators.yaml that %s, seal warns', async (_, content, warning) => {
+  ['is no YAML', 'a: [1'],
+  ['lacks fields', 'version: 1\nvalidators:\n  - id: hub-1\n'],
+  ['has an example key', stringify(yaml(withChain(chains.other)))],
+])('beside a validators.yaml that %s, seal warns', async (_, content) => {
   inFolderWith(content);
   expect(await batonText('seal', 'hub-1', '--key-file', file('key', hubKey.file)), text).toBe(0);
-  expect(text).toContain(warning);
+  expect(linesWith(text, /^ *! /)).toMatchSnapshot();
   expect(await sealed()).toMatchObject({ publicKey: hubKey.publicKey });
   expect(await seal(hubKey.file, '--replace', '--file', file('named.yaml', content))).toBe(2);
 });
@@ -122,7 +123,7 @@ test.each([
 test('with unreachable vantages seal warns, and apply refuses', async () => {
   const args = ['--key-file', file('key', nearKey), '--file', fleet(chains.near)];
   expect(await batonText('seal', 'hub-1', ...args), text).toBe(0);
-  expect(text).toContain('no vantage reported');
+  expect(linesWith(text, /^ *! /)).toMatchSnapshot();
   expect(await sealed()).toBeDefined();
   expect(await apply(chains.near)).not.toBe(0);
   expect(await records().readConfig(hub)).toBeUndefined();

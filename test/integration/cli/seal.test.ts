@@ -19,11 +19,14 @@ import {
   writeValidators,
   seal,
   applyAttested,
+  errorText,
+  expectError,
 } from '../../support/cli/cli-harness.ts';
 import { hubKey, makeKeyFromSeed } from '../../support/core.ts';
 import { makePrysmWallet, password, testKeys } from '../../support/chains/ethereum-layouts.ts';
 import { pbkdf2Keystore, vector } from '../../support/chains/keystore.ts';
 import { savedForms } from '../../support/cli/saved-forms.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli();
 
@@ -37,9 +40,9 @@ const fleet = (fields: object = {}): string => writeValidators(fields, 'v.yaml')
 const readSealedBytes = async (): Promise<Buffer> =>
   Buffer.from((await records().readVault(hub))?.box ?? '', 'base64');
 
-const expectRefused = async (reason: string, key: string, ...more: string[]): Promise<void> => {
+const expectRefused = async (key: string, ...more: string[]): Promise<void> => {
   expect(await seal(key, ...more), text).toBe(2);
-  expect(text).toContain(reason);
+  expect(errorText()).toMatchSnapshot();
   expect(text).not.toContain(hubKey.seed.toString('base64').slice(0, 20));
   expect(await records().readVault(hub)).toBe(undefined);
 };
@@ -69,40 +72,32 @@ describe.each(savedForms)('saved as %s', (_, save) => {
 });
 
 test.each([
-  ['cut short', hubKey.file.slice(0, -9), 'is not valid JSON'],
-  ['with a comma too many', hubKey.file.replace(/\}$/, ',}'), 'is not valid JSON'],
-  ['of Solana that is cut short', '[12, 7, 201,', 'is not valid JSON'],
-  ['that is the sign state', '{"height":"1"}', 'is not in a key format that Baton knows'],
-  ['that is a keystore', JSON.stringify(pbkdf2Keystore), 'needs its password'],
-])('a key file %s is refused', (_, key, reason) => expectRefused(reason, key));
+  ['cut short', hubKey.file.slice(0, -9)],
+  ['with a comma too many', hubKey.file.replace(/\}$/, ',}')],
+  ['of Solana that is cut short', '[12, 7, 201,'],
+  ['that is the sign state', '{"height":"1"}'],
+  ['that is a keystore', JSON.stringify(pbkdf2Keystore)],
+])('a key file %s is refused', (_, key) => expectRefused(key));
 
 test('a key of another curve is refused once the chain is known', () =>
-  expectRefused(
-    'the only kind that Baton signs with',
-    hubKey.file.replace('Ed25519', 'Secp256k1'),
-    '--file',
-    fleet(),
-  ));
+  expectRefused(hubKey.file.replace('Ed25519', 'Secp256k1'), '--file', fleet()));
 
 test.each([undefined, null, 5, '', 'not base64!', '\nAAAA', 'AAAA'])(
   'a key file whose value is %j is refused',
   (value) =>
-    expectRefused(
-      'priv_key.value',
-      JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }),
-    ),
+    expectRefused(JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } })),
 );
 
 test('the key of tmkms is read once the chain is known', async () => {
   const key = `${hubKey.seed.toString('base64')}\n`;
-  await expectRefused(hubKey.publicKey, other.seed.toString('base64'), '--file', fleet());
+  await expectRefused(other.seed.toString('base64'), '--file', fleet());
   expect(await seal(key, '--file', fleet())).toBe(0);
   expect(await readSealedBytes()).toEqual(hubKey.seed);
 });
 test.each([64, 96])('an expanded tmkms key of %i bytes is refused as such', async (length) => {
   const expanded = Buffer.alloc(length, 7).toString('base64');
-  await expectRefused('expanded key of tmkms', expanded, '--file', fleet());
-  expect(text).toContain('Pass the original priv_validator_key.json');
+  await expectRefused(expanded, '--file', fleet());
+  expect(text).toContain('priv_validator_key.json');
 });
 test('the key of an enrolled validator is not replaced by another key, nor by unparsed bytes', async () => {
   await enrolled();
@@ -115,7 +110,8 @@ test('--raw seals the exact bytes, which only kind systemd enrols', async () => 
   expect(await seal(bytes, '--raw')).toBe(0);
   expect(await readSealedBytes()).toEqual(bytes);
   expect(await applyAttested(fleet())).toBe(2);
-  expect(text).toContain('was sealed as raw bytes');
+  expectError({ code: 'KeyInvalid' });
+  expect(errorText()).toMatchSnapshot();
   const chain = {
     kind: 'systemd',
     progressPath: '/',
@@ -132,8 +128,8 @@ describe('each chain compares its key', () => {
     const path = fleet({
       chain: { kind: 'solana', genesisHash: identity, voteAccount: identity, identity },
     });
-    await expectRefused(identity, JSON.stringify([...keyPairBytes(other)]), '--file', path);
-    await expectRefused(identity, hubKey.file, '--file', path);
+    await expectRefused(JSON.stringify([...keyPairBytes(other)]), '--file', path);
+    await expectRefused(hubKey.file, '--file', path);
     expect(await seal(JSON.stringify([...keyPairBytes(hubKey)]), '--file', path)).toBe(0);
   });
   test('Ethereum, with the set of keys', async () => {
@@ -145,7 +141,7 @@ describe('each chain compares its key', () => {
         genesisValidatorsRoot: root,
       },
     });
-    await expectRefused('the validator’s public key is sha256:', '01'.repeat(32), '--file', path);
+    await expectRefused('01'.repeat(32), '--file', path);
     expect(await seal(vector.secret, '--file', path)).toBe(0);
   });
   test('NEAR, with the account and the key that it has staked with', async () => {
@@ -163,14 +159,9 @@ describe('each chain compares its key', () => {
       chain: { kind: 'near', chainId: 'mainnet', accountId: 'pool.near' },
       vantages: await startVantages({ current_validators: [named(hubKey)] }),
     });
-    await expectRefused(
-      'a key of pool.near',
-      keyFile(hubKey, { account_id: 'other.near' }),
-      '--file',
-      path,
-    );
-    await expectRefused('does not belong', keyFile(other, named(hubKey)), '--file', path);
-    await expectRefused(publicAddress(hubKey), keyFile(other), '--file', path);
+    await expectRefused(keyFile(hubKey, { account_id: 'other.near' }), '--file', path);
+    await expectRefused(keyFile(other, named(hubKey)), '--file', path);
+    await expectRefused(keyFile(other), '--file', path);
     expect(await seal(keyFile(hubKey), '--file', path)).toBe(0);
   });
   test('Polkadot, with the session keys of the stash, also among rotated ones', async () => {
@@ -190,17 +181,11 @@ describe('each chain compares its key', () => {
       vantages: await startVantages(gran.public + babe.public.slice(2)),
     });
     await expectRefused(
-      'the suri of babe',
       JSON.stringify({ keys: [{ ...babe, suri: '//Bob' }, gran] }),
       '--file',
       path,
     );
-    await expectRefused(
-      'the validator’s public key is',
-      JSON.stringify({ keys: [babe, babe] }),
-      '--file',
-      path,
-    );
+    await expectRefused(JSON.stringify({ keys: [babe, babe] }), '--file', path);
     expect(await seal(JSON.stringify({ keys: [babe, gran] }), '--file', path)).toBe(0);
 
     const folder = join(dir, 'keystore');
@@ -232,7 +217,8 @@ test("a Prysm wallet's keys that differ from the configuration are named", async
     fleet({ chain: { kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: root } }),
   ];
   const absent = `0x${'a'.repeat(96)}`;
-  await expectRefused(second.publicKey, wallet, ...options(first.publicKey, absent));
+  await expectRefused(wallet, ...options(first.publicKey, absent));
+  expect(text).toContain(second.publicKey);
   expect(text).toContain(absent);
   expect(await seal(wallet, ...options(first.publicKey, second.publicKey)), text).toBe(0);
 });
@@ -272,7 +258,7 @@ test('a folder of keystores opens with progress, whatever macOS has left in it',
       join(dir, 'passwords'),
     ),
   ).toBe(0);
-  expect(text).toContain('Opened 20 of 25 keystores.');
+  expect(linesWith(text, /\b20 .* 25\b/)).toMatchSnapshot();
   expect(
     new Set(
       String(await readSealedBytes())
@@ -309,18 +295,8 @@ describe('an EIP-3076 export', () => {
     });
   });
   test('that is incomplete or truncated is refused for that reason', async () => {
-    await expectRefused(
-      'no valid data.0.signed_attestations.3000',
-      vector.secret,
-      '--state',
-      file('state', exported([...votes, {}])),
-    );
-    await expectRefused(
-      'cut short',
-      vector.secret,
-      '--state',
-      file('state', exported(votes).slice(0, -2)),
-    );
+    await expectRefused(vector.secret, '--state', file('state', exported([...votes, {}])));
+    await expectRefused(vector.secret, '--state', file('state', exported(votes).slice(0, -2)));
   });
 });
 
@@ -348,10 +324,9 @@ describe('the recovery copy', () => {
   });
   test('that cannot be written keeps the key from being sealed', async () => {
     const identity = await generateIdentity();
-    await expectRefused('is not an age public key', hubKey.file, '--recovery', identity);
+    await expectRefused(hubKey.file, '--recovery', identity);
     expect(text).not.toContain(identity);
     await expectRefused(
-      'already exists',
       hubKey.file,
       '--recovery',
       await identityToRecipient(identity),

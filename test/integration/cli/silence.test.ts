@@ -17,6 +17,7 @@ import {
 import { makeConfig } from '../../support/core.ts';
 import { chainRoot } from '../../support/chains/ethereum.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 /** A key counts as silent only if it had duties for a full period, and signed none of them. */
 
@@ -45,7 +46,7 @@ const check = async (chain: object, urls: string[], advance = (): void => undefi
     (isConfirmed) => (isConfirmed ? 'silent' : 'unconfirmed'),
     (error: unknown) => (error as BatonError).code,
   );
-  expect(text.includes('cannot confirm'), text).toBe(result === 'unconfirmed');
+  expect(/^! /m.test(text), text).toBe(result === 'unconfirmed');
   return { result, text };
 };
 
@@ -99,7 +100,7 @@ describe('Ethereum', () => {
     expect(voting.result).toBe('HolderSigns');
     const silent = await checkKeys(indices, () => undefined);
     expect(silent.result).toBe('silent');
-    expect(silent.text).toContain('read 8 of 8 slots from v0');
+    expect(linesWith(silent.text, /\b8 .* 8 .*v0/)).toMatchSnapshot();
   });
 
   test.each<[string, string, (world: BeaconState) => unknown]>([

@@ -83,32 +83,17 @@ test.each([true, false])('status shows the setting only if it is on: %s', async 
     createContext(isOn, { showsSingleOperator: isOn }),
     undefined,
   );
-  expect([lines.join().includes('SingleOperator is on'), 'singleOperator' in json]).toEqual([
-    isOn,
-    isOn,
-  ]);
+  expect([lines.join().includes('SingleOperator'), 'singleOperator' in json]).toEqual([isOn, isOn]);
 });
 
 test.each([
-  [
-    operator,
-    true,
-    /^You are robin, in the role operator of stack baton\. SingleOperator is on/,
-    ['ok'],
-  ],
-  [
-    'arn:aws:iam::123456789012:user/dana',
-    false,
-    /not one of the roles .* need another operator/,
-    ['ok', 'unchecked'],
-  ],
-])('doctor names the role of %s, and the setting', async (caller, isOn, line, states) => {
+  [operator, true, ['ok']],
+  ['arn:aws:iam::123456789012:user/dana', false, ['ok', 'unchecked']],
+])('doctor names the role of %s, and the setting', async (caller, isOn, states) => {
   const profiles = { read: async () => ({}), inUse: () => undefined, identify: async () => caller };
   const { lines, findings } = await checkPeople(createContext(isOn, { profiles }, caller));
-  expect([lines, findings.map(({ state }) => state)]).toEqual([
-    [expect.stringMatching(line)],
-    states,
-  ]);
+  expect(findings.map(({ state }) => state)).toEqual(states);
+  expect(lines).toMatchSnapshot();
 });
 
 test.each([true, false])('the cause of an error is printed only with --verbose: %s', (verbose) => {

@@ -11,6 +11,8 @@ import {
   text,
   useCli,
   writeValidators,
+  errorText,
+  expectError,
 } from '../../support/cli/cli-harness.ts';
 import { findRecords, seedIncident, writeBundle } from '../../support/incident.ts';
 
@@ -66,7 +68,8 @@ test('apply stores a reference to a parameter, and refuses one to a variable alo
     { name: 'two', url: 'https://b.example.com' },
   ];
   expect(await applyAttested(writeFile(withKey({ env: 'RPC_KEY' })))).toBe(2);
-  expect(text).toContain('the variable RPC_KEY, which only baton watch can read');
+  expectError({ code: 'ConfigInvalid' });
+  expect(errorText()).toMatchSnapshot();
   const list = withKey({ env: 'RPC_KEY', parameter: 'provider' });
   expect(await applyAttested(writeFile(list))).toBe(0);
   expect((await records().readConfig(hub))?.config.vantages).toEqual(list);

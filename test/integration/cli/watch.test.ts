@@ -10,15 +10,23 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { watchJson } from '../../../cli/commands/watch/json.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import { closeServer, freePort, listen } from '../../../local/loopback.ts';
 import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
+import { toStableText } from '../../support/wording.ts';
 
 /** `baton watch` as a real process, against servers on loopback. */
 
 const baton = [process.execPath, join(root, 'cli', 'baton.ts'), 'watch'];
 const patiently = { timeout: 60_000, interval: 50 };
 const webhookSecret = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
+const outagePage = hashJson(JSON.stringify(['NotSigning', 'hub-0'])).slice(0, 32);
+
+interface OutageAlert {
+  readonly subject: string;
+  readonly over: boolean;
+}
 
 const serve = (handler: RequestListener): Promise<string> => {
   const server = createServer(handler);
@@ -70,7 +78,12 @@ const setUpAlerts = async (cwd: string) => {
     writeFileSync(join(cwd, 'alerts.yaml'), JSON.stringify({ destinations, heartbeat }));
   };
   const count = (pattern: RegExp): number => received.filter((line) => pattern.test(line)).length;
-  return { writeAlerts, count, env: { SECRET: webhookSecret } };
+  /** The alerts that say that hub-0 does not sign. */
+  const listOutages = () =>
+    received
+      .filter((line) => line.includes(outagePage))
+      .map((line) => (JSON.parse(line.slice(line.indexOf(' '))) as { data: OutageAlert }).data);
+  return { writeAlerts, count, listOutages, env: { SECRET: webhookSecret } };
 };
 
 test('one line finds the validator, saves it and logs it, without the AWS SDK', async () => {
@@ -85,7 +98,7 @@ test('one line finds the validator, saves it and logs it, without the AWS SDK', 
   watch.child.kill('SIGTERM');
   const { code, out, err } = await watch.ended;
   expect(code).toBe(0);
-  expect(out).toMatch(/Stopped\.\n$/);
+  expect(out.split('UTC ').at(-1)).toMatchSnapshot();
   expect(out).not.toContain('\u001B');
   expect(err).toContain('node_modules/zod');
   expect(err.match(/node_modules\/@(aws-sdk|smithy)\/[\w-]+/)).toBeNull();
@@ -135,14 +148,19 @@ test('--once exits with 0, 7 or 5, and keeps no state', async () => {
 
 test('an alert survives SIGKILL, and a second watcher is refused', async () => {
   const { cwd, chain, writeFleet, start, run } = await setUp();
-  const { writeAlerts, count, env } = await setUpAlerts(cwd);
+  const { writeAlerts, count, listOutages, env } = await setUpAlerts(cwd);
   const command = [...baton, '--alerts', 'alerts.yaml', '--json'];
   writeAlerts(['pager']);
   writeFleet([0, 1]);
   chain.stop(0);
   const first = start(command, env);
-  await first.waitFor('Sent to pager: Baton: hub-0: not signing');
-  expect(await run()).toMatchObject({ code: 4, err: expect.stringContaining('another') as string });
+  await expect.poll(listOutages, patiently).toHaveLength(1);
+  // It logs the subject once it has saved the delivery.
+  await first.waitFor(String(listOutages()[0]?.subject));
+  expect(await run()).toMatchObject({
+    code: 4,
+    err: expect.stringContaining('StillInUse') as string,
+  });
   first.child.kill('SIGKILL');
   await first.ended;
 
@@ -159,12 +177,13 @@ test('an alert survives SIGKILL, and a second watcher is refused', async () => {
     { event: 'started' },
     { event: 'stopped' },
   ]);
-  expect(count(/^\/pager .*not signing/)).toBe(1);
+  expect(listOutages()).toHaveLength(1);
   expect(count(/^\/heartbeat/)).toBeGreaterThan(0);
 
   writeFleet([1]);
-  await start(command, env).waitFor('Sent to pager: Baton: no longer watched, hub-0: not signing');
-  expect(count(/^\/pager (?=.*not signing).*"over":true/)).toBe(1);
+  const third = start(command, env);
+  await expect.poll(listOutages, patiently).toMatchObject([{ over: false }, { over: true }]);
+  await third.waitFor(String(listOutages()[1]?.subject));
 });
 
 test('--test-alert reports each destination', async () => {
@@ -173,7 +192,8 @@ test('--test-alert reports each destination', async () => {
   writeAlerts(['pager', 'broken']);
   const { code, out } = await start([...baton, '--alerts', 'alerts.yaml', '--test-alert'], env)
     .ended;
-  expect(out).toMatch(/pager: delivered.*broken: failed.*403.*heartbeat: delivered/s);
+  expect(out).toMatch(/broken: .*403/);
+  expect(toStableText(out)).toMatchSnapshot();
   expect([code, count(/^\/pager .*test/)]).toEqual([5, 1]);
 });
 
@@ -185,7 +205,7 @@ test('a terminal gets the table at once, follows a resize, and is restored by Ct
   const terminal = start(['script', '-qfec', line, '/dev/null'], { LANG: 'C.UTF-8' });
   await terminal.waitFor(/RECENT DUTIES.*probing.*HEAD.*healthy.*▇/s);
   chain.stop(1);
-  await terminal.waitFor(/hub-1: would have failed over.*The state file is damaged/s);
+  await terminal.waitFor(/hub-1 [^\n]*critical.*hub-1: .*state\.json/s);
   await start(['stty', '-F', readFileSync(join(cwd, 'tty'), 'utf8').trim(), 'cols', '50']).ended;
   await terminal.waitFor(/VERDICT +RECENT DUTIES/);
   terminal.child.stdin.write('\u0003');

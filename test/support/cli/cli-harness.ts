@@ -3,6 +3,7 @@ import type { KMSClient } from '@aws-sdk/client-kms';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 import { stringify } from 'yaml';
 import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
@@ -32,6 +33,7 @@ import { BatonError } from '../../../core/errors.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
+import { Table } from '../../safety/sim/cloud/table.ts';
 import { createDecisionClient } from './decision-client.ts';
 import { amber, makeReport, robin, yaml, makeConfig, type Change } from '../core.ts';
 import { createHealthyStack } from './healthy-stack.ts';
@@ -39,6 +41,7 @@ import { noMetrics } from '../aws/fake-metrics.ts';
 import { ParameterStore } from '../aws/parameter-store.ts';
 import { createRequestClient } from './request-client.ts';
 import { VirtualClock } from '../virtual-clock.ts';
+import { toStableText } from '../wording.ts';
 
 /**
  * Runs commands against a local table, as an operator would type them. The exported variables hold
@@ -48,6 +51,7 @@ import { VirtualClock } from '../virtual-clock.ts';
 export const hub = validatorId.parse('hub-1');
 export let dynamo: LocalDynamo;
 export let client: DynamoDBClient;
+let memory: Table | undefined;
 export let dir = '';
 let caller = robin;
 export let head: number | null = 100;
@@ -302,6 +306,11 @@ export const applyAttested = (path: string): Promise<number> =>
 export const expectError = (fields: object): void => {
   expect(printedJson).toMatchObject({ error: fields });
 };
+/** That error as text, for a snapshot. */
+export const errorText = (): string => {
+  const { code, message, fix } = cliJson.error.parse(printedJson).error;
+  return toStableText([`${code}: ${message}`, `next: ${fix}`]);
+};
 
 export const enrolled = async (change?: Change): Promise<string> => {
   const path = writeValidators(change);
@@ -331,13 +340,39 @@ export const alive = (nodes: readonly (typeof amber)[]): void => {
 
 /** Makes the table unreachable. The next test gets a new table. */
 export const stopTable = async (): Promise<void> => {
+  memory = undefined;
   await dynamo.close();
   dynamo = await startDynamo();
   client.destroy();
 };
 
-/** Call it once at the top of a test file. */
-export const useCli = (): void => {
+/** Replaces the table with one that is restored from its backup. */
+export const restoreTable = async (): Promise<void> => {
+  if (memory) memory.restore(memory.copy(), new VirtualClock().epochMs());
+  else await dynamo.restore(await dynamo.backup(), 'baton');
+};
+
+const respondFromMemory = (): void => {
+  client.middlewareStack.add(
+    (next, { commandName = '' }) =>
+      async (args) => {
+        // As with a network call, other requests can come between.
+        await setImmediate();
+        if (!memory) return next(args);
+        const action = commandName.replace(/Command$/, '');
+        const output = memory.handle(action, structuredClone({ ...args.input }), caller, null);
+        return { response: {}, output: { ...output, $metadata: {} } };
+      },
+    { step: 'initialize', priority: 'low' },
+  );
+};
+
+/**
+ * Call it once at the top of a test file.
+ * @param inMemory `client` uses the simulator's table instead of `dynamo`. That is much faster for
+ * commands that poll, but no other client can reach it.
+ */
+export const useCli = ({ inMemory = false } = {}): void => {
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'cli-'));
   });
@@ -347,6 +382,8 @@ export const useCli = (): void => {
   beforeEach(async () => {
     dynamo = await startDynamo();
     client = new DynamoDBClient({ ...localCredentials, endpoint: dynamo.endpoint, maxAttempts: 1 });
+    memory = inMemory ? new Table(() => undefined) : undefined;
+    if (inMemory) respondFromMemory();
     [caller, head, unreachable, answers, started] = [robin, 100, false, [], []];
     [safety, notices] = [undefined, []];
     onSleep = async () => undefined;

@@ -50,29 +50,3 @@ export const fakeLookup: LookupDeps = {
   connect: ({ url }) => hosts[new URL(url).hostname] ?? hubChain.request,
   resolve: async () => [],
 };
-
-/**
- * A terminal that gives each question the next unused answer whose key begins it, and otherwise
- * presses Enter. It agrees to write the file, unless an answer says otherwise.
- */
-export const answeringTerminal = (
-  answers: Readonly<Record<string, string | readonly string[]>>,
-): { terminal: Terminal; questions: string[]; printed: string[]; listUnused: () => string[] } => {
-  const queues = Object.entries({ 'Write this': 'y', ...answers }).map(([start, lines]) => ({
-    start,
-    lines: [lines].flat(),
-  }));
-  const questions: string[] = [];
-  const printed: string[] = [];
-  const terminal: Terminal = {
-    ask: async (question) => {
-      questions.push(question);
-      return queues.find(({ start }) => question.startsWith(start))?.lines.shift() ?? '';
-    },
-    print: (line) => void printed.push(line),
-    close: () => undefined,
-  };
-  const listUnused = (): string[] =>
-    queues.filter(({ lines }) => lines.length > 0).map(({ start }) => start);
-  return { terminal, questions, printed, listUnused };
-};

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { passed } from '../../../../core/self-test/check.ts';
 import { VirtualClock } from '../../../../test/support/virtual-clock.ts';
+import { linesWith } from '../../../../test/support/cli/messages.ts';
 import { doctorJson } from '../json.ts';
 import type { SelfTestClients } from './clients.ts';
 import { selfTest } from './self-test.ts';
@@ -82,10 +83,8 @@ const run = async (changes: Partial<typeof healthy> = {}, validator?: string) =>
 
 test('prints one table, without the key in a subscriber’s URL', async () => {
   const { lines, exitCode } = await run();
-  expect(lines[0]).toBe('CHECK        RESULT     TIME  DETAILS');
-  expect(lines).toContain('subscribers  ok        0.0 s  Confirmed: https://pager.example/***.');
-  expect(lines).toContain('logs         ok        2.4 s  Read back.');
-  expect(lines.at(-1)).toBe('6 ok, 0 warnings, 0 failed, 0 unknown, 0 not checked.');
+  expect(lines.join()).toContain('https://pager.example/***');
+  expect(lines.join('\n')).toMatchSnapshot();
   expect(exitCode).toBe(0);
 });
 
@@ -97,7 +96,7 @@ test('tells the operator of an older stack to update, and runs the other checks'
   const stack = { StackStatus: 'UPDATE_COMPLETE', Outputs: [output('TopicArn')] };
   const { problems, text, invocations, exitCode } = await run({ stack });
   expect(problems).toEqual(['function fail StackOutdated']);
-  expect(text).toContain('next: Update the stack: baton upgrade');
+  expect(text).toContain('baton upgrade');
   expect([invocations, exitCode]).toEqual([0, 7]);
 });
 
@@ -127,7 +126,7 @@ test('ends within two minutes if Lambda never responds, and shows progress meanw
     invoke: (clock, signal) => clock.sleep(durationMs(600_000), signal).then(() => ({})),
   });
   expect(problems).toEqual(['function unknown ServiceUnreachable']);
-  expect(progress).toContain('15 s: waiting for function.');
+  expect(linesWith(progress, /^15 s/)).toMatchSnapshot();
   expect(tookMs).toBeLessThan(120_000);
   expect(exitCode).toBe(5);
 });

@@ -3,6 +3,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../../adapters/os/clock.ts';
 import { FakeWorld } from '../../../../test/support/deps.ts';
 import { startWeb, parsePageRequest, type WebPage } from './server.ts';
+import { readHeadline } from '../../../../test/support/cli/messages.ts';
 
 const pages: WebPage[] = [];
 afterEach(async () => {
@@ -62,7 +63,7 @@ test('the page is served on loopback, is never cached, and runs only its own scr
     'content-security-policy':
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
   });
-  expect(body).toContain('Step Functions has no such execution');
+  expect(readHeadline(body)).toMatchSnapshot();
   expect((await fetchPage(`${url}console.css`)).headers['content-type']).toBe(
     'text/css; charset=utf-8',
   );
@@ -82,7 +83,7 @@ describe('a request from another host or origin is refused', () => {
     for (const path of ['', 'console.js', 'events?of=%2F']) {
       expect(await fetchPage(url + path, { headers })).toMatchObject({
         status: 403,
-        body: 'Refused: the Host or Origin header names another site.\n',
+        body: expect.stringContaining('Origin') as string,
       });
     }
   });
@@ -113,7 +114,7 @@ test.each([
   const { url } = await start();
   const { status, body } = await fetchPage(url + path.slice(1));
   expect(status).toBe(404);
-  expect(body).toContain('this page could not be loaded.');
+  expect(readHeadline(body)).toMatchSnapshot();
   expect(body).not.toContain('<script>');
 });
 
@@ -122,7 +123,7 @@ test('a failed read gives an error page', async () => {
   world.down.add('executions');
   const { status, body } = await fetchPage(`${url}failover/by-hand`);
   expect(status).toBe(502);
-  expect(body).toContain('LeaseUnreachable: this page could not be loaded.');
+  expect(body).toContain('LeaseUnreachable');
 });
 
 test('events send the page once, then a heartbeat, then each change, then the end', async () => {
@@ -132,14 +133,14 @@ test('events send the page once, then a heartbeat, then each change, then the en
   const still = await fetchPage(eventsUrl, { until: 'event: still' });
   expect(still.headers['content-type']).toBe('text/event-stream');
   expect(still.body.match(/event: \w+/g)).toEqual(['event: page', 'event: still']);
-  const changed = fetchPage(eventsUrl, { until: 'ended in FAILED' });
+  const changed = fetchPage(eventsUrl, { until: 'FAILED' });
   await fetchPage(eventsUrl, { until: 'event: still' });
   world.execution = { status: 'FAILED' };
   expect((await changed).body.match(/event: page/g)?.length).toBe(2);
   const ended = fetchPage(eventsUrl, { until: 'event: end' });
   await fetchPage(eventsUrl, { until: 'event: still' });
   await Promise.all(pages.splice(0).map((page) => page.close()));
-  expect((await ended).body).toContain('The drill is over');
+  expect((await ended).body).toContain('event: end');
 });
 
 test('a URL is parsed into a page request', () => {
