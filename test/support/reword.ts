@@ -1,6 +1,8 @@
 import { relative } from 'node:path';
 import ts from 'typescript';
 import type { Plugin } from 'vitest/config';
+import { chainNotSeenPhrase } from '../../core/approvals/statement.ts';
+import { runbookByConcern } from '../../core/view/findings.ts';
 
 /**
  * Rewords every message of the product as it is loaded, by writing common words in capitals.
@@ -11,6 +13,9 @@ const product = /^(core|adapters|chains|functions|guard|cli)\/.*(?<!\.test)\.ts$
 
 /** Its texts are those of earlier releases, which cannot change. */
 const legacy = 'core/compat/';
+
+/** These read like prose, but are stored or typed. */
+const formats = new Set([...Object.keys(runbookByConcern), chainNotSeenPhrase]);
 
 const words =
   'the|an?|is|are|was|were|be|has|have|not|no|of|to|by|on|at|it|its|that|this|cannot|can|could|may|must|will|would|does|did|with|from|but|so';
@@ -25,7 +30,7 @@ const reword = (file: string, source: string): string => {
   let reworded = '';
   const visit = (node: ts.Node): void => {
     if (ts.isStringLiteralLike(node) || ts.isTemplateExpression(node)) {
-      if (isSearchText(node)) return;
+      if (isSearchText(node) || (ts.isStringLiteral(node) && formats.has(node.text))) return;
     }
     if (ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) {
       reworded += source.slice(reworded.length, node.getStart());

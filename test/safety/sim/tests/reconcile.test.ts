@@ -60,7 +60,8 @@ test.each(['Assess', 'Fence'])(
           world.beforeState(state, () => world.takeAway('dynamo', 700_000));
         },
       },
-      780_000,
+      // By then the simulated clocks of Conclude and Watch may differ by 80 s, which delays a retry.
+      840_000,
     );
     expect(world.states.executions.size).toBeGreaterThan(1);
     expect(world.lease()).toMatchObject({ holder: birch, phase: 'HELD' });
