@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { makeFailoverEvents, makeWentBackEvents, nowMs } from '../../test/support/console.ts';
+import { findTexts } from '../../test/support/page-text.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { buildFailoverView } from './failover-view.ts';
 import { renderFailoverBody } from './failover.ts';
 import { toHtmlString } from './html.ts';
@@ -21,8 +23,8 @@ describe('a failover', () => {
     expect(ended()).toMatchObject({
       validator: 'hub-1',
       status: 'SUCCEEDED',
-      headline: 'The execution succeeded.',
-      end: { what: 'birch signs.' },
+      headline: wording(),
+      end: { what: wording('birch') },
       evidence: 'stopped',
       lengthMs: 31_390,
     });
@@ -36,7 +38,7 @@ describe('a failover', () => {
   });
   test('that is running shows its current state and grows over time', () => {
     expect(running()).toMatchObject({
-      headline: 'Waiting for the first signature for 3 s.',
+      headline: wording(),
       end: null,
       lengthMs: 29_000,
     });
@@ -44,16 +46,13 @@ describe('a failover', () => {
     // The reader's clock is behind that of Step Functions.
     expect(running(nowMs).lengthMs).toBe(26_110);
   });
-  test.each([
-    ['RequestApproval', 'Waiting for approval for 5 s.'],
-    ['Fence', 'Fencing the old node for 5 s.'],
-  ])('that is in %s', (state, headline) => {
+  test.each(['RequestApproval', 'Fence'])('that is in %s', (state) => {
     const events = [
       { type: 'ExecutionStarted', atMs: nowMs },
       { type: 'TaskStateEntered', atMs: nowMs, state },
     ];
-    expect(buildFailoverView(name, { status: 'RUNNING' }, events, nowMs + 5_000).headline).toBe(
-      headline,
+    expect(buildFailoverView(name, { status: 'RUNNING' }, events, nowMs + 5_000).headline).toEqual(
+      wording('5 s'),
     );
   });
   test('that failed before the release shows that', () => {
@@ -65,7 +64,7 @@ describe('a failover', () => {
       nowMs,
     );
     expect(view).toMatchObject({
-      headline: 'The execution ended in Denied.',
+      headline: wording('Denied'),
       end: { what: 'alex said no.' },
       milestones: [],
       evidence: null,
@@ -130,7 +129,7 @@ describe('the timeline', () => {
       },
       { startedMs: 34_500, passes: 1, failed: false, sentence: 'amber signs.' },
     ]);
-    expect(view.headline).toBe('The execution ended in WentBack. Downtime: 52 s.');
+    expect(view.headline).toEqual(wording('WentBack', 52));
     expect(view.milestones.map(({ atMs }) => atMs)).toEqual([34_000, 34_500, 37_500]);
     const page = toHtmlString(renderFailoverBody({ kind: 'page' }, view));
     expect(page.match(/class="failed"/g)).toHaveLength(1);
@@ -143,10 +142,9 @@ describe('the timeline', () => {
           throw new Error('no picture');
         })(),
     );
-    expect(text).toContain('RequestApproval · 21.4 s; TakeTerm · 0.1 s; Fence · 4.2 s;');
-    expect(text).toContain(
-      'fence proof (stopped) after 25.9 s, key released after 26.1 s, new signature after 29.0 s',
-    );
+    expect(findTexts(text, 'id="bt-time-d"')).toEqual([
+      wording('21.4 s', '4.2 s', '25.9 s', '26.1 s', '29.0 s'),
+    ]);
     expect(text.match(/url\(#bt-hatch\)/g)?.length).toBe(1);
     expect(text).toContain('role="img" aria-labelledby="bt-time-t bt-time-d"');
   });

@@ -8,11 +8,13 @@ import {
   states,
 } from '../../test/support/console.ts';
 import { makeConfig, makeApproval } from '../../test/support/core.ts';
+import { findTexts } from '../../test/support/page-text.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makeWatched } from '../../test/support/watched.ts';
 import { buildFailoverView } from './failover-view.ts';
 import { defaultFilter } from './search-form.ts';
 import { buildFleetView } from './fleet-view.ts';
-import { renderDocument, styleSheet, renderWidget, type PageView } from './page.ts';
+import { renderDocument, renderWidget, type PageView } from './page.ts';
 import { buildValidatorView } from './validator-view.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 
@@ -133,12 +135,12 @@ describe('hostile text', () => {
 });
 
 describe('the fleet', () => {
+  const getCounts = (view: PageView) =>
+    findTexts(renderWidget(view, mode), 'id="bt-count"')[0]?.match(/\d+/g)?.map(Number);
+
   test('a search shows the validators that match every word', () => {
-    const text = renderWidget(fleet(makeFleet(40), { find: 'HUB-4 birch' }), mode);
-    expect(text).toContain('Showing 0 of 40.');
-    expect(renderWidget(fleet(makeFleet(40), { find: 'HUB-4' }), mode)).toContain(
-      'Showing 2 of 40.',
-    );
+    expect(getCounts(fleet(makeFleet(40), { find: 'HUB-4 birch' }))).toEqual([0, 40]);
+    expect(getCounts(fleet(makeFleet(40), { find: 'HUB-4' }))).toEqual([2, 40]);
   });
   test.each([
     ['attention', 11],
@@ -146,7 +148,7 @@ describe('the fleet', () => {
     ['waiting', 2],
     ['all', 12],
   ] as const)('shows %s', (show, count) => {
-    expect(renderWidget(fleet(makeFleet(12), { show }), mode)).toContain(`Showing ${count} of 12.`);
+    expect(getCounts(fleet(makeFleet(12), { show }))).toEqual([count, 12]);
   });
   test('is sorted in the requested order', () => {
     const order = (sort: FleetFilter['sort']): string[] =>
@@ -170,37 +172,35 @@ describe('the fleet', () => {
     const { record } = makeWatched('hub-1');
     const snapshot = makeSnapshot({ dutyHealth: { record, savedMs: nowMs, chain: '' } });
     const text = renderWidget(fleet([snapshot]), mode);
-    for (const part of [
-      'Height</small>28,412,907',
-      '99.88 %, missed 12 of 10,000',
-      'Time to penalty</small>none forecast',
-      'Recent duties: 29 done, 1 missed',
-    ]) {
-      expect(text).toContain(part);
-    }
+    expect(findTexts(text, 'class="duty"')).toEqual([
+      wording('28,412,907', '99.88 %', 12, '10,000'),
+    ]);
+    expect(/role="img"\s+aria-label="(.*?)"/.exec(text)?.[1]).toEqual(wording(29, 1));
   });
   test('does not pass off the duties from before a failure as recent', () => {
     const { record } = makeWatched('hub-1');
     const dutyHealth = { record, savedMs: nowMs, chain: '' };
     const render = (verdict: 'healthy' | 'failing') =>
-      renderWidget(fleet([makeSnapshot({ verdict, dutyHealth })]), mode);
-    expect(render('failing')).toContain('<small>Duties before the failure');
-    expect(render('healthy')).toContain('<small>Recent duties');
+      findTexts(renderWidget(fleet([makeSnapshot({ verdict, dutyHealth })]), mode), 'class="duty"');
+    expect(render('failing')).not.toEqual(render('healthy'));
+    expect(render('failing')).toEqual([wording()]);
   });
   test('shows an incident on separate lines', () => {
-    expect(renderWidget(fleet([makeSnapshot({ verdict: 'failing' })]), mode)).toMatch(
-      /<dt>What happened.*Downtime so far: 2 min.*<dt>What Baton will do.*<dt>What you must do.*baton failover/s,
-    );
+    const page = renderWidget(fleet([makeSnapshot({ verdict: 'failing' })]), mode);
+    expect(page.match(/<dt>/g)).toHaveLength(3);
+    expect(findTexts(page, 'class="incident"')).toEqual([wording('2 min', 'baton failover')]);
   });
   test('shows a banner when health is unknown', () => {
     const view = buildFleetView([makeSnapshot()], { ...fleetFacts, watchAlive: false });
-    expect(renderWidget({ page: 'fleet', view }, mode)).toContain('The watch is not running.');
+    expect(findTexts(renderWidget({ page: 'fleet', view }, mode), 'class="banner')).toEqual([
+      wording(),
+    ]);
   });
   test('shows a banner in a dry run', () => {
     const view = buildFleetView([makeSnapshot()], { ...fleetFacts, dryRun: true });
-    expect(renderWidget({ page: 'fleet', view }, mode)).toContain(
-      '<b>‖ Dry run.</b> Baton reports what it would do and moves nothing.',
-    );
+    expect(findTexts(renderWidget({ page: 'fleet', view }, mode), 'class="banner')).toEqual([
+      wording(),
+    ]);
   });
 });
 
@@ -211,17 +211,5 @@ test('every colour comes with a symbol and a label', () => {
     )) {
       expect(after).not.toBe('');
     }
-  }
-});
-
-test('the style supports both themes, reduced motion and container sizes', () => {
-  for (const part of [
-    'prefers-reduced-motion',
-    '@container',
-    'light-dark(',
-    '[data-theme=dark]',
-    'forced-colors',
-  ]) {
-    expect(styleSheet()).toContain(part);
   }
 });

@@ -6,6 +6,7 @@ import {
 } from '../../core/failover/limits/breaker.ts';
 import { nowMs, makeSnapshot } from '../../test/support/console.ts';
 import { robin } from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { buildFleetView } from './fleet-view.ts';
 
 test('the page starts with the reason why all failovers are stopped, shown once for the fleet', () => {
@@ -17,13 +18,11 @@ test('the page starts with the reason why all failovers are stopped, shown once 
     atMs: nowMs,
     dryRun: false,
   });
-  expect(view.headline).toBe(
-    'All 2 validators sign. 2 that sign need attention. All failovers are stopped.',
-  );
-  expect(view.frozen).toBe('robin stopped all failovers (2026-11-28 04:12:33 UTC): A wrong view.');
+  expect(view.headline).toEqual(wording());
+  expect(view.frozen).toEqual(wording('robin'));
   expect(view.rows[0]?.remarks).toMatchObject([
     {
-      text: expect.stringContaining('robin stopped all failovers') as string,
+      text: wording('robin'),
       command: 'baton breaker',
     },
   ]);

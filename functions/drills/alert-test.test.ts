@@ -3,6 +3,7 @@ import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { alex } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { alertTest as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { alertTest } from './alert-test.ts';
@@ -23,7 +24,7 @@ const start = (world: FakeWorld, sent: Notice[], accepted = true) => {
   return handler({ any: 'thing' }, { getRemainingTimeInMillis: () => 10_000 }, undefined as never);
 };
 
-describe('the schedule', () => {
+describe(wording(), () => {
   test('sends a test whose code appears only in the message', async () => {
     const [world, sent] = [new FakeWorld(), [] as Notice[]];
     const acknowledged = { code: 'ffffffff', atMs: 1, by: alex };
@@ -34,14 +35,13 @@ describe('the schedule', () => {
       acknowledged,
     });
     expect(await start(world, sent)).toEqual({
-      sentence: 'Sent the alert test 0000000000000001; it waits for baton alert-test --ack CODE.',
+      sentence: wording('0000000000000001', 'baton alert-test --ack'),
     });
     expect(sent).toEqual([
       {
         kind: 'test',
-        subject: 'Baton: alert test',
-        message:
-          'This is a test of alert delivery. Nothing is wrong.\nTo confirm that it arrived, run: baton alert-test --ack 00000002',
+        subject: wording(),
+        message: wording('baton alert-test --ack 00000002'),
         test: '0000000000000001',
       },
     ]);
@@ -49,7 +49,7 @@ describe('the schedule', () => {
       id: '0000000000000001',
       code: '00000002',
       sentAtMs: 1_700_000_000_000,
-      by: 'the schedule',
+      by: wording(),
       unansweredSinceMs: 1_700_000_000_000,
       acknowledged,
     });

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { amber, birch, makeConfig, makeLease, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import { makeInspectOutput } from '../../test/support/power/remote-power.ts';
 import { fenceTest } from './fence-test.ts';
 
@@ -24,7 +25,7 @@ describe('fence-test', () => {
     expect(await call(world)).toEqual({
       validators: 1,
       failed: 0,
-      sentence: 'Tested the fences of 1 validator: 4 of 4 work.',
+      sentence: wording(),
     });
     expect(await codes(world)).toEqual([
       `${amber} stopped works`,
@@ -32,7 +33,7 @@ describe('fence-test', () => {
       `${birch} stopped works`,
       `${birch} powered-off works`,
     ]);
-    expect(await readRecord(world)).toMatchObject({ validator: v, by: 'the schedule' });
+    expect(await readRecord(world)).toMatchObject({ validator: v, by: wording() });
     expect([world.powerOffs, world.sent, world.lease]).toEqual([0, [], makeLease()]);
     expect(world.fences.sent.map((item) => item.split('/')[0])).toEqual([amber, birch]);
     expect(new Set(world.fences.sent).size).toBe(2);
@@ -67,7 +68,7 @@ describe('fence-test', () => {
       result ?? { outcome: 'done', output: makeInspectOutput({ nonce, unitLoad: 'notfound' }) };
     const { failed, sentence } = await call(world);
     expect(failed).toBe(2);
-    expect(sentence).toContain(`hub-1 ${amber} stopped (${code})`);
+    expect(sentence).toEqual(wording(v, amber, code));
     expect(world.clock.monotonicMs()).toBeLessThanOrEqual(76_000);
   });
   test('a power switch that would not work is a failure', async () => {
@@ -117,26 +118,18 @@ describe('fence-test', () => {
     expect((await readRecord(world))?.by).toBe('robin');
   });
   test.each([
-    [
-      'a node that is not there',
-      { validator: v, node: 'cedar' },
-      'InputInvalid: hub-1 has no node cedar',
-    ],
-    [
-      'a validator that is not enrolled',
-      { validator: v },
-      'ValidatorUnknown: hub-1 is not enrolled',
-    ],
-  ])('%s is reported, and nothing is recorded', async (_, input, message) => {
+    ['a node that is not there', { validator: v, node: 'cedar' }, 'InputInvalid'],
+    ['a validator that is not enrolled', { validator: v }, 'ValidatorUnknown'],
+  ])('%s is reported, and nothing is recorded', async (_, input, code) => {
     const world = createWorld();
     if (!('node' in input)) world.lease = undefined;
-    await expect(call(world, input)).rejects.toThrow(message);
+    await expect(call(world, input)).rejects.toThrow(errorNamed('CommandFailed', code));
     expect(await readRecord(world)).toBeUndefined();
   });
   test('a record that cannot be read is not overwritten', async () => {
     const world = createWorld();
     world.down.add('fence-tests');
-    await expect(call(world)).rejects.toThrow('no fence could be tried');
+    await expect(call(world)).rejects.toThrow(errorNamed('CommandFailed'));
     expect(await readRecord(world)).toBeUndefined();
   });
 });

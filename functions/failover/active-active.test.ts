@@ -10,6 +10,7 @@ import {
   withCedar,
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { getMetric, runSurvey } from '../../test/support/survey.ts';
 import { startOnAlarm } from '../watch/start-on-alarm.ts';
 import { watch } from '../watch/watch.ts';
@@ -45,8 +46,7 @@ test('Assess refuses with a specific code, because there is nothing to move', as
   expect(await world.clock.run(assessment)).toEqual({
     decision: 'refused',
     code: 'NothingToMove',
-    sentence:
-      'hub-1 is active-active (custody: gate). Every member signs, so there is nothing to move.',
+    sentence: wording('hub-1'),
     next: 'baton gate show hub-1',
     gates: [{ gate: 'custody', node: null, seen: 'gate', required: 'release', verdict: 'closed' }],
   });
@@ -62,8 +62,7 @@ test('an alarm starts nothing and is not an error', async () => {
   } as unknown as Parameters<typeof startOnAlarm>[0];
   expect(await startOnAlarm(event, world.deps(), never, () => 10_000)).toEqual({
     execution: null,
-    sentence:
-      'hub-1 is active-active (custody: gate). Every member signs, so there is nothing to move.',
+    sentence: wording('hub-1'),
   });
   expect(world.started).toEqual([]);
 });
@@ -84,8 +83,8 @@ test('when no signature lands, Watch starts nothing and pages operators once wit
   );
   expect(result.started).toEqual([]);
   expect(world.started).toEqual([]);
-  expect(world.notices).toEqual(['Baton: hub-1 is failing']);
-  expect(messages).toEqual([expect.stringMatching(/Next: baton gate show hub-1$/)]);
+  expect(world.notices).toEqual([wording('hub-1', 'failing')]);
+  expect(messages).toEqual([wording('baton gate show hub-1')]);
 });
 
 test('Survey measures it without a lease, and three concurrent signers are normal', async () => {

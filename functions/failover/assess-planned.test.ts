@@ -16,6 +16,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { assess as contract, executionInput } from '../contract.ts';
 import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
@@ -143,7 +144,7 @@ describe('a planned move whose window has opened', () => {
     const { gates } = await runAssess(world());
     expect(gates.find(({ gate }) => gate === 'window')).toMatchObject({
       verdict: 'open',
-      required: 'before 2023-11-14 22:23:20 UTC',
+      required: wording('2023-11-14 22:23:20 UTC'),
     });
   });
 });

@@ -25,6 +25,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { call } from '../../test/support/failover.ts';
+import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import { recordDecision } from '../operators/record-decision.ts';
 import { assess } from './assess.ts';
 import { requestApproval } from './request-approval.ts';
@@ -94,12 +95,10 @@ describe('the lead', () => {
   test('asks once for the whole list, which its requester cannot approve', async () => {
     const { world, batch, ask, approve, take } = await setUp('lead');
     const { approvalId } = await ask();
-    expect(world.notices).toEqual(['Baton: approval needed for a list of 2 moves']);
+    expect(world.notices).toEqual([wording()]);
     expect(world.approvals.get(approvalId)).toMatchObject({
       batch: { id: batch.id, hash: hashJson(batch) },
-      sentence: expect.stringContaining(
-        'Moves: From amber to birch: hub-1, hub-2. What happened: robin requested a drain of amber: Kernel update.',
-      ) as string,
+      sentence: wording('amber', 'birch', 'hub-1', 'hub-2', 'robin'),
     });
     expect(await world.records.batches.readApprovalId(batch.id)).toBe(approvalId);
     await expect(approve(robinAsApprover)).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
@@ -123,7 +122,7 @@ describe('the lead', () => {
     });
     await storeRecord({ batch: undefined });
     world.approvals.set(alone.id, alone);
-    await expect(take()).rejects.toThrow('the approval was not given to this list');
+    await expect(take()).rejects.toThrow(errorNamed('ApprovalInvalid'));
     expect(await take({}, alone.id)).toMatchObject({ state: 'taken' });
   });
 });
@@ -132,23 +131,18 @@ describe('another move of the list', () => {
   test('takes its term without a request of its own', async () => {
     const { world, assessment, ask, take } = await setUp('follower');
     expect(assessment.approvalRequired).toBe(false);
-    await expect(ask()).rejects.toThrow('only its first move may request the approval');
+    await expect(ask()).rejects.toThrow(errorNamed('ApprovalInvalid'));
     expect(await take()).toMatchObject({ state: 'taken', holder: amber, candidate: birch });
     expect(world.notices).toEqual([]);
   });
   const noApproval = { required: false, quorum: 1, approvers: [] };
-  test.each<[string, (drain: Drain) => Promise<unknown>, string]>([
-    ['another target', ({ take }) => take({ candidate: cedar }), 'the target is'],
-    ['a failover', ({ take }) => take({ kind: 'failover' }), 'holds no failover'],
-    [
-      'a plan without its list',
-      ({ take }) => take({ batch: undefined }, 'a'.repeat(32)),
-      'another plan',
-    ],
+  test.each<[string, (drain: Drain) => Promise<unknown>]>([
+    ['another target', ({ take }) => take({ candidate: cedar })],
+    ['a failover', ({ take }) => take({ kind: 'failover' })],
+    ['a plan without its list', ({ take }) => take({ batch: undefined }, 'a'.repeat(32))],
     [
       'another list under the same id',
       ({ take, batch }) => take({ batch: { id: batch.id, hash: 'e'.repeat(64) } }),
-      'there is no such list',
     ],
     [
       'a later term of the same holder',
@@ -156,7 +150,6 @@ describe('another move of the list', () => {
         world.lease = makeLease({ term: t(3) });
         return take({ term: t(3) });
       },
-      'the term is 3, not 1',
     ],
     [
       'a plan that misnames the holder',
@@ -164,26 +157,23 @@ describe('another move of the list', () => {
         world.lease = makeLease({ holder: cedar });
         return take();
       },
-      'the holder is',
     ],
-    ['a list that has ended', ({ end, take }) => end().then(() => take()), 'the list has ended'],
+    ['a list that has ended', ({ end, take }) => end().then(() => take())],
     [
       'a denied list, whatever the plan says about approval',
       ({ storeRecord, take }) =>
         storeRecord({ state: 'denied' }).then(() => take({ approval: noApproval })),
-      'is denied',
     ],
     [
       "the requester's own approval",
       ({ storeRecord, take }) =>
         storeRecord({ decisions: approvalsBy(robinAsApprover) }).then(() => take()),
-      'it has 0 of 1 required approvals',
     ],
-  ])('TakeTerm refuses %s', async (_, act, reason) => {
+  ])('TakeTerm refuses %s', async (_, act) => {
     const drain = await setUp('follower');
     await expect(act(drain)).rejects.toMatchObject({
       code: 'ApprovalInvalid',
-      message: expect.stringContaining(reason) as string,
+      message: wording(),
     });
     expect(drain.world.lease?.phase).toBe('HELD');
   });

@@ -13,6 +13,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { verdictRequest, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
 import { call, failingWorld, fencedWorld, watchUntil } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
@@ -54,7 +55,7 @@ describe('a frozen fleet: no failover starts', () => {
       expect(await call(world, assess, request)).toMatchObject({
         decision: 'refused',
         code: 'FleetFrozen',
-        sentence: 'The fleet is frozen: 1. hub-9: Seen. (survey, 1970-01-01 00:00:00 UTC)',
+        sentence: wording('hub-9'),
         next: 'baton breaker',
       });
     }
@@ -184,11 +185,11 @@ describe('what freezes the fleet', () => {
           kind: 'two-signers',
           validator: v,
           by: 'survey',
-          what: `${amber}, ${birch} reported an open gate in 4 checks.`,
+          what: wording(amber, birch),
         },
       ],
     });
-    expect((await runSurvey(world)).sentence).toContain('The fleet is frozen: 1. hub-1');
+    expect((await runSurvey(world)).sentence).toEqual(wording('hub-1'));
     expect((await world.records.readBreaker()).suspicions?.last).toBe(1);
     expect(world.measured.figures).toContain('NeedsPerson 1');
   });
@@ -211,9 +212,7 @@ describe('what freezes the fleet', () => {
       expect((await world.records.readBreaker()).suspicions?.found).toMatchObject([
         { kind: 'slashed', validator: v, by: 'watch home', what: 'east: Block 9 holds evidence.' },
       ]);
-      expect(world.notices.filter((notice) => notice.includes('frozen'))).toEqual([
-        'Baton: the fleet is frozen, hub-1 may be slashed',
-      ]);
+      expect(world.notices).toEqual([wording(v), ...(observed === 'failing' ? [wording()] : [])]);
     }
   });
 });

@@ -14,6 +14,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import { conclude } from './conclude.ts';
 
 const end = (
@@ -42,25 +43,20 @@ test.each([
   [
     'another execution has moved the key',
     makeLease({ holder: birch, term: t(2) }),
-    'birch, in term 2',
+    wording('birch', 2),
     'status',
   ],
   [
     'another one has fenced the holder',
     fencing({ phase: 'FENCED', claim: run('two') }),
-    'nobody; amber is fenced, and no other node has the key',
+    wording('amber'),
     'status',
   ],
-  [
-    'its own fence found no proof',
-    fencing({ claim: run('one') }),
-    'nobody; fencing amber ended without proof',
-    'failover',
-  ],
+  ['its own fence found no proof', fencing({ claim: run('one') }), wording('amber'), 'failover'],
 ])('who may sign comes from the lease: %s', async (_, lease, who, command) => {
   const world = Object.assign(new FakeWorld(), { lease, running: true });
   expect(await end(world)).toEqual({
-    sentence: expect.stringMatching(/^amber hangs\./) as string,
+    sentence: wording('amber hangs.'),
     who,
     next: `baton ${command} hub-1`,
   });
@@ -69,14 +65,16 @@ test.each([
 test('names no signer if the lease cannot be read', async () => {
   const world = new FakeWorld();
   world.down.add('lease');
-  expect((await end(world)).who).toMatch(/^not known/);
+  const { who } = await end(world);
+  expect(who).not.toMatch(/amber|birch/);
+  expect(who).toEqual(wording());
 });
 
 test('records the attempt once, and resolves the page of its open approval request', async () => {
   const world = new FakeWorld();
   world.approvals.set('a'.repeat(32), makeApproval());
   await end(world, 'Expired');
-  expect(world.notices).toEqual(['Baton: approval of hub-1 is closed']);
+  expect(world.notices).toEqual([wording('hub-1')]);
   await end(world, 'Expired');
   expect(await world.records.journal.readAttempts(v)).toMatchObject([
     { askedBy: robin, end: { name: 'Expired', answeredBy: ['alex'], downMs: null } },
@@ -106,8 +104,8 @@ test('says when Baton tries again, and marks a retry that ends like the try befo
   const cause = { kind: 'verdict', by: 'watch', reason: 'Failing.' } as const;
   const first = await end(world, 'Unfenceable', { cause, next: 'baton failover hub-1' });
   expect(first).toEqual({
-    sentence: `amber hangs. Baton tries again at ${formatUtc(world.clock.epochMs() + 2_000)}.`,
-    who: 'nobody; fencing amber ended without proof',
+    sentence: wording('amber', formatUtc(world.clock.epochMs() + 2_000)),
+    who: wording('amber'),
     next: 'baton explain one',
   });
   const execution = run('hub-1.t2.again-1');
@@ -122,12 +120,12 @@ test('closes a withdrawn request, so that a late approval fails, and frees its h
   const chain = chainLabel(world.config.chain);
   await limits.count(chain, { execution: run('one'), nowMs: clock.epochMs() });
   await end(world, 'Withdrawn');
-  expect(world.notices).toEqual(['Baton: approval of hub-1 is closed']);
+  expect(world.notices).toEqual([wording('hub-1')]);
   expect((await limits.read(chain))?.started).toEqual([]);
   await expect(
     approvals.decide(record.id, { by: robin, answer: 'approve', atMs: 0 }),
-  ).rejects.toThrow('Baton withdrew the request, because the validator no longer needs this move');
+  ).rejects.toThrow(errorNamed('ApprovalExpired'));
   const message = buildSlackMessage(world.approvals.get(record.id)!, { nowMs: 0, link: '' });
-  expect(message.text).toBe('Withdrawn: hub-1');
+  expect(message.text).toEqual(wording('hub-1'));
   expect(message.blocks.map(({ type }) => type)).not.toContain('actions');
 });

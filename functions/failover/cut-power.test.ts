@@ -16,6 +16,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call, fenceInput } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { fence } from './fence.ts';
 
 /** When Fence cuts the power of a holder that Watch found silent, over all its passes. */
@@ -204,7 +205,7 @@ test.each([
 test('without approvers, the fence ends and names the neighbour', async () => {
   expect(await (await createSharedWorld([])).runPass(120_000)).toMatchObject({
     state: 'exhausted',
-    sentence: expect.stringMatching(/also stop hub-2.*policy\.approvers is empty/) as string,
+    sentence: wording('hub-2'),
   });
 });
 

@@ -6,6 +6,7 @@ import { amber, birch, makeLease, makeReport, robin, run, t, v } from '../../tes
 import { FakeWorld } from '../../test/support/deps.ts';
 import { dutySlot, epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
 import { call, watchUntil } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { getSlot, slotMs, type ChainScript } from '../../test/system/watch/ethereum-chain.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { assess } from './assess.ts';
@@ -161,15 +162,15 @@ test('a slashing freezes the fleet once, and that of another key again', async (
   ]);
   const { world, watch } = setUp({ watched: [10, 11, 12], lives });
   await watch(1);
-  expect(findFreeze(await world.records.readBreaker())?.sentence).toContain(
-    'Key 10 (0xa000000a…) is slashed.',
+  expect(findFreeze(await world.records.readBreaker())?.sentence).toEqual(
+    wording(10, '0xa000000a'),
   );
   const entry = { through: 1, by: robin, reason: 'That was last week.', atMs: 0 };
   await world.records.clearBreaker(await world.records.readBreaker(), entry);
   await watch(3);
   expect(findFreeze(await world.records.readBreaker())).toBe(null);
   await watch(4);
-  expect(findFreeze(await world.records.readBreaker())?.sentence).toContain(
-    '2 of 3 keys, 11 (0xa000000b…), 10',
+  expect(findFreeze(await world.records.readBreaker())?.sentence).toEqual(
+    wording(11, '0xa000000b', 10),
   );
 });

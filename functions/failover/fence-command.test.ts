@@ -3,6 +3,7 @@ import type { CommandResult } from '../../adapters/aws/fencing/ssm-command.ts';
 import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
 import { amber, makeFenceOutput, fencing, run, v, t } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   maxFenceCommands,
   readSentCommands,
@@ -68,8 +69,7 @@ describe('a command that gave no proof', () => {
     results['c-1'] = { outcome: 'failed', reason: 'process 7 (x) is in the way: kill 7' };
     expect(await poll(3_000)).toEqual({
       outcome: 'none',
-      reason:
-        'the command failed: process 7 (x) is in the way: kill 7 (command 1 of 6; the next one is sent in 9 s)',
+      reason: wording('process 7 (x) is in the way: kill 7', '9 s'),
     });
   });
   test('is a proof if it succeeds late', async () => {
@@ -80,7 +80,7 @@ describe('a command that gave no proof', () => {
     results['c-1'] = done(0);
     expect(await poll(13_000)).toMatchObject({
       outcome: 'proof',
-      evidence: { kind: 'stopped', by: 'SSM command c-1' },
+      evidence: { kind: 'stopped', by: wording('c-1') },
     });
   });
   test('shares no proof with another command', async () => {
@@ -92,7 +92,7 @@ describe('a command that gave no proof', () => {
     results['c-2'] = done(1);
     expect(await poll(14_000)).toMatchObject({
       outcome: 'proof',
-      evidence: { by: 'SSM command c-2' },
+      evidence: { by: wording('c-2') },
     });
   });
   test('is queried once per invocation', async () => {
@@ -155,7 +155,7 @@ describe('rate limits', () => {
     results['c-9'] = timedOut;
     expect(await poll(500_000)).toEqual({
       outcome: 'none',
-      reason: 'another execution sent the command of this term',
+      reason: wording(),
     });
     expect(world.sent).toEqual([]);
   });
@@ -174,7 +174,7 @@ test('a command stored and sent by an earlier release is picked up', async () =>
   results['old'] = done(0);
   expect(await poll(13_000)).toMatchObject({
     outcome: 'proof',
-    evidence: { by: 'SSM command old' },
+    evidence: { by: wording('old') },
   });
 });
 
@@ -184,7 +184,7 @@ test('a failed poll ends no command: it is named, and the proof is taken from th
   await poll(2_000, commands);
   expect(await poll(20_000, commands)).toEqual({
     outcome: 'none',
-    reason: 'the command was sent, but its status could not be read from SSM (ThrottlingException)',
+    reason: wording('ThrottlingException'),
   });
   results['c-1'] = done(0);
   expect((await poll(21_000, commands)).outcome).toBe('proof');

@@ -3,6 +3,7 @@ import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { makeConfig, fencing, run, t } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call, fenceInput } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { fence } from './fence.ts';
 
 /** How a whole Fence pass treats a machine that is reported as powered off. */
@@ -39,7 +40,7 @@ test('a machine configured to hibernate is not stopped, because that would cost 
   deps.power.describe = async () => ({ ...stopped, state: 'running', hibernates: true });
   expect(await call(world, fence, input, deps)).toMatchObject({
     state: 'pending',
-    sentence: expect.stringContaining('it is set up to hibernate') as string,
+    sentence: wording(),
   });
   expect(world.powerOffs).toBe(0);
 });

@@ -17,6 +17,7 @@ import {
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { call, fenceInput, remaining } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { fence } from './fence.ts';
 
 const fencedBy = (kind: string) => ({ state: 'fenced', kind });
@@ -212,7 +213,7 @@ describe('fence', () => {
     const late = { ...input, waitedMs: 18_579 };
     expect(await call(world, fence, late)).toMatchObject({
       state: 'pending',
-      sentence: `No proof yet. lapsed: the guard of ${birch} reports that a promise to the holder may still be valid, so the holder may sign until it expires`,
+      sentence: wording(birch),
     });
     world.reports.set(birch, makeReport({ node: birch, floor: 2, promised: false }));
     world.down.add(itemKeys.node(v, birch));

@@ -24,6 +24,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call, makePlan } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { checkRelease } from './check-release.ts';
 import { takeTerm } from './take-term.ts';
 
@@ -33,7 +34,7 @@ const approvalId = 'a'.repeat(32);
 const switchover: Partial<Plan> = { kind: 'switchover' };
 const automatic: Partial<Plan> = { cause: { kind: 'verdict', by: 'watch', reason: 'Failing.' } };
 
-/** Runs TakeTerm on an approved plan. Returns `taken`, or the error with which it refused. */
+/** Runs TakeTerm on an approved plan. Returns `taken`, or the code of its refusal. */
 const attempt = async (
   world: FakeWorld,
   changes: Partial<Plan>,
@@ -52,7 +53,8 @@ const attempt = async (
     return (await call(world, takeTerm, { plan, planHash, approvalId, releaseFailure })).state;
   } catch (error) {
     expect(world.lease).toEqual(before);
-    return `${(error as Error).name}: ${(error as Error).message}`;
+    expect((error as Error).message).toEqual(wording());
+    return (error as Error).name;
   }
 };
 
@@ -79,25 +81,21 @@ const buildWith = (changes: object): string => {
 };
 
 const commonObstacles: [string, Change, string][] = [
-  [
-    'the standby has died',
-    (world) => world.silent.add(birch),
-    'CandidateNotReady: birch is not ready: its guard is silent',
-  ],
-  ['the standby is not synced', standbyReports({ synced: false }), 'it is not synced'],
-  ['the standby lags', standbyReports({ height: 50 }), 'it is 50 behind the head'],
-  ['the disk of the standby is full', standbyReports({ diskFreeBytes: 1 }), '1 bytes of disk'],
+  ['the standby has died', (world) => world.silent.add(birch), 'CandidateNotReady'],
+  ['the standby is not synced', standbyReports({ synced: false }), 'CandidateNotReady'],
+  ['the standby lags', standbyReports({ height: 50 }), 'CandidateNotReady'],
+  ['the disk of the standby is full', standbyReports({ diskFreeBytes: 1 }), 'CandidateNotReady'],
   [
     'the standby is in quarantine',
     (world) => world.quarantines.set(birch, { term: t(1), kind: 'stopped', atMs: 1 }),
-    'CandidateNotReady: birch is not ready: it was fenced',
+    'CandidateNotReady',
   ],
   [
     "the standby's guard file names another key",
     standbyReports({ build: buildWith({ chain: { ...makeConfig().chain, publicKey: 'old' } }) }),
-    "CandidateNotReady: birch is not ready: its guard's file differs from the stack in chain.publicKey",
+    'CandidateNotReady',
   ],
-  ['too few vantages respond', (world) => (world.head = null), 'WatermarkUnknown: too few'],
+  ['too few vantages respond', (world) => (world.head = null), 'WatermarkUnknown'],
 ];
 
 describe('a planned move', () => {
@@ -106,7 +104,7 @@ describe('a planned move', () => {
   });
   test.each<[string, Change, string]>([
     ...commonObstacles,
-    ['the vantages lag', (world) => (world.head = 50), 'WatermarkUnknown: the last duty'],
+    ['the vantages lag', (world) => (world.head = 50), 'WatermarkUnknown'],
     [
       "the holder's guard is silent, and no other proof is accepted",
       (world) => {
@@ -115,7 +113,7 @@ describe('a planned move', () => {
         });
         world.silent.add(amber);
       },
-      'EvidenceImpossible: nothing could prove that amber has stopped (relinquished: its guard is silent)',
+      'EvidenceImpossible',
     ],
     [
       'the holder cannot verify a stop, and its power switch failed its test',
@@ -132,10 +130,10 @@ describe('a planned move', () => {
           results,
         });
       },
-      'stopped: its guard cannot verify a stop; powered-off: its last fence test failed with PowerNotAllowed',
+      'EvidenceImpossible',
     ],
   ])('leaves the holder alone if %s', async (_, change, refusal) => {
-    expect(await attempt(makeWorld(change), switchover)).toContain(refusal);
+    expect(await attempt(makeWorld(change), switchover)).toBe(refusal);
   });
   test('waits for a standby that sees the wake-up signal only on its second read', async () => {
     const world = makeWorld(({ silent }) => silent.add(birch));
@@ -158,7 +156,7 @@ describe('an approved automatic failover', () => {
     expect(await attempt(makeFailingWorld(), automatic)).toBe('taken');
   });
   test.each(commonObstacles)('leaves the holder alone if %s', async (_, change, refusal) => {
-    expect(await attempt(makeFailingWorld(change), automatic)).toContain(refusal);
+    expect(await attempt(makeFailingWorld(change), automatic)).toBe(refusal);
   });
   test('needs no head if the guard of the holder reports it down', async () => {
     const world = makeFailingWorld();
@@ -172,12 +170,12 @@ describe('an approved automatic failover', () => {
       world.head = (world.head ?? 0) + 1;
       return 'signing';
     };
-    expect(await attempt(world, automatic)).toBe('Recovered: hub-1 signs again');
+    expect(await attempt(world, automatic)).toBe('Recovered');
   });
   test("relies on the holder's guard if the vantages cannot tell", async () => {
     const world = makeWorld();
     world.observe = () => 'unobservable';
-    expect(await attempt(world, automatic)).toMatch(/^Unobservable/);
+    expect(await attempt(world, automatic)).toBe('Unobservable');
     world.silent.add(amber);
     expect(await attempt(world, automatic)).toBe('taken');
   });
@@ -185,7 +183,7 @@ describe('an approved automatic failover', () => {
     const world = makeWorld();
     world.observe = () => 'halted';
     world.waitsFor = 'others';
-    expect(await attempt(world, automatic)).toMatch(/^ChainHalted/);
+    expect(await attempt(world, automatic)).toBe('ChainHalted');
     world.waitsFor = 'validator';
     expect(await attempt(world, automatic)).toBe('taken');
   });
@@ -194,12 +192,12 @@ describe('an approved automatic failover', () => {
     void world.clock.sleep(durationMs(100)).then(() => {
       world.paused = { by: robin, reason: 'Wait.', atMs: 1 };
     });
-    expect(await attempt(world, automatic)).toMatch(/^Paused/);
+    expect(await attempt(world, automatic)).toBe('Paused');
   });
   test("is checked if it moves on from the new holder of an operator's move", async () => {
     const world = makeWorld();
     world.lease = makeLease({ phase: 'RELEASED', claim: run('one') });
-    expect(await attempt(world, { phase: 'RELEASED' })).toMatch(/^Recovered/);
+    expect(await attempt(world, { phase: 'RELEASED' })).toBe('Recovered');
   });
 });
 
@@ -225,7 +223,7 @@ describe('the dry run of the release', () => {
     call(world, checkRelease, { check: makePlan(world, switchover) });
   test('releases nothing', async () => {
     const world = makeWorld();
-    expect(await check(world)).toEqual({ sentence: 'KMS would release the key to birch.' });
+    expect(await check(world)).toEqual({ sentence: wording('birch') });
     expect(world.released).toEqual([]);
   });
   test.each<[string, Change]>([
@@ -236,18 +234,10 @@ describe('the dry run of the release', () => {
     await expect(check(makeWorld(change))).rejects.toMatchObject({ code });
   });
   test.each([
-    ['KeyMissing', switchover, 'KeyMissing: why'],
-    ['KeyServiceFailed', automatic, 'KeyServiceFailed: why'],
-    [
-      'Lambda.Unknown',
-      switchover,
-      'KeyServiceFailed: the function ReleaseKey failed with Lambda.Unknown: why',
-    ],
-    [
-      'LeaseUnreachable',
-      switchover,
-      'KeyServiceFailed: Baton could not check the release, because DynamoDB failed before KMS was called: why',
-    ],
+    ['KeyMissing', switchover, 'KeyMissing'],
+    ['KeyServiceFailed', automatic, 'KeyServiceFailed'],
+    ['Lambda.Unknown', switchover, 'KeyServiceFailed'],
+    ['LeaseUnreachable', switchover, 'KeyServiceFailed'],
     ['Lambda.Unknown', automatic, 'taken'],
   ])('that failed with %s decides about the move %o', async (error, plan, outcome) => {
     const world = makeWorld();
@@ -261,6 +251,6 @@ test.each([switchover, automatic, {}])(
   async (plan) => {
     const world = makeWorld();
     world.reports.set(amber, makeReport({ distress: 'OwnKey: it has one.' }));
-    expect(await attempt(world, plan)).toMatch(/^CandidateNotReady: .*own key/);
+    expect(await attempt(world, plan)).toBe('CandidateNotReady');
   },
 );

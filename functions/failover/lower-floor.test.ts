@@ -23,6 +23,7 @@ import {
   createHaltedWorld,
 } from '../../test/support/chains/halted-chain.ts';
 import { call } from '../../test/support/failover.ts';
+import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import { reinstate } from './reinstate.ts';
 import { takeTerm } from './take-term.ts';
 
@@ -64,7 +65,7 @@ describe('Assess', () => {
         approval: { required: true },
       },
     });
-    expect(found.sentence).toContain('may have signed one more vote that nobody has seen');
+    expect(found.sentence).toEqual(wording());
   });
   test.each<[string, (world: FakeWorld) => void, Cause?]>([
     [
@@ -197,7 +198,7 @@ describe('Reinstate', () => {
       lower: { from: estimate, to: at(90, 0, 1), head: 100 },
     });
     await expect(runReinstate({ approvedBy: [approver], change })).rejects.toThrow(
-      'the starting watermark of hub-1 stays: it was given to another plan',
+      errorNamed('ApprovalInvalid'),
     );
   });
 });
@@ -205,5 +206,5 @@ describe('Reinstate', () => {
 test('the requester cannot approve it, even under another role', async () => {
   await expect(
     runReinstate({ approvedBy: ['arn:aws:sts::123456789012:assumed-role/approver/robin'] }),
-  ).rejects.toThrow('it has 0 of 1 required approvals');
+  ).rejects.toThrow(errorNamed('ApprovalInvalid'));
 });

@@ -22,7 +22,7 @@ test.each<['switchover' | 'failover', boolean]>([
   const assessment = contract.output.parse(await call(world, assess, input));
   if (assessment.decision !== 'proceed') throw new Error(assessment.code);
   const { plan, planHash, sentence } = assessment;
-  expect(sentence.endsWith(`Reason: New disk. ${missed}`)).toBe(isNamed);
+  expect(sentence.endsWith(missed)).toBe(isNamed);
 
   const request = { purpose: 'approval', plan, planHash, seconds: 900, token: 'token' } as const;
   const { approvalId } = await call(world, requestApproval, request);

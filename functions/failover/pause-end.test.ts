@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../core/failover/plan.ts';
 import { alex, makeConfig, makeApproval, robin } from '../../test/support/core.ts';
 import { verdictRequest as request, type FakeWorld } from '../../test/support/deps.ts';
-import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
+import { runSurvey, makeHealthyWorld, getMetric } from '../../test/support/survey.ts';
 import { call, failingWorld, watchUntil } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
@@ -33,7 +33,8 @@ describe('a pause that has not ended', () => {
   test('is counted', async () => {
     const world = makeHealthyWorld();
     pausedFor(world, 60_000);
-    expect((await runSurvey(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
+    await runSurvey(world);
+    expect(getMetric(world, 'ValidatorsPaused')).toBe(1);
   });
   test('that began after approval blocks TakeTerm until it ends', async () => {
     const world = failingWorld();
@@ -69,6 +70,7 @@ describe('a pause that has ended', () => {
   test('is not counted', async () => {
     const world = makeHealthyWorld();
     pausedFor(world, 0);
-    expect((await runSurvey(world)).sentence).toBe('Looked at 1 of 1 validators.');
+    await runSurvey(world);
+    expect(getMetric(world, 'ValidatorsPaused')).toBe(0);
   });
 });

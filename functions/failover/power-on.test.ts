@@ -5,6 +5,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { amber, birch, fencing, makeConfig, makeLease, t, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { restorePower } from './power-on.ts';
 
 const moved = makeLease({ holder: birch, term: t(2) });
@@ -33,7 +34,7 @@ const restore = async (
 
 test('starts the machine once, so that it stays off if an operator stops it again', async () => {
   const world = await createWorld();
-  expect(await restore(world)).toContain('has powered it on');
+  expect(await restore(world)).toEqual(wording());
   expect(world.powerState).toBe('pending');
   world.powerState = 'stopped';
   expect([await restore(world), world.powerState]).toEqual([null, 'stopped']);
@@ -46,15 +47,17 @@ test('leaves a machine off on which a prepared validator would start with its ow
   await world.records.machines.addNeighbours([world.config, other]);
   const deps = world.deps();
   await deps.records.monitored.write(other, { over: null, atMs: 0 });
-  expect(await restorePower(deps, world.config, amber, never)).toContain('without a guard');
+  expect(await restorePower(deps, world.config, amber, never)).toEqual(wording());
   expect(world.powerState).toBe('stopped');
 });
 
 test('leaves a drained machine off, unless the key is still there', async () => {
   const world = await createWorld();
   await world.records.drains.replace(makeDrainRecord(makeDrain()));
-  expect(await restore(world)).toBe('its power stays off for now, because it is drained');
-  expect(await restore(world, makeLease())).toContain('has powered it on');
+  expect(await restore(world)).toEqual(wording());
+  expect(world.powerState).toBe('stopped');
+  expect(await restore(world, makeLease())).toEqual(wording());
+  expect(world.powerState).toBe('pending');
 });
 
 test('leaves the machine off without the setting', async () => {
@@ -69,9 +72,9 @@ test('leaves a machine off that Baton did not switch off', async () => {
 
 test('waits for the proof, and for the end of a pause', async () => {
   const world = await createWorld();
-  expect(await restore(world, fencing())).toContain('the fence of hub-1 needs it to be off');
+  expect(await restore(world, fencing())).toEqual(wording('hub-1'));
   world.paused = { by: 'robin', reason: 'Repairs.', atMs: 1 };
-  expect(await restore(world)).toContain('paused');
+  expect(await restore(world)).toEqual(wording());
   expect(world.powerState).toBe('stopped');
 });
 
@@ -80,15 +83,13 @@ test('reports a refused order with its fix, and pauses before the next', async (
   world.down.add('ec2');
   expect(await restore(world)).toBe('ec2 gives no answer. Wait.');
   world.down.clear();
-  expect(await restore(world)).toContain('the last order to power it on failed');
+  expect(await restore(world)).toEqual(wording());
   expect(world.powerState).toBe('stopped');
 });
 
 test('leaves a machine off whose guard could not prove a stop', async () => {
   const world = await createWorld();
   const setting = { state: 'on', sentence: noProofPrefix, fix: 'Fix.' } as const;
-  expect(await restore(world, moved, amber, { release: null, setting })).toContain(
-    'without a guard',
-  );
+  expect(await restore(world, moved, amber, { release: null, setting })).toEqual(wording());
   expect(world.powerState).toBe('stopped');
 });

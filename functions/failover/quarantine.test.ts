@@ -11,6 +11,7 @@ import {
 } from '../../test/support/core.ts';
 import { never, verdictRequest, type FakeWorld } from '../../test/support/deps.ts';
 import { call, failingWorld, fencedWorld } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { assess } from './assess.ts';
 import { releaseKey } from './release-key.ts';
 
@@ -48,8 +49,7 @@ describe('a node that was fenced', () => {
     expect(await call(world, assess, verdictRequest)).toMatchObject({
       decision: 'refused',
       code: 'CandidateNotReady',
-      sentence:
-        'No standby is ready: amber: it was fenced and has not been readmitted (baton readmit).',
+      sentence: wording('amber', 'baton readmit'),
     });
     world.quarantines.set(amber, { ...record, ended: { by: robin, reason: 'Mended.', atMs: 2 } });
     expect(await call(world, assess, verdictRequest)).toMatchObject({ decision: 'proceed' });

@@ -27,6 +27,7 @@ import {
   createHaltedWorld,
 } from '../../test/support/chains/halted-chain.ts';
 import { call, makePlan } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 import { takeTerm } from './take-term.ts';
@@ -165,7 +166,7 @@ describe.each<[string, (world: FakeWorld) => Promise<unknown>]>([
     expect(await requestLowering(world)).toMatchObject({
       decision: 'refused',
       code: 'FloorStays',
-      sentence: expect.stringContaining('Fail back to amber') as string,
+      sentence: wording('amber'),
       next: 'baton failover hub-1 --to amber',
     });
   });

@@ -18,6 +18,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call, makePlan } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { rejoinSweep } from './rejoin-sweep.ts';
 import { rejoin } from './rejoin.ts';
 import { takeTerm } from './take-term.ts';
@@ -57,8 +58,7 @@ const afterFailure = async (options: {
   return afterMove(world);
 };
 
-const runRejoin = async (world: FakeWorld): Promise<string> =>
-  (await call(world, rejoin, { ...driven, node: amber })).sentence;
+const runRejoin = (world: FakeWorld) => call(world, rejoin, { ...driven, node: amber });
 const sweep = async (world: FakeWorld): Promise<string> =>
   (await call(world, rejoinSweep, { sweep: true })).sentence;
 const isOut = (world: FakeWorld): boolean => isQuarantined(world.quarantines.get(amber));
@@ -66,7 +66,7 @@ const isOut = (world: FakeWorld): boolean => isQuarantined(world.quarantines.get
 describe('Rejoin', () => {
   test('ends the quarantine of a node that works, and records who ended it', async () => {
     const world = afterMove();
-    expect(await runRejoin(world)).toBe('amber is a standby again.');
+    expect(await runRejoin(world)).toMatchObject({ state: 'rejoined', sentence: wording('amber') });
     expect(world.quarantines.get(amber)).toMatchObject({ term: 2, ended: { by: 'rejoin' } });
   });
   test.each<[string, (world: FakeWorld) => void]>([
@@ -77,10 +77,13 @@ describe('Rejoin', () => {
     ['it is powered off', (world) => (world.powerState = 'stopped')],
     ['too old', (world) => (world.rejoinResult = { outcome: 'failed', reason: 'too old' })],
     ['it was fenced again', (world) => world.quarantines.set(amber, { ...record, term: t(3) })],
-  ])('keeps a node out, and says why: %s', async (obstacle, change) => {
+  ])('keeps a node out, and says why: %s', async (_, change) => {
     const world = afterMove();
     change(world);
-    expect(await runRejoin(world)).toContain(`stays in quarantine: ${obstacle}`);
+    expect(await runRejoin(world)).toMatchObject({
+      state: 'quarantined',
+      sentence: wording(),
+    });
     expect(isOut(world)).toBe(true);
   });
   test('is not fooled by a daemon that runs between two crashes', async () => {
@@ -89,32 +92,45 @@ describe('Rejoin', () => {
       const changes = second % 10 === 0 ? {} : crashed;
       void world.clock.sleep(durationMs(second * 1_000)).then(() => amberReports(world, changes));
     }
-    expect(await runRejoin(world)).toContain('stays in quarantine');
+    expect(await runRejoin(world)).toMatchObject({
+      state: 'quarantined',
+      sentence: wording(),
+    });
   });
   test('takes back a crashed daemon that stays healthy on a standby', async () => {
-    expect(await runRejoin(await afterFailure({ report: crashed }))).toContain('standby again');
+    expect(await runRejoin(await afterFailure({ report: crashed }))).toMatchObject({
+      state: 'rejoined',
+      sentence: wording('amber'),
+    });
   });
   test('leaves a crashed daemon that cannot run on a standby to an operator', async () => {
     const world = await afterFailure({ report: crashed, isSystemd: true });
-    expect(await runRejoin(world)).toContain(
-      'its daemon failed (ValidatorDown: x.service is failed.)',
-    );
+    expect(await runRejoin(world)).toMatchObject({
+      state: 'quarantined',
+      sentence: wording(crashed.distress),
+    });
     world.lease = fencing({ term: t(3), holder: birch });
     await sweep(world);
     expect(isOut(world)).toBe(true);
   });
   test('does the same if its guard was still trying to restart that daemon', async () => {
     const world = await afterFailure({ report: { signing: false }, isSystemd: true });
-    expect(await runRejoin(world)).toContain('It needs an operator');
+    expect(await runRejoin(world)).toMatchObject({
+      state: 'quarantined',
+      sentence: wording(),
+    });
   });
   test('forgets a fault once the node has held a term again', async () => {
     const world = await afterFailure({ report: crashed, isSystemd: true });
     amberReports(world, { armedTerm: t(2) });
-    expect(await runRejoin(world)).toContain('standby again');
+    expect(await runRejoin(world)).toMatchObject({ state: 'rejoined', sentence: wording('amber') });
   });
   test('takes back a new holder that never signed only when nobody else signs', async () => {
     const world = await afterFailure({ report: {}, phase: 'RELEASED' });
-    expect(await runRejoin(world)).toContain('was never seen signing');
+    expect(await runRejoin(world)).toMatchObject({
+      state: 'quarantined',
+      sentence: wording(),
+    });
     await sweep(world);
     expect(isOut(world)).toBe(true);
     world.lease = fencing({ term: t(3), holder: birch });
@@ -128,9 +144,11 @@ describe('the schedule', () => {
     const world = afterMove();
     world.down.add('ssm');
     await runRejoin(world);
-    expect(await sweep(world)).toBe('Nodes that became standbys again: none.');
+    expect(await sweep(world)).toEqual(wording());
+    expect(isOut(world)).toBe(true);
     world.down.clear();
-    expect(await sweep(world)).toBe('Nodes that became standbys again: amber of hub-1.');
+    expect(await sweep(world)).toEqual(wording('amber', 'hub-1'));
+    expect(isOut(world)).toBe(false);
   });
   test('does not start the units again while a node is being repaired', async () => {
     const world = afterMove();

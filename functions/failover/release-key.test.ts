@@ -14,6 +14,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makeSubject } from '../../test/support/placement.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -248,7 +249,7 @@ describe('after the release', () => {
   test('settle returns the lease to HELD and records the failover', async () => {
     const world = released();
     expect(await call(world, settle, driven)).toEqual({
-      sentence: `${birch} holds term 2 of hub-1.`,
+      sentence: wording(birch, 'hub-1'),
     });
     expect(world.lease?.phase).toBe('HELD');
     expect(await world.records.readHistory(v)).toEqual([
@@ -268,7 +269,7 @@ describe('after the release', () => {
     world.powerState = 'stopped';
     expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({
       state: 'quarantined',
-      sentence: expect.stringContaining('powered off') as string,
+      sentence: wording(),
     });
     world.powerState = 'running';
     world.down.add('ssm');
@@ -277,7 +278,7 @@ describe('after the release', () => {
     });
     expect(await call(world, rejoin, { ...driven, node: birch })).toMatchObject({
       state: 'quarantined',
-      sentence: expect.stringContaining('the holder itself') as string,
+      sentence: wording(),
     });
   });
   test('rejoin sends the node the bounds for its own watermark', async () => {

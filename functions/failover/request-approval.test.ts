@@ -4,8 +4,10 @@ import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import { listSlackTexts } from '../../test/support/alerts/announce-fixtures.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { requestApproval as contract } from '../contract.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { requestApproval } from './request-approval.ts';
@@ -50,18 +52,14 @@ describe('an approval request is posted to Slack', () => {
   test('with buttons and without the task token, and its location is stored', async () => {
     const world = withSlack();
     const { approvalId, record, sentence } = await request(world);
-    expect(sentence).toBe('Waiting up to 900 s for the approval.');
-    expect(world.notices).toEqual(['Baton: approval needed for hub-1']);
+    expect(sentence).toEqual(wording(900));
+    expect(world.notices).toEqual([wording('hub-1')]);
     const [message] = world.slack.posted;
     const shown = JSON.stringify(message);
-    expect(message?.text).toBe('Approve or deny: hub-1');
-    for (const part of [
-      '*What happened:* robin requested a failover: Its disk &lt;died&gt;.',
-      '*What will happen:* Baton stops amber, then lets birch sign for hub-1.',
-      'stopped (an SSM command stops it), powered-off',
-    ]) {
-      expect(shown).toContain(part);
-    }
+    expect(message?.text).toEqual(wording('hub-1'));
+    expect(listSlackTexts(message)).toEqual(
+      wording('robin', 'Its disk &lt;died&gt;.', 'amber', 'birch', 'stopped', 'powered-off'),
+    );
     expect(shown.split(`"${approvalId}.${planHash}"`).length).toBe(3);
     expect(shown).not.toContain(token);
     expect(record).toMatchObject({
@@ -92,7 +90,7 @@ describe('an approval request is posted to Slack', () => {
   test('without a one-click approve button if it is an attestation', async () => {
     const world = withSlack();
     const { record } = await request(world, attestation);
-    expect(world.slack.posted[0]?.text).toBe('Attestation needed: hub-1');
+    expect(world.slack.posted[0]?.text).toEqual(wording('hub-1'));
     const shown = JSON.stringify(world.slack.posted);
     expect([
       shown.includes('baton_approve'),
@@ -116,15 +114,12 @@ describe('an approval request is stored and announced', () => {
     const { record } = await request(world);
     expect([record?.version, world.slack.posted.length]).toEqual([1, 1]);
   });
-  test.each([
-    [true, ''],
-    [false, '; the message could not be sent'],
-  ])('when the topic rejects it and Slack is up: %s', async (up, end) => {
+  test.each([true, false])('when the topic rejects it and Slack is up: %s', async (up) => {
     const world = withSlack();
     world.slack.up = up;
     const deps = { ...world.deps(), notify: { send: async () => false } };
     const { sentence } = await requestApproval(approval, deps, never, () => 10_000);
-    expect(sentence).toBe(`Waiting up to 900 s for the approval${end}.`);
+    expect(sentence).toEqual(wording(900));
   });
   test('but not when there is no approver', async () => {
     const world = withSlack();

@@ -17,6 +17,7 @@ import {
   makeConfig,
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
 import { fenceInput, makePlan } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
@@ -165,7 +166,7 @@ describe('a holder that has relinquished its term', () => {
     world.config = { ...world.config, nodes: only ? [only] : [] };
   };
   test('gets a new term when it is the requested target or the only node', async () => {
-    const sentence = `Plan: give amber (${amber}), which has given up its term, a new one for hub-1 in term 5. Reason: The table was restored.`;
+    const sentence = wording(amber, v, 5);
     expect(await runAssess(() => undefined, amber)).toMatchObject({
       decision: 'proceed',
       plan: { holder: amber, candidate: amber },
@@ -205,5 +206,5 @@ test('Fence does not accept a lapse from a guard that is not known to read this 
   const input = { ...fenceInput, waitedMs: 100_000 };
   const found = await world.clock.run(fence(input, world.deps(), never, () => 20_000));
   expect(found).toMatchObject({ state: 'pending' });
-  expect(found.sentence).toContain('lapsed: its guard is not known to read this table');
+  expect(found.sentence).toEqual(wording());
 });

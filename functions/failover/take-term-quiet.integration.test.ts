@@ -15,6 +15,7 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { takeTerm as contract } from '../contract.ts';
 import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
@@ -109,15 +110,14 @@ describe('a switchover', () => {
       state: 'later',
       seconds: 20,
       waitedMs: 20_000,
-      sentence:
-        'Waiting 20 s: hub-1 has a gap between duties in about 20 s. Baton takes the term then.',
+      sentence: wording(20, 'hub-1'),
     });
     expect(world.lease).toEqual(makeLease());
     world.quietIn = [0];
     expect(await take({ waitedMs: 20_000 })).toMatchObject({
       state: 'taken',
       term: 2,
-      sentence: expect.stringContaining(' Waiting would not avoid a duty.') as string,
+      sentence: wording(),
     });
   });
   test.each<[string, number, number, number, number]>([
@@ -145,9 +145,7 @@ describe('a switchover', () => {
     world.quietIn = [40_000];
     expect(await take(quiet)).toMatchObject({
       state: 'taken',
-      sentence: expect.stringContaining(
-        ' The wait for a time without duties has reached its limit.',
-      ) as string,
+      sentence: wording(),
     });
   });
   test('starts immediately if the chain gives no schedule, if no wait is configured, or if the workflow passes no wait state', async () => {

@@ -18,6 +18,7 @@ import {
 } from '../../test/support/core.ts';
 import { never, verdictRequest as request, FakeWorld } from '../../test/support/deps.ts';
 import { call, failingWorld, remaining } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { assess } from './assess.ts';
 import { requestApproval } from './request-approval.ts';
 import { takeTerm } from './take-term.ts';
@@ -83,7 +84,7 @@ describe('assess', () => {
     expect(await call(world, assess, request)).toMatchObject({
       decision: 'refused',
       code: 'CandidateNotReady',
-      sentence: 'No standby is ready: birch: its guard is silent.',
+      sentence: wording('birch'),
     });
     expect(
       await call(world, assess, {
@@ -94,7 +95,7 @@ describe('assess', () => {
       }),
     ).toMatchObject({
       decision: 'refused',
-      sentence: 'birch is not ready: its guard is silent.',
+      sentence: wording('birch'),
     });
   });
   test('wakes the guards before it waits for their reports', async () => {

@@ -8,6 +8,7 @@ import { validatorId } from '../../core/safety/ids.ts';
 import { amber, driven, fencing, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { call, makePlan } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { releaseKey } from './release-key.ts';
 import { takeTerm } from './take-term.ts';
@@ -105,7 +106,7 @@ describe('a throwaway validator', () => {
       }),
     ).rejects.toMatchObject({
       name: 'AccessDenied',
-      message: 'LeaseUnreachable: no answer. Caused by AccessDeniedException: X is not authorized.',
+      message: wording('LeaseUnreachable', 'AccessDeniedException: X is not authorized'),
     });
   });
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { birch, makeLease, makeReport, run, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { verify } from './verify.ts';
 
 const input = {
@@ -59,7 +60,7 @@ test('a holder blocked by its watermark is reported as such, with the remedy', a
   expect(await getMessage(1_000_000)).not.toContain('lower-floor');
   world.awaited = { kind: 'consensus', height: 101, round: 0, step: 2 };
   expect(await getMessage(0)).not.toContain('lower-floor');
-  expect(await getMessage(1_000_000)).toContain('The chain waits for height 101, round 0, step 2');
+  expect(await getMessage(1_000_000)).toEqual(wording(101));
   expect(await getMessage(1_000_000)).toContain('(baton lower-floor hub-1)');
   const overdue = verify({ ...input, waitedMs: 1_000_000 }, world.deps(), never, () => 30_000);
   expect((await world.clock.run(overdue)).next).toBe('baton lower-floor hub-1');

@@ -15,9 +15,11 @@ import {
   makeThread,
   invokeAnnounce,
   makeWaitingWorld,
+  listSlackTexts,
 } from '../../test/support/alerts/announce-fixtures.ts';
 import { alex, makeApproval, run, sam } from '../../test/support/core.ts';
 import { never, type FakeWorld } from '../../test/support/deps.ts';
+import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import { announce } from './announce.ts';
 import { announce as contract } from '../contract.ts';
 
@@ -30,7 +32,7 @@ describe('a message published to the topic', () => {
         world,
         makeNoticeEvent({ attributes: { kind, validator: 'hub-1', execution } }),
       );
-      expect(result).toEqual({ posted: 1, edited: 0, sentence: 'Baton: trouble: posted.' });
+      expect(result).toEqual({ posted: 1, edited: 0, sentence: wording() });
       expect([listPosts(world), world.slack.under]).toEqual([['Baton: trouble'], [message]]);
       expect(getPostedBlocks(world)).toContain('hub-1 signs nothing.');
       expect(getPostedBlocks(world)).toContain(link);
@@ -72,7 +74,7 @@ describe('a message published to the topic', () => {
       makeNoticeEvent({ attributes: { kind: 'waiting', validator: 'hub-1', execution } }),
     );
     expect([result, listPosts(world), listEdits(world)]).toEqual([
-      { posted: 0, edited: 0, sentence: 'RequestApproval posts open requests.' },
+      { posted: 0, edited: 0, sentence: wording('RequestApproval') },
       [],
       [],
     ]);
@@ -134,7 +136,7 @@ describe('a message published to the topic', () => {
     expect(await invokeAnnounce(world, event)).toEqual({
       posted: 0,
       edited: 0,
-      sentence: 'Baton: trouble: it was posted before.',
+      sentence: wording(),
     });
     expect(listPosts(world).length).toBe(1);
     await invokeAnnounce(
@@ -160,10 +162,10 @@ describe('a message published to the topic', () => {
     const input = contract.input.parse(event('first'));
     await expect(
       announce(input, { ...world.deps(), slack }, new AbortController().signal, () => 45_000),
-    ).rejects.toThrow('Slack did not accept the message: not_in_channel');
+    ).rejects.toThrow(errorNamed('AlertFailed', 'not_in_channel'));
     await invokeAnnounce(world, event('second'));
     await invokeAnnounce(world, event('first'));
-    expect(listPosts(world)).toEqual(['first (and 1 more)']);
+    expect(listPosts(world)).toEqual([wording('first', 1)]);
   });
   test('is retried by Lambda if the table is unreachable, and is never posted without a claim', async () => {
     const world = makeWaitingWorld();
@@ -189,10 +191,10 @@ describe('a decision made on the command line', () => {
     expect(await invokeAnnounce(world, answered)).toEqual({
       posted: 0,
       edited: 1,
-      sentence: 'Answered: 1 messages show it.',
+      sentence: wording(),
     });
-    expect([listEdits(world), listPosts(world)]).toEqual([[[message, 'Approved: hub-1']], []]);
-    expect(JSON.stringify(world.slack.updated)).toContain('Approved by alex, ');
+    expect([listEdits(world), listPosts(world)]).toEqual([[[message, wording('hub-1')]], []]);
+    expect(listSlackTexts(world.slack.updated)).toEqual(wording('alex'));
     expect(await world.stores.slackThreads.read(execution)).toEqual(makeThread(id, true));
     expect((await invokeAnnounce(world, answered)).edited).toBe(0);
   });
@@ -203,10 +205,10 @@ describe('a decision made on the command line', () => {
     });
     await invokeAnnounce(world, answered);
     expect([listEdits(world), await world.stores.slackThreads.read(execution)]).toEqual([
-      [[message, 'Approve or deny: hub-1']],
+      [[message, wording('hub-1')]],
       makeThread(),
     ]);
-    expect(JSON.stringify(world.slack.updated)).toContain('1 of 2 have approved');
+    expect(listSlackTexts(world.slack.updated)).toEqual(wording());
   });
   test('whose update is lost is shown later', async () => {
     const world = makeWaitingWorld({ state: 'denied' });
@@ -235,9 +237,9 @@ describe('each minute', () => {
     expect(await invokeAnnounce(world, { refresh: true })).toEqual({
       posted: 0,
       edited: 1,
-      sentence: 'Checked 2 of 2 running executions. Messages edited: 1.',
+      sentence: wording(),
     });
-    expect(JSON.stringify(world.slack.updated)).toContain('in about 15 min');
+    expect(listSlackTexts(world.slack.updated)).toEqual(wording(15));
     world.executions = [];
     expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(0);
   });
@@ -245,7 +247,7 @@ describe('each minute', () => {
     const world = makeWaitingWorld({ expiresAtMs: nowMs });
     world.executions = [execution];
     expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(1);
-    expect(listEdits(world)).toEqual([[message, 'Expired: hub-1']]);
+    expect(listEdits(world)).toEqual([[message, wording('hub-1')]]);
     expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(0);
   });
   test.each([
@@ -261,10 +263,7 @@ describe('each minute', () => {
     const world = makeWaitingWorld();
     world.executions = [execution];
     const result = await announce({ refresh: true }, world.deps(), never, () => 12_999);
-    expect([result.sentence, world.slack.updated]).toEqual([
-      'Checked 0 of 1 running executions. Messages edited: 0.',
-      [],
-    ]);
+    expect([result.sentence, world.slack.updated]).toEqual([wording(), []]);
   });
   test('fails if the running executions cannot be listed', async () => {
     const world = makeWaitingWorld();

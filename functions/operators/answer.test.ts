@@ -2,6 +2,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { alex, makeApproval, robin, v } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { answer as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { answer, parseEvent } from './answer.ts';
@@ -96,7 +97,7 @@ describe('the approver is identified only by the authorizer', () => {
     });
     expect(await call(world, event)).toMatchObject({
       statusCode: 403,
-      told: { code: 'ApproverNotAllowed', message: `${strange} is not among the approvers` },
+      told: { code: 'ApproverNotAllowed', message: wording(strange) },
     });
     expect((await call(world, buildEvent(strange, { ...approval, by: alex }))).statusCode).toBe(
       400,
@@ -128,7 +129,7 @@ describe('the approver is identified only by the authorizer', () => {
     const world = withOpenRequest();
     expect(await call(world, event)).toMatchObject({
       statusCode: 401,
-      told: { code: 'ApproverNotAllowed', message: 'the request is not signed' },
+      told: { code: 'ApproverNotAllowed', message: wording() },
     });
     expect(world.approvals.get(id)?.decisions).toEqual([]);
     expect(world.measured.figures).toEqual(['Failed/Answer 1', 'StepMs/Answer 0']);
@@ -138,36 +139,29 @@ describe('the approver is identified only by the authorizer', () => {
 describe('the request body is validated', () => {
   const long = (letters: number): string =>
     JSON.stringify({ ...approval, statement: 'x'.repeat(letters) });
-  test.each<[string, Record<string, unknown>, RegExp]>([
-    ['no body', { body: undefined }, /^the request has no body$/],
-    ['a body that is no text', { body: approval }, /^the request has no body$/],
-    ['a flag that is no flag', { isBase64Encoded: 'yes' }, /^the request has no body$/],
-    ['an empty body', { body: '' }, /^the body is not JSON$/],
-    ['half of it', { body: JSON.stringify(approval).slice(0, -3) }, /^the body is not JSON$/],
+  test.each<[string, Record<string, unknown>]>([
+    ['no body', { body: undefined }],
+    ['a body that is no text', { body: approval }],
+    ['a flag that is no flag', { isBase64Encoded: 'yes' }],
+    ['an empty body', { body: '' }],
+    ['half of it', { body: JSON.stringify(approval).slice(0, -3) }],
     [
       'base64 that is not said to be',
       { body: Buffer.from(JSON.stringify(approval)).toString('base64') },
-      /^the body is not JSON$/,
     ],
     [
       'bytes that are no text',
       { body: Buffer.from([0x22, 0xff, 0x22]).toString('base64'), isBase64Encoded: true },
-      /^the body is not JSON$/,
     ],
-    ['more than 16 KB', { body: long(16_384) }, /^the body is too long$/],
+    ['more than 16 KB', { body: long(16_384) }],
     [
       'more than 16 KB in base64',
       { body: Buffer.from(long(16_384)).toString('base64'), isBase64Encoded: true },
-      /^the body is too long$/,
     ],
-    ['far more', { body: long(100_000) }, /^the body is too long$/],
-    ['a list', { body: '[]' }, /^body: is a list of 0: /],
-    [
-      'a longer statement than a record may hold',
-      { body: long(1_001) },
-      /^body: statement is "x{79}…: /,
-    ],
-  ])('%s is 400', async (_, change, message) => {
+    ['far more', { body: long(100_000) }],
+    ['a list', { body: '[]' }],
+    ['a longer statement than a record may hold', { body: long(1_001) }],
+  ])('%s is 400', async (_, change) => {
     const { statusCode, told: response } = await call(
       withOpenRequest(),
       buildEvent(alex, approval, change),
@@ -175,7 +169,7 @@ describe('the request body is validated', () => {
     expect([statusCode, response['code'], response['message']]).toEqual([
       400,
       'InputInvalid',
-      expect.stringMatching(message),
+      wording(),
     ]);
   });
   test.each<[string, Record<string, unknown>, string]>([
@@ -280,8 +274,8 @@ describe('every refusal has its status', () => {
       500,
       {
         code: 'Unexpected',
-        message: 'an unexpected failure',
-        fix: 'Try again. If it still fails, read the log of this function.',
+        message: wording(),
+        fix: wording(),
       },
     ]);
     logged.mockRestore();

@@ -3,7 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { makeFailoverEvents } from '../../test/support/console.ts';
 import { amber, makeLease, proof, makeApproval, run } from '../../test/support/core.ts';
 import { toFactories, type FakeWorld } from '../../test/support/deps.ts';
+import { findTexts, getHeadline } from '../../test/support/page-text.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
+import { healthTag } from '../console/parts.ts';
+import { toHtmlString } from '../console/html.ts';
 import { console as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { consolePage } from './console.ts';
@@ -37,6 +41,11 @@ const show = async (
   return world.clock.run(handler(event, context(remainingMs)));
 };
 
+const expectHealth = (page: string, health: 'healthy' | 'unknown'): void => {
+  expect(page).toContain(toHtmlString(healthTag(health)));
+  expect(getHeadline(page)).toEqual(wording('hub-1'));
+};
+
 test('a describe request returns the parameter documentation', async () => {
   expect(await show({ describe: true, widgetContext: { theme: 'dark' } })).toEqual({
     markdown: expect.stringContaining('| page |') as string,
@@ -47,7 +56,7 @@ describe('the fleet', () => {
   test('is read once and shown', async () => {
     const at = await watched();
     const text = await show({ widgetContext: { theme: 'dark', locale: 'en' } }, at);
-    expect(text).toContain('hub-1 signs. Who may sign now: amber, in term 1.');
+    expectHealth(text, 'healthy');
     expect(text).toContain('data-theme="dark"');
     expect(text).toContain(`endpoint="${endpoint}"`);
     expect(at.world.clock.monotonicMs()).toBe(0);
@@ -55,8 +64,8 @@ describe('the fleet', () => {
   test('has unknown health if the watcher is dead, however healthy it was', async () => {
     const world = makeHealthyWorld();
     const text = await show({}, { world, deps: world.deps() });
-    expect(text).toContain('hub-1 is in an unknown state.');
-    expect(text).toContain('The watch is not running.');
+    expectHealth(text, 'unknown');
+    expect(findTexts(text, 'class="banner')).toContainEqual(wording('WatcherSilent'));
   });
   test('links to the runbooks if the stack has their URL', async () => {
     const world = makeHealthyWorld();
@@ -65,7 +74,7 @@ describe('the fleet', () => {
       'href="https://wiki.example.com/baton/WatcherSilent.md"',
     );
     expect(await show({}, { world, deps: world.deps() })).toContain(
-      'Runbook: docs/runbooks/WatcherSilent.md',
+      'docs/runbooks/WatcherSilent.md',
     );
   });
   test('of a thousand has a bounded page, and is read twenty at a time', async () => {
@@ -86,7 +95,7 @@ describe('the fleet', () => {
       },
     };
     const text = await show({}, { world: at.world, deps: counted });
-    expect(text).toContain('All 1000 validators sign.');
+    expect(getHeadline(text)).toEqual(wording(1000));
     expect(Buffer.byteLength(text)).toBeLessThan(2_000_000);
     expect(peak).toBeLessThanOrEqual(20);
   });
@@ -126,9 +135,7 @@ describe('secrets never appear on a page', () => {
       }));
       const text = await show({ page, validator: 'hub-1', execution: 'hub-1.t1.9c2e' }, at);
       expect(text).not.toMatch(/TASK-TOKEN|SECRET/);
-      expect(text).toContain(
-        page === 'failover' ? 'Waiting for the first signature' : 'baton approve hub-1 --plan',
-      );
+      expect(text).toContain(page === 'failover' ? 'bt-time-t' : 'baton approve hub-1 --plan');
     },
   );
 });
@@ -139,12 +146,12 @@ describe('a failover', () => {
     at.world.execution = { status: 'SUCCEEDED', sentence: 'birch signs.' };
     at.world.events = makeFailoverEvents(false).map((event, id) => ({ id, ...event }));
     expect(await show({ page: 'failover', execution: run('hub-1.t1.9c2e') }, at)).toContain(
-      'Timeline of hub-1.t1.9c2e',
+      'id="bt-time-t"',
     );
   });
   test('that Step Functions no longer has is reported as such', async () => {
-    expect(await show({ page: 'failover', execution: 'hub-1.t1.old' })).toContain(
-      'Step Functions has no such execution',
+    expect(getHeadline(await show({ page: 'failover', execution: 'hub-1.t1.old' }))).toEqual(
+      wording(),
     );
   });
 });
@@ -158,18 +165,8 @@ describe('an error is rendered as a page', () => {
       'docs/operations/console.md',
     ],
     ['a page that there is not', { page: 'keys' }, 'InputInvalid', 'docs/operations/console.md'],
-    [
-      'no validator',
-      { page: 'validator' },
-      'InputInvalid',
-      'Give the widget the parameter validator.',
-    ],
-    [
-      'no execution',
-      { page: 'failover' },
-      'InputInvalid',
-      'Give the widget the parameter execution.',
-    ],
+    ['no validator', { page: 'validator' }, 'InputInvalid', 'validator'],
+    ['no execution', { page: 'failover' }, 'InputInvalid', 'execution'],
     ['a stranger', { page: 'validator', validator: 'hub-9' }, 'ValidatorUnknown', 'baton status'],
     [
       'markup',
@@ -180,8 +177,8 @@ describe('an error is rendered as a page', () => {
     ['nothing at all', null, 'InputInvalid', 'docs/operations/console.md'],
   ])('%s', async (_, event, code, next) => {
     const text = await show(event);
-    expect(text).toContain(`${code}: this page could not be loaded.`);
-    expect(text).toContain(next);
+    expect(getHeadline(text)).toContain(code);
+    expect(findTexts(text, 'id="bt-main"')).toEqual([wording(next)]);
     expect(text).not.toMatch(/<script/);
   });
   test.each(['fleet', 'breaker', 'executions'])('%s is unreachable', async (service) => {
@@ -191,27 +188,27 @@ describe('an error is rendered as a page', () => {
       service === 'executions' ? { page: 'failover', execution: 'one' } : {},
       { world, deps: world.deps() },
     );
-    expect(text).toContain('LeaseUnreachable: this page could not be loaded.');
+    expect(getHeadline(text)).toEqual(wording('LeaseUnreachable'));
     expect(world.measured.figures).toContain('Failed/Console 1');
   });
   test('an unexpected failure reveals no details', async () => {
     const at = await watched();
     at.deps.records.readFleet = () => Promise.reject(new Error('SECRET'));
     const text = await show({}, at);
-    expect(text).toContain('Unexpected: this page could not be loaded.');
+    expect(getHeadline(text)).toEqual(wording('Unexpected'));
     expect(text).not.toContain('SECRET');
   });
   test('a read error for one validator does not hide the others', async () => {
     const at = await watched();
     at.world.broken.add('lease');
     const text = await show({}, at);
-    expect(text).toContain('hub-1 is in an unknown state.');
+    expectHealth(text, 'unknown');
     expect(text).toContain('lease#hub-1');
   });
   test('an unreadable watcher item is treated as unknown', async () => {
     const world = makeHealthyWorld();
     world.broken.add('watcher');
-    expect(await show({}, { world, deps: world.deps() })).toContain('Health is unknown.');
+    expectHealth(await show({}, { world, deps: world.deps() }), 'unknown');
   });
 });
 
@@ -225,20 +222,22 @@ describe('several watchers', () => {
   };
   test('all alive: no banner', async () => {
     const text = await withSilent([]);
-    expect(text).toContain('hub-1 signs.');
+    expectHealth(text, 'healthy');
     expect(text).not.toContain('WatcherSilent');
   });
   test('a silent one is named, and health is known from the others', async () => {
     for (const item of ['home', 'home#2']) {
       const text = await withSilent([item]);
-      expect(text).toContain(`Silent: ${item}.`);
-      expect(text).toContain('hub-1 signs.');
+      expect(findTexts(text, 'class="banner')).toEqual([wording(item)]);
+      expectHealth(text, 'healthy');
     }
-    expect(await withSilent(['home', 'home#1'])).toContain('Silent: home, home#1.');
+    expect(findTexts(await withSilent(['home', 'home#1']), 'class="banner')).toEqual([
+      wording('home, home#1'),
+    ]);
   });
   test('all silent: health is unknown', async () => {
     const text = await withSilent(['home', 'home#1', 'home#2']);
-    expect(text).toContain('The watch is not running.');
-    expect(text).toContain('hub-1 is in an unknown state.');
+    expect(findTexts(text, 'class="banner')).toContainEqual(wording('WatcherSilent'));
+    expectHealth(text, 'unknown');
   });
 });

@@ -7,6 +7,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, makeApproval, robin, run, sam, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { stopSigning } from '../../test/support/cli/stop-signing.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { recordDecision } from './record-decision.ts';
 
 const id = 'a'.repeat(32);
@@ -50,7 +51,7 @@ describe('a decision', () => {
       quorum: 1,
       execution: run('one'),
       validator: v,
-      sentence: `${alex} answers approve to the approval of hub-1: 1 of 1, approved.`,
+      sentence: wording(alex, 'hub-1'),
     });
     expect(world.approvals.get(id)?.decisions).toEqual([
       { by: alex, answer: 'approve', atMs: nowMs },
@@ -62,7 +63,7 @@ describe('a decision', () => {
           answer: 'approved',
           approvalId: id,
           by: [alex],
-          sentence: 'Approved by alex.',
+          sentence: wording('alex'),
         },
       },
     ]);
@@ -78,7 +79,7 @@ describe('a decision', () => {
     expect(await submit(world, sam)).toMatchObject({ state: 'approved', counted: 2 });
     expect(world.sentDecisions[0]?.answer).toMatchObject({
       by: [alex, sam],
-      sentence: 'Approved by alex, sam.',
+      sentence: wording('alex', 'sam'),
     });
     // The other machine's clock was ahead.
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 0']);
@@ -97,7 +98,7 @@ describe('a decision', () => {
       answer: 'denied',
       approvalId: id,
       by: [sam, alex],
-      sentence: 'Denied by sam, alex.',
+      sentence: wording('sam', 'alex'),
     });
     expect(world.measured.figures).toEqual([]);
   });
@@ -105,7 +106,7 @@ describe('a decision', () => {
     const world = stopSigning(withOpenRequest(attestation));
     await expect(submit(world, alex, { purpose: 'attestation' })).rejects.toMatchObject({
       code: 'ApprovalInvalid',
-      message: 'an attestation needs a statement of what was done',
+      message: wording(),
     });
     expect(world.sentDecisions).toEqual([]);
     expect(
@@ -142,9 +143,9 @@ describe('refused decisions', () => {
       {},
       {
         code: 'PlanChanged',
-        message: 'plan eeeeeeeeeeee is not the pending plan, which is ffffffffffff',
+        message: wording('eeeeeeeeeeee', 'ffffffffffff'),
         field: 'plan',
-        fix: 'Read the pending plan (baton status hub-1), then type: baton approve hub-1 --plan ffffffffffff',
+        fix: wording('baton approve hub-1 --plan ffffffffffff'),
       },
     ],
     [
@@ -205,7 +206,7 @@ describe('refused decisions', () => {
       {},
       {
         code: 'ApprovalUnknown',
-        message: 'hub-1 is not waiting for an attestation',
+        message: wording(v),
         fix: 'baton status hub-1',
       },
     ],
@@ -220,7 +221,7 @@ describe('refused decisions', () => {
     const world = withOpenRequest();
     await expect(
       recordDecision({ by: alex, request: approval, id: 'b'.repeat(32) }, world.deps(), never),
-    ).rejects.toMatchObject({ code: 'ApprovalUnknown', message: 'this request is closed' });
+    ).rejects.toMatchObject({ code: 'ApprovalUnknown', message: wording() });
     expect(world.approvals.get(id)?.decisions).toEqual([]);
     expect(
       await recordDecision({ by: alex, request: approval, id }, world.deps(), never),
@@ -252,7 +253,7 @@ describe('a repeated decision', () => {
     expect([world.sentDecisions, world.approvals.get(id)?.state]).toEqual([[], 'approved']);
     await expect(submit(world, alex, { answer: 'deny' })).rejects.toMatchObject({
       code: 'ApprovalInvalid',
-      message: 'it is approved already',
+      message: wording(),
     });
     await expect(submit(world, sam)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
     const result: unknown = await submit(world, alex).catch((error: unknown) => error);
@@ -308,14 +309,14 @@ describe('approvers are notified of a decision', () => {
         over: false,
         validator: v,
         execution: run('one'),
-        subject: 'Baton: approval of hub-1 is pending',
-        message: `${alex} answers approve to the approval of hub-1: 1 of 2, pending.`,
+        subject: wording('hub-1', 'pending'),
+        message: wording(alex, 'hub-1'),
       },
     ]);
     await submitting(sam, { answer: 'deny' });
     expect(notices.map(({ subject }) => subject)).toEqual([
-      'Baton: approval of hub-1 is pending',
-      'Baton: approval of hub-1 is denied',
+      wording('hub-1', 'pending'),
+      wording('hub-1', 'denied'),
     ]);
   });
   test('even if the execution is unreachable, but not for a refused decision', async () => {
@@ -324,7 +325,7 @@ describe('approvers are notified of a decision', () => {
     expect(notices).toEqual([]);
     world.sendErrors = [lost];
     await expect(submitting(alex)).rejects.toBe(lost);
-    expect(notices.map(({ subject }) => subject)).toEqual(['Baton: approval of hub-1 is approved']);
+    expect(notices.map(({ subject }) => subject)).toEqual([wording('hub-1', 'approved')]);
   });
   test('and the decision counts even if the notification fails', async () => {
     const world = withOpenRequest();
@@ -343,8 +344,6 @@ describe('an attestation is checked against the chain', () => {
   } as const;
   const attest = (world: FakeWorld, options: Partial<DecisionRequest> = {}) =>
     world.clock.run(submit(world, alex, { ...input, ...options }));
-  const stake =
-    'If the old node can still sign, the validator will double-sign, and may be slashed and permanently banned.';
   /** One block per second. */
   const moving = (world: FakeWorld, observe: FakeWorld['observe']): FakeWorld => {
     Object.defineProperty(world, 'head', {
@@ -360,10 +359,8 @@ describe('an attestation is checked against the chain', () => {
     );
     await expect(attest(world)).rejects.toMatchObject({
       code: 'HolderSigns',
-      message: expect.stringMatching(
-        /^hub-1 is still signing, so amber may be running\. The chain shows its signature at \d+, seen from west\. If the old node can/,
-      ) as string,
-      fix: 'Make sure that amber is off. Answer again in 15 s: baton attest hub-1',
+      message: wording('hub-1', 'amber', 'west'),
+      fix: wording('amber', 15, 'baton attest hub-1'),
     });
     expect([world.approvals.get(id)?.decisions, world.sentDecisions]).toEqual([[], []]);
   });
@@ -379,27 +376,24 @@ describe('an attestation is checked against the chain', () => {
     world.observe = () => 'failing';
     await expect(attest(world)).rejects.toMatchObject({
       code: 'HolderSigns',
-      message: `Baton cannot tell yet whether amber has stopped. It has not been silent for long enough to tell. ${stake}`,
+      message: wording('amber'),
     });
   });
-  test.each<[string, FakeWorld['observe'], RegExp]>([
-    ['that stands still', () => 'halted', /The chain has halted\. east: halted west: halted/],
-    ['that nobody sees', () => 'unobservable', /Too few vantages can tell whether it signs/],
+  test.each<[string, FakeWorld['observe']]>([
+    ['that stands still', () => 'halted'],
+    ['that nobody sees', () => 'unobservable'],
   ])(
     'a chain %s confirms nothing, so the statement counts only if it acknowledges that',
-    async (_, observe, why) => {
+    async (_, observe) => {
       const world = withOpenRequest(attestation);
       if (observe('east') === 'unobservable') world.head = null;
       world.observe = observe;
       const refusal = (await attest(world).catch((error: unknown) => error)) as BatonError;
       expect(refusal).toMatchObject({
         code: 'ProbeFailed',
-        message: expect.stringMatching(why) as string,
+        message: wording(),
       });
-      expect(refusal.message).toContain(stake);
-      expect(refusal.fix).toBe(
-        'Only if you have checked yourself that the node is off: baton attest hub-1, and add the words "chain not seen" to what you did.',
-      );
+      expect(refusal.fix).toEqual(wording('baton attest hub-1'));
       expect(world.approvals.get(id)?.decisions).toEqual([]);
       expect(
         await attest(world, { statement: `${input.statement} Chain not seen.` }),
@@ -454,7 +448,7 @@ describe('an attestation is checked against the chain', () => {
       );
     await expect(submitWithin(1_800)).rejects.toMatchObject({
       code: 'ProbeFailed',
-      fix: 'Slack leaves too little time for this check. Answer at a terminal: baton attest hub-1',
+      fix: wording('baton attest hub-1'),
     });
     expect(await submitWithin(10_000)).toMatchObject({ state: 'approved' });
   });

@@ -4,6 +4,7 @@ import { robin } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import { everySecret, Receivers } from '../../test/support/alerts/relay.ts';
 import { makeAlarmMessage, makeSnsEvent, makeSnsMessage } from '../../test/support/aws/sns.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { relay as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { relay } from './relay.ts';
@@ -76,7 +77,7 @@ const ended = makeSnsEvent(
 
 describe('an alert', () => {
   test('goes to every destination', async () => {
-    expect(await deliver(ended)).toEqual({ sentence: 'Passed on to on-call, ops, chat, hook.' });
+    expect(await deliver(ended)).toEqual({ sentence: wording('on-call, ops, chat, hook') });
     expect(deliveryCounts()).toEqual([1, 1, 1, 1]);
     expect(world.measured.figures).toEqual(
       expect.arrayContaining([
@@ -103,7 +104,7 @@ describe('an alert', () => {
   });
   test('that is delivered twice is sent once', async () => {
     await deliver(ended);
-    expect(await deliver(ended)).toEqual({ sentence: 'Passed on to on-call, ops, chat, hook.' });
+    expect(await deliver(ended)).toEqual({ sentence: wording('on-call, ops, chat, hook') });
     expect([deliveryCounts(), receivers.received.length]).toEqual([[1, 1, 1, 1], 4]);
   });
   test('is sent for each record of an event', async () => {
@@ -118,7 +119,7 @@ describe('an alert', () => {
 });
 
 describe('a destination that rejects an alert', () => {
-  const message = 'not taken by chat (telegram): refused it (status 500)';
+  const message = wording('chat', 500);
   const down = (): void => {
     receivers.scripts['telegram'] = [{ status: 500 }, { status: 500 }, { status: 500 }];
   };
@@ -132,7 +133,7 @@ describe('a destination that rejects an alert', () => {
     down();
     await deliver(ended);
     const before = receivers.received.length;
-    expect(await deliver(ended)).toEqual({ sentence: 'Passed on to on-call, ops, chat, hook.' });
+    expect(await deliver(ended)).toEqual({ sentence: wording('on-call, ops, chat, hook') });
     expect(receivers.received.slice(before).map(({ path }) => path.split('/')[1])).toEqual([
       'telegram',
     ]);
@@ -142,7 +143,7 @@ describe('a destination that rejects an alert', () => {
     world.down.add('relay-log');
     down();
     expect(await deliver(ended)).toMatchObject({ message });
-    expect(await deliver(ended)).toEqual({ sentence: 'Passed on to on-call, ops, chat, hook.' });
+    expect(await deliver(ended)).toEqual({ sentence: wording('on-call, ops, chat, hook') });
     expect(deliveryCounts()).toEqual([1, 1, 1, 1]);
     expect(
       [...receivers.pagerduty.values(), ...receivers.opsgenie.values()].map(({ count }) => count),
@@ -156,15 +157,15 @@ describe('a destination that rejects an alert', () => {
     ];
     receivers.scripts['pagerduty'] = [{ status: 400, body: everySecret.join() }];
     expect(await deliver(ended)).toMatchObject({
-      message:
-        'not taken by on-call (pagerduty): refused it (status 400); hook (webhook): responded with a redirect, which is not followed (status 302)',
-      fix: 'Fix that destination in the relay parameter (see docs/guides/alerts.md), then run: baton alert-test --wait',
+      message: wording('on-call', 400, 302),
+      fix: wording('baton alert-test --wait'),
     });
   });
   test("delays nothing beyond the invocation's time limit", async () => {
     receivers.scripts['opsgenie-eu'] = ['silent', 'silent', 'silent'];
     expect(await deliver(ended, 4_000)).toMatchObject({
-      message: 'not taken by ops (opsgenie): no answer in time',
+      code: 'AlertFailed',
+      message: wording('ops'),
     });
     expect(deliveryCounts()).toEqual([1, 0, 1, 1]);
   });
@@ -188,16 +189,16 @@ describe('an alert test', () => {
     ];
     await deliver(event);
     const first = {
-      'on-call': { kind: 'pagerduty', taken: true, how: 'taken', atMs },
-      ops: { kind: 'opsgenie', taken: true, how: 'taken', atMs },
-      chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs },
-      hook: { kind: 'webhook', taken: true, how: 'taken', atMs },
+      'on-call': { kind: 'pagerduty', taken: true, how: wording(), atMs },
+      ops: { kind: 'opsgenie', taken: true, how: wording(), atMs },
+      chat: { kind: 'telegram', taken: false, how: wording(401), atMs },
+      hook: { kind: 'webhook', taken: true, how: wording(), atMs },
     };
     expect((await world.stores.alertTests.read())?.relays).toEqual(first);
     await deliver(event);
     expect((await world.stores.alertTests.read())?.relays).toMatchObject({
-      chat: { taken: true, how: 'taken' },
-      hook: { taken: true, how: 'taken before' },
+      chat: { taken: true, how: wording() },
+      hook: { taken: true, how: wording() },
     });
   });
   test('that is outdated changes nothing', async () => {

@@ -17,6 +17,7 @@ import {
 import { FakeWorld, never, verdictRequest } from '../../test/support/deps.ts';
 import { call, failingWorld, fenceInput } from '../../test/support/failover.ts';
 import { stopSigning } from '../../test/support/cli/stop-signing.ts';
+import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import { assess } from '../failover/assess.ts';
 import { conclude } from '../failover/conclude.ts';
 import { fence } from '../failover/fence.ts';
@@ -65,29 +66,19 @@ describe('the requester’s own approval', () => {
   test('counts, and the execution and the notice call it self-approved', async () => {
     const world = withRequest(true);
     const { state, sentence } = await answer(world);
-    expect([state, sentence]).toEqual([
-      'approved',
-      expect.stringContaining('1 of 1, self-approved'),
-    ]);
-    expect(world.sentDecisions).toMatchObject([
-      { answer: { sentence: 'Self-approved by robin.' } },
-    ]);
+    expect([state, sentence]).toEqual(['approved', wording()]);
+    expect(world.sentDecisions).toMatchObject([{ answer: { sentence: wording('robin') } }]);
   });
 
   test.each<[string, boolean, Partial<ApprovalRecord>, string]>([
-    ['by default', false, {}, 'may not approve their own request'],
-    ['with a quorum of two', true, { quorum: 2 }, 'because policy.quorum is 2'],
-    [
-      'from someone who is no approver',
-      true,
-      { approvers: ['user/sam'] },
-      'not among the approvers',
-    ],
-    ['for another plan', true, { planHash: 'e'.repeat(64) }, 'is not the pending plan'],
-    ['after the deadline', true, { expiresAtMs: 1 }, 'the time to answer has passed'],
-  ])('is refused %s', async (_, singleOperator, record, message) => {
+    ['by default', false, {}, 'ApproverNotAllowed'],
+    ['with a quorum of two', true, { quorum: 2 }, 'ApproverNotAllowed'],
+    ['from someone who is no approver', true, { approvers: ['user/sam'] }, 'ApproverNotAllowed'],
+    ['for another plan', true, { planHash: 'e'.repeat(64) }, 'PlanChanged'],
+    ['after the deadline', true, { expiresAtMs: 1 }, 'ApprovalExpired'],
+  ])('is refused %s', async (_, singleOperator, record, code) => {
     const world = withRequest(singleOperator, record);
-    await expect(answer(world)).rejects.toThrow(message);
+    await expect(answer(world)).rejects.toThrow(errorNamed(code));
     expect(world.sentDecisions).toEqual([]);
   });
 });
@@ -108,7 +99,7 @@ describe('TakeTerm', () => {
 
   test('still waits for the approval, and records that it was the requester’s', async () => {
     const { take, approve } = await plan();
-    await expect(take()).rejects.toThrow('it is pending');
+    await expect(take()).rejects.toThrow(errorNamed('ApprovalInvalid'));
     await approve();
     expect(await take()).toMatchObject({ state: 'taken', selfApproved: true });
   });
@@ -123,7 +114,7 @@ describe('TakeTerm', () => {
     const { world, take, approve } = await plan();
     await approve();
     world.singleOperator = false;
-    await expect(take()).rejects.toThrow('it has 0 of 1 required approvals');
+    await expect(take()).rejects.toThrow(errorNamed('ApprovalInvalid'));
   });
 });
 
@@ -152,29 +143,29 @@ describe('the requester’s own attestation', () => {
     world.lease = fencing();
     world.singleOperator = isOn;
     await call(world, fence, { ...fenceInput, approvalId: id });
-    expect(world.lease.evidence?.how).toBe(isOn ? `Self-attested: ${statement}` : undefined);
+    expect(world.lease.evidence?.how).toEqual(isOn ? wording(statement) : undefined);
   });
 });
 
-test.each([
-  ['approve', 'Decided by robin (self-approved).'],
-  ['deny', 'Decided by robin.'],
-] as const)('the history shows the requester’s answer %s as “%s”', async (given, line) => {
-  const world = withRequest(true);
-  await answer(world, { answer: given });
-  const end = {
-    end: 'Reinstated',
-    what: 'amber signs again.',
-    thrown: null,
-    next: 'baton status hub-1',
-  };
-  await call(world, conclude, {
-    ...end,
-    validator: v,
-    execution: run('one'),
-    cause,
-    answeredBy: [robinAsApprover],
-  });
-  const attempts = await world.records.journal.readAttempts(v);
-  expect(attempts.flatMap(formatAttempt)).toContain(line);
-});
+test.each(['approve', 'deny'] as const)(
+  'the history shows the requester’s answer %s',
+  async (given) => {
+    const world = withRequest(true);
+    await answer(world, { answer: given });
+    const end = {
+      end: 'Reinstated',
+      what: 'amber signs again.',
+      thrown: null,
+      next: 'baton status hub-1',
+    };
+    await call(world, conclude, {
+      ...end,
+      validator: v,
+      execution: run('one'),
+      cause,
+      answeredBy: [robinAsApprover],
+    });
+    const attempts = await world.records.journal.readAttempts(v);
+    expect(attempts.flatMap(formatAttempt).join('\n')).toEqual(wording('robin'));
+  },
+);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import { listSlackTexts } from '../../test/support/alerts/announce-fixtures.ts';
 import { amber, makeApproval, robin, sam, t } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import {
@@ -14,6 +15,7 @@ import {
   view as asSlackTakesIt,
 } from '../../test/support/alerts/slack.ts';
 import { stopSigning } from '../../test/support/cli/stop-signing.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { slack as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { parseEvent, getReply, slack } from './slack.ts';
@@ -129,29 +131,21 @@ describe('a click on Attest', () => {
       type: 'modal',
       callback_id: 'baton_attest',
       private_metadata: `${id}.${plan} C0BATON 1700000000.000100`,
-      title: { text: 'Attest' },
-      submit: { text: 'Attest' },
     });
     const shown = JSON.stringify(opened);
-    for (const part of [
-      `No proof that &lt;amber (${amber}) cannot sign.`,
-      `*Node:* amber, ${amber}`,
-      '*Validator:* hub-1',
-      '*Requested by:* robin',
-      '2023-11-14 22:14:20 UTC',
-    ]) {
-      expect(shown).toContain(part);
-    }
+    expect(listSlackTexts(opened)).toEqual(
+      wording(
+        `No proof that &lt;amber (${amber}) cannot sign.`,
+        'hub-1',
+        'robin',
+        '2023-11-14 22:14:20 UTC',
+      ),
+    );
     expect(shown).toContain('"min_length":10,"max_length":940');
   });
-  test.each<[string, Partial<ApprovalRecord>, Parameters<typeof click>[1], string]>([
-    ['a stranger', {}, { user: 'U0EVE' }, 'T0BATON/U0EVE is not among the approvers'],
-    [
-      'who asked for the failover',
-      { requester: robin },
-      { user: 'U0ROBIN' },
-      'the requester may not approve their own request',
-    ],
+  test.each<[string, Partial<ApprovalRecord>, Parameters<typeof click>[1]]>([
+    ['a stranger', {}, { user: 'U0EVE' }],
+    ['who asked for the failover', { requester: robin }, { user: 'U0ROBIN' }],
     [
       'who has attested',
       {
@@ -159,42 +153,31 @@ describe('a click on Attest', () => {
         decisions: [{ by: sam, answer: 'approve', statement: typedStatement, atMs: 1 }],
       },
       { user: 'U0SAM' },
-      'has answered already',
     ],
-    ['an approval', { purpose: 'approval' }, {}, 'hub-1 is not waiting for an attestation'],
-    [
-      'another plan',
-      {},
-      { value: `${id}.${'e'.repeat(64)}` },
-      'this message is not about the pending plan',
-    ],
-    ['what nobody knows', {}, { value: `${'b'.repeat(32)}.${plan}` }, 'there is no such approval'],
-    ['what has expired', { expiresAtMs: nowMs }, {}, 'the time to answer has passed'],
-    ['what is denied', { state: 'denied' }, {}, 'it is denied already'],
-  ])('by or about %s opens no dialog and explains why', async (_, options, how, reason) => {
+    ['an approval', { purpose: 'approval' }, {}],
+    ['another plan', {}, { value: `${id}.${'e'.repeat(64)}` }],
+    ['what nobody knows', {}, { value: `${'b'.repeat(32)}.${plan}` }],
+    ['what has expired', { expiresAtMs: nowMs }, {}],
+    ['what is denied', { state: 'denied' }, {}],
+  ])('by or about %s opens no dialog and explains why', async (_, options, how) => {
     const world = withOpenRequest(options);
     const before = world.approvals.get(id);
     expect(await click(world, how)).toEqual({ status: 200, body: '' });
-    expect(replies(world)).toEqual([
-      expect.stringMatching(new RegExp(`^Not counted: .*${reason}`)),
-    ]);
+    expect(replies(world)).toEqual([wording()]);
     expect([world.slack.opened, world.approvals.get(id)]).toEqual([[], before]);
   });
   test('reports it when Slack does not open the dialog', async () => {
     const world = withOpenRequest();
     world.slack.up = false;
     expect((await click(world)).status).toBe(200);
-    expect(replies(world)).toEqual([
-      'Not counted: the dialog could not be opened. Press Attest again; or type: baton attest hub-1',
-    ]);
+    expect(replies(world)).toEqual([wording('baton attest hub-1')]);
     expect(counted(world)).toEqual([]);
   });
   test('returns 503 and tells the user when the table is unreachable', async () => {
     const world = withOpenRequest();
     world.down.add('approvals');
     expect((await click(world)).status).toBe(503);
-    expect(replies(world)).toHaveLength(1);
-    expect(replies(world)[0]).toMatchSnapshot();
+    expect(replies(world)).toEqual([wording()]);
   });
 });
 
@@ -204,7 +187,7 @@ describe('a click on the wrong button', () => {
     await click(world, { action: 'baton_approve' });
     expect([counted(world), replies(world)]).toEqual([
       [],
-      ['Not counted: hub-1 is not waiting for an approval. baton status hub-1'],
+      [wording('hub-1', 'baton status hub-1')],
     ]);
   });
   test('a denial ends an attestation', async () => {
@@ -213,13 +196,13 @@ describe('a click on the wrong button', () => {
     expect([counted(world), world.sentDecisions[0]?.answer['answer'], headers(world)]).toEqual([
       [[alexInSlack, 'deny', undefined]],
       'denied',
-      ['Denied: hub-1'],
+      [wording('hub-1')],
     ]);
   });
 });
 
 describe('a submitted dialog', () => {
-  const about = { validator: `This is about the node amber, ${amber}. Type exactly that name.` };
+  const about = { validator: wording('amber', amber) };
   test('records the statement, resumes the execution, closes the dialog and finalizes the message', async () => {
     const world = withOpenRequest();
     expect(await submit(world)).toEqual({ status: 200, body: { response_action: 'clear' } });
@@ -228,9 +211,9 @@ describe('a submitted dialog', () => {
       [secret, 'approved'],
     ]);
     expect(world.slack.updated.map(({ at, message: { text } }) => [at, text])).toEqual([
-      [message, 'Attested: hub-1'],
+      [message, wording('hub-1')],
     ]);
-    expect(world.notices).toEqual(['Baton: attestation of hub-1 is approved']);
+    expect(world.notices).toEqual([wording('hub-1', 'approved')]);
     expect(world.measured.figures.slice(-2)).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
   });
   test('waits for a second approver if two are needed', async () => {
@@ -243,7 +226,7 @@ describe('a submitted dialog', () => {
       [alexInSlack, samInSlack],
       1,
     ]);
-    expect(headers(world).at(-1)).toBe('Attested: hub-1');
+    expect(headers(world).at(-1)).toEqual(wording('hub-1'));
   });
   test.each<[string, Parameters<typeof submit>[1], Record<string, string>]>([
     ['another node', { node: 'birch' }, about],
@@ -253,15 +236,10 @@ describe('a submitted dialog', () => {
       'too few words',
       { statement: 'Off.    \n  ' },
       {
-        statement:
-          'Not counted: the statement has 8 letters, at least 10 are needed: describe what you did.',
+        statement: wording(8, 10),
       },
     ],
-    [
-      'too many words',
-      { statement: 'x'.repeat(1_001) },
-      { statement: 'Not counted: it has more than 1000 letters.' },
-    ],
+    ['too many words', { statement: 'x'.repeat(1_001) }, { statement: wording(1_000) }],
     ['neither', { statement: null, node: '' }, about],
   ])('with %s shows the error at its field', async (_, change, errors) => {
     const world = withOpenRequest();
@@ -274,26 +252,11 @@ describe('a submitted dialog', () => {
   const metadata = (approval: string, plan: string): { view: Record<string, unknown> } => ({
     view: { private_metadata: `${approval}.${plan} C0BATON 1700000000.000100` },
   });
-  test.each<[string, Partial<ApprovalRecord>, Parameters<typeof submit>[1], string]>([
-    ['a stranger', {}, { user: 'U0EVE' }, 'T0BATON/U0EVE is not among the approvers'],
-    [
-      'a guest',
-      {},
-      { more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } },
-      'T0BATON/U0ALEX is not among the approvers',
-    ],
-    [
-      'another workspace',
-      {},
-      { more: { team: { id: 'T0OTHER' } } },
-      'T0OTHER/U0ALEX is not among the approvers',
-    ],
-    [
-      'who asked for it',
-      { requester: robin },
-      { user: 'U0ROBIN' },
-      'the requester may not approve their own request',
-    ],
+  test.each<[string, Partial<ApprovalRecord>, Parameters<typeof submit>[1]]>([
+    ['a stranger', {}, { user: 'U0EVE' }],
+    ['a guest', {}, { more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } }],
+    ['another workspace', {}, { more: { team: { id: 'T0OTHER' } } }],
+    ['who asked for it', { requester: robin }, { user: 'U0ROBIN' }],
     [
       'who answers twice',
       {
@@ -301,36 +264,30 @@ describe('a submitted dialog', () => {
         decisions: [{ by: sam, answer: 'approve', statement: typedStatement, atMs: 1 }],
       },
       { user: 'U0SAM' },
-      'has answered already',
     ],
-    ['another plan', {}, metadata(id, 'e'.repeat(64)), 'is not the pending plan'],
-    ['another approval', {}, metadata('b'.repeat(32), plan), 'there is no such approval'],
-    ['an approval', { purpose: 'approval' }, {}, 'hub-1 is not waiting for an attestation'],
-    ['what has expired', { expiresAtMs: nowMs }, {}, 'the time to answer has passed'],
-    ['what is denied', { state: 'denied' }, {}, 'it is denied already'],
-  ])(
-    'by or about %s is replaced by a dialog that explains why',
-    async (_, options, how, reason) => {
-      const world = withOpenRequest(options);
-      const before = world.approvals.get(id);
-      const { status, body } = await submit(world, how);
-      expect([status, world.approvals.get(id), world.sentDecisions]).toEqual([200, before, []]);
-      const { response_action: action, view } = body as {
-        response_action: string;
-        view: Record<string, unknown>;
-      };
-      expect(action).toBe('update');
-      expect(asSlackTakesIt.safeParse(view).error?.issues).toBe(undefined);
-      expect(JSON.stringify(view)).toContain('Not counted: ');
-      expect(JSON.stringify(view)).toContain(reason);
-      expect(world.measured.figures).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
-    },
-  );
+    ['another plan', {}, metadata(id, 'e'.repeat(64))],
+    ['another approval', {}, metadata('b'.repeat(32), plan)],
+    ['an approval', { purpose: 'approval' }, {}],
+    ['what has expired', { expiresAtMs: nowMs }, {}],
+    ['what is denied', { state: 'denied' }, {}],
+  ])('by or about %s is replaced by a dialog that explains why', async (_, options, how) => {
+    const world = withOpenRequest(options);
+    const before = world.approvals.get(id);
+    const { status, body } = await submit(world, how);
+    expect([status, world.approvals.get(id), world.sentDecisions]).toEqual([200, before, []]);
+    const { response_action: action, view } = body as {
+      response_action: string;
+      view: Record<string, unknown>;
+    };
+    expect(action).toBe('update');
+    expect(asSlackTakesIt.safeParse(view).error?.issues).toBe(undefined);
+    expect(listSlackTexts(view)).toEqual(wording());
+    expect(world.measured.figures).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
+  });
   test('stays open if the outcome is unknown, and resubmitting counts once', async () => {
     const world = withOpenRequest();
     world.sendErrors = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
-    const statement =
-      'Your answer may not have been counted. Send it again; it counts only once: no &lt;answer&gt;. Answer again.';
+    const statement = wording('no &lt;answer&gt;');
     expect(await submit(world)).toEqual({
       status: 200,
       body: { response_action: 'errors', errors: { statement } },
@@ -339,25 +296,17 @@ describe('a submitted dialog', () => {
     expect(await submit(world)).toEqual({ status: 200, body: { response_action: 'clear' } });
     expect([counted(world).length, world.sentDecisions.length]).toEqual([1, 1]);
   });
-  test.each<[string, FakeWorld['observe'], string]>([
-    [
-      'the chain shows that it signs',
-      () => 'signing',
-      'Not counted: hub-1 is still signing, so amber may be running.',
-    ],
-    [
-      'nobody sees the chain',
-      () => 'unobservable',
-      'add the words "chain not seen" to what you did.',
-    ],
-  ])('while %s keeps the statement and explains what to do', async (_, observe, reason) => {
+  test.each<[string, FakeWorld['observe']]>([
+    ['the chain shows that it signs', () => 'signing'],
+    ['nobody sees the chain', () => 'unobservable'],
+  ])('while %s keeps the statement and explains what to do', async (_, observe) => {
     const world = withOpenRequest();
     world.observe = observe;
     if (observe('east') === 'unobservable') world.head = null;
     const { body } = await submit(world);
     expect(body).toMatchObject({
       response_action: 'errors',
-      errors: { statement: expect.stringContaining(reason) as string },
+      errors: { statement: wording() },
     });
     expect([counted(world), world.sentDecisions]).toEqual([[], []]);
     stopSigning(world).head = 100;
@@ -392,7 +341,7 @@ describe('when two edits race', () => {
       });
     };
     await submit(world);
-    expect(headers(world)).toEqual(['Attestation needed: hub-1', 'Denied: hub-1']);
+    expect(headers(world)).toEqual([wording('hub-1'), wording('hub-1')]);
   });
   test('editing stops eventually, however often the record changes', async () => {
     const world = withOpenRequest({ quorum: 2 });

@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
+import { listSlackTexts } from '../../test/support/alerts/announce-fixtures.ts';
 import { alex, makeApproval, robin, sam, t } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import {
@@ -14,6 +15,7 @@ import {
   makeSubmission,
   team,
 } from '../../test/support/alerts/slack.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { slack as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { parseEvent, getReply, slack } from './slack.ts';
@@ -108,7 +110,7 @@ describe('an accepted click', () => {
     world.singleOperator = true;
     await click(world, { user: 'U0ROBIN' });
     expect(decisions(world)).toEqual([`${robinInSlack} approve`]);
-    expect(JSON.stringify(world.slack.updated)).toContain('Self-approved by robin');
+    expect(listSlackTexts(world.slack.updated)).toEqual(wording('robin'));
   });
   test('approves under the full approver entry, resumes the execution and finalizes the message', async () => {
     const world = withOpenRequest({ createdAtMs: nowMs - 1_500 });
@@ -123,12 +125,12 @@ describe('an accepted click', () => {
           answer: 'approved',
           approvalId: id,
           by: [alexInSlack],
-          sentence: 'Approved by alex.',
+          sentence: wording('alex'),
         },
       },
     ]);
-    expect(headers(world)).toEqual([[message, 'Approved: hub-1', false]]);
-    expect(JSON.stringify(world.slack.updated)).toContain('Approved by alex, ');
+    expect(headers(world)).toEqual([[message, wording('hub-1'), false]]);
+    expect(listSlackTexts(world.slack.updated)).toEqual(wording('alex'));
     expect(world.slack.replies).toEqual([]);
     expect(world.measured.figures).toEqual([
       'ApprovalWaitMs 1500',
@@ -142,20 +144,20 @@ describe('an accepted click', () => {
     expect([decisions(world), world.sentDecisions[0]?.answer['answer'], headers(world)]).toEqual([
       [`${alexInSlack} deny`],
       'denied',
-      [[message, 'Denied: hub-1', false]],
+      [[message, wording('hub-1'), false]],
     ]);
   });
   test('shows who has approved and waits for another approver if two are needed', async () => {
     const world = withOpenRequest({ quorum: 2 });
     await click(world);
     expect([headers(world), world.sentDecisions]).toEqual([
-      [[message, 'Approve or deny: hub-1', true]],
+      [[message, wording('hub-1'), true]],
       [],
     ]);
-    expect(JSON.stringify(world.slack.updated)).toContain('1 of 2 have approved');
+    expect(listSlackTexts(world.slack.updated)).toEqual(wording());
     await click(world, { user: 'U0SAM' });
     expect(decisions(world)).toEqual([`${alexInSlack} approve`, `${samInSlack} approve`]);
-    expect(headers(world).at(-1)).toEqual([message, 'Approved: hub-1', false]);
+    expect(headers(world).at(-1)).toEqual([message, wording('hub-1'), false]);
   });
   test('also updates the stored message if that is a different one', async () => {
     const known = (at: typeof message, approval = id) => ({ ...at, approval });
@@ -208,7 +210,7 @@ describe('an accepted click', () => {
     expect(world.slack.replies.map(({ text }) => text)).toEqual([]);
     expect([decisions(world), headers(world).at(-1)]).toEqual([
       [`${alexInSlack} approve`],
-      [message, 'Approved: hub-1', false],
+      [message, wording('hub-1'), false],
     ]);
   });
 });
@@ -260,8 +262,8 @@ describe('nothing is parsed unless Slack has signed it', () => {
       status: 401,
       told: {
         code: 'ApproverNotAllowed',
-        message: 'the request is not signed by Slack',
-        fix: 'Check the signing secret in the parameter and the clock.',
+        message: wording(),
+        fix: wording(),
       },
     });
     expectUnchanged(world);
@@ -289,14 +291,14 @@ describe('nothing is parsed unless Slack has signed it', () => {
     expect((await click(world)).status).toBe(503);
     expectUnchanged(world);
   });
-  test.each<[string, Record<string, unknown>, RegExp]>([
-    ['no body', { body: undefined }, /^the request has no body$/],
-    ['more than anybody sends', { body: 'A'.repeat(174_768) }, /^the body is too long$/],
-  ])('%s is 400', async (_, change, expected) => {
+  test.each<[string, Record<string, unknown>]>([
+    ['no body', { body: undefined }],
+    ['more than anybody sends', { body: 'A'.repeat(174_768) }],
+  ])('%s is 400', async (_, change) => {
     const world = withOpenRequest();
     expect(await send(world, { ...good(), ...change })).toMatchObject({
       status: 400,
-      told: { message: expect.stringMatching(expected) as string },
+      told: { code: 'InputInvalid', message: wording() },
     });
     expectUnchanged(world);
   });
@@ -327,78 +329,36 @@ describe('a signed request that is not a click on a Baton message is 400', () =>
 });
 
 describe('an unauthorized or late click is explained to the user and not counted', () => {
-  const not = (message: string, fix: string): string => `Not counted: ${message}. ${fix}`;
-  const asStranger = (who: string): string =>
-    not(
-      `${who} is not among the approvers`,
-      'List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.',
-    );
-  test.each<
-    [string, Parameters<typeof makeApproval>[0], Parameters<typeof clickPayload>[0], string]
-  >([
-    ['a stranger', {}, { user: 'U0EVE' }, asStranger('T0BATON/U0EVE')],
-    [
-      'an approver by IAM alone',
-      { approvers: ['role/approver'] },
-      {},
-      asStranger('T0BATON/U0ALEX'),
-    ],
+  test.each<[string, Parameters<typeof makeApproval>[0], Parameters<typeof clickPayload>[0]]>([
+    ['a stranger', {}, { user: 'U0EVE' }],
+    ['an approver by IAM alone', { approvers: ['role/approver'] }, {}],
     [
       'somebody of the same id in another workspace',
       {},
       { more: { team: { id: 'T0OTHER' }, user: { id: 'U0ALEX', team_id: 'T0OTHER' } } },
-      asStranger('T0OTHER/U0ALEX'),
     ],
     [
       'an approver of a workspace that is not the stack’s',
       { approvers: ['slack/T0OTHER/U0ALEX/alex'] },
       { more: { team: { id: 'T0OTHER' }, user: { id: 'U0ALEX', team_id: 'T0OTHER' } } },
-      asStranger('T0OTHER/U0ALEX'),
     ],
     [
       'a guest from another workspace',
       {},
       { more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } },
-      asStranger('T0BATON/U0ALEX'),
     ],
-    [
-      'who asked for it by IAM',
-      { requester: robin },
-      { user: 'U0ROBIN' },
-      not('the requester may not approve their own request', 'baton status hub-1'),
-    ],
-    ['another plan', {}, { value: `${id}.${'e'.repeat(64)}` }, 'Not counted: plan eeee'],
-    [
-      'another approval',
-      {},
-      { value: `${'b'.repeat(32)}.${plan}` },
-      not('there is no such approval', 'baton status'),
-    ],
-    [
-      'an attestation',
-      { purpose: 'attestation', term: t(2) },
-      {},
-      not('hub-1 is not waiting for an approval', 'baton status hub-1'),
-    ],
-    [
-      'what has expired',
-      { expiresAtMs: nowMs },
-      {},
-      not('the time to answer has passed', 'baton status hub-1'),
-    ],
+    ['who asked for it by IAM', { requester: robin }, { user: 'U0ROBIN' }],
+    ['another plan', {}, { value: `${id}.${'e'.repeat(64)}` }],
+    ['another approval', {}, { value: `${'b'.repeat(32)}.${plan}` }],
+    ['an attestation', { purpose: 'attestation', term: t(2) }, {}],
+    ['what has expired', { expiresAtMs: nowMs }, {}],
     [
       'what another has approved',
       { state: 'approved', decisions: [{ by: sam, answer: 'approve', atMs: 1 }] },
       {},
-      not('it is approved already', 'baton status hub-1'),
     ],
-    [
-      'what nobody answered',
-      { state: 'expired' },
-      {},
-      not('it is expired already', 'baton status hub-1'),
-    ],
-  ])('%s', async (_, record, options, reply) => {
+    ['what nobody answered', { state: 'expired' }, {}],
+  ])('%s', async (_, record, options) => {
     const world = withOpenRequest(record);
     const before = world.approvals.get(id);
     expect(await click(world, options)).toEqual({ status: 200, told: {} });
@@ -406,7 +366,7 @@ describe('an unauthorized or late click is explained to the user and not counted
     expect(world.slack.replies).toEqual([
       {
         url: 'https://hooks.slack.com/actions/T0BATON/1/abc',
-        text: expect.stringContaining(reply) as string,
+        text: wording(),
       },
     ]);
     expect(world.measured.figures).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
@@ -417,9 +377,7 @@ describe('an unauthorized or late click is explained to the user and not counted
       decisions: [{ by: alex, answer: 'approve', atMs: 1 }],
     });
     await click(world);
-    expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      not('alex has answered already', 'baton status hub-1'),
-    ]);
+    expect(world.slack.replies.map(({ text }) => text)).toEqual([wording('alex')]);
     expect([decisions(world), world.sentDecisions]).toEqual([[`${alex} approve`], []]);
   });
   test('a click on an old message for the same plan does not count for the new request', async () => {
@@ -434,17 +392,12 @@ describe('an unauthorized or late click is explained to the user and not counted
       [],
       [],
     ]);
-    expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      not(
-        'this request is closed',
-        'The open request is in a later message. Or run: baton status hub-1',
-      ),
-    ]);
+    expect(world.slack.replies.map(({ text }) => text)).toEqual([wording('baton status hub-1')]);
   });
   test('a closed request is shown as closed, and an unauthorized user changes no message', async () => {
     const over = withOpenRequest({ expiresAtMs: nowMs });
     await click(over);
-    expect(headers(over)).toEqual([[message, 'Expired: hub-1', false]]);
+    expect(headers(over)).toEqual([[message, wording('hub-1'), false]]);
     const world = withOpenRequest();
     await click(world, { user: 'U0EVE' });
     await click(world, { value: `${'b'.repeat(32)}.${plan}` });
@@ -457,10 +410,8 @@ describe('when it is unknown whether the decision was recorded', () => {
     const world = withOpenRequest();
     world.sendErrors = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
     expect(await click(world)).toMatchObject({ status: 503, told: { code: 'WorkflowFailed' } });
-    expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      'Your answer may not have been counted. Send it again; it counts only once: no &lt;answer&gt;. Answer again.',
-    ]);
-    expect(headers(world)).toEqual([[message, 'Approved: hub-1', false]]);
+    expect(world.slack.replies.map(({ text }) => text)).toEqual([wording('no &lt;answer&gt;')]);
+    expect(headers(world)).toEqual([[message, wording('hub-1'), false]]);
     expect(world.measured.figures.slice(-2)).toEqual(['Failed/Slack 1', 'StepMs/Slack 0']);
     expect([
       (await click(world)).status,

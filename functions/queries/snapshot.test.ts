@@ -3,6 +3,7 @@ import { buildValidatorStatus } from '../../core/view/status.ts';
 import { toReportRef } from '../../core/watch/holder-health.ts';
 import { amber, v } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makeHealthyWorld } from '../../test/support/survey.ts';
 import { readValidator } from './reading.ts';
 import { buildSnapshot, readFleetFacts } from './snapshot.ts';
@@ -27,7 +28,7 @@ test("shows the holder's guard as silent from Watch's note until it reports agai
   expect(await readHolder(report.sequence)).toMatchObject({
     guard: 'silent',
     current: null,
-    text: expect.stringContaining('its guard does not respond (last: gate open') as string,
+    text: wording(),
   });
   expect(await readHolder(report.sequence + 1)).toMatchObject({ guard: 'alive' });
 });

@@ -8,6 +8,7 @@ import { toMonitored } from '../../core/config/monitored.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { MemoryTable } from '../../test/support/memory-table.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { checkVantages, type VantageDeps } from './check-vantages.ts';
 
@@ -60,7 +61,7 @@ test('probes a shared vantage once, and again with other credentials', async () 
     { name: 'validators', state: 'passed' },
     {
       name: 'vantage:hub-1/east',
-      message: 'http://127.0.0.2:1 (used by 2 validators) shows height 7.',
+      message: wording(east.url, 7),
     },
     { name: 'vantage:solo-2/east', state: 'passed' },
   ]);

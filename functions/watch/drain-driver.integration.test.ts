@@ -29,6 +29,7 @@ import {
 } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
 import { WatchedStack } from '../../test/support/cli/watched-stack.ts';
+import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { executeDrainRequest } from '../operators/request-drain.ts';
 import { parseEvent } from '../operators/take-request.ts';
@@ -180,7 +181,7 @@ describe('the request', () => {
     const requestContext = { authorizer: { iam: { userArn: robin } } };
     expect(parseEvent({ body, requestContext }).request).toMatchObject({ moves });
     expect(() => parseEvent({ body: body.padEnd(maxRequestBytes + 1), requestContext })).toThrow(
-      'too long',
+      errorNamed('InputInvalid'),
     );
   });
 
@@ -196,7 +197,7 @@ describe('the request', () => {
     for (const _ of ['once', 'again'])
       await stack.request({ want: 'undo-drain', machines: [amber] });
     expect(await stack.records.drains.readExcluded()).toEqual({});
-    expect(stack.listSubjects()).toEqual(['no longer drained: amber']);
+    expect(stack.listSubjects()).toEqual([wording('amber')]);
   });
 });
 
@@ -222,7 +223,7 @@ describe('the driver', () => {
     expect(stack.notices.at(-1)).toMatchObject({
       severity: 'warning',
       execution,
-      message: expect.stringMatching(/Dry run.*\n.*not safe to reboot amber/) as string,
+      message: wording(what, 'amber'),
     });
     expect(await stack.records.batches.readEnd(drainId)).toMatchObject({ state: 'failed' });
   });
@@ -325,7 +326,7 @@ describe('the notices', () => {
     await stack.drive(10);
     stack.publish = () => true;
     await stack.drive(15);
-    expect(stack.listSubjects()).toEqual(['the drain of amber has begun', 'safe to reboot amber']);
+    expect(stack.listSubjects()).toEqual([wording('amber'), wording('amber')]);
     expect(stack.notices.map(({ severity }) => severity)).toEqual(['info', 'info']);
   });
 
@@ -337,7 +338,7 @@ describe('the notices', () => {
       await stack.wait(dayMs);
       await stack.drive(10);
     }
-    expect(stack.listSubjects().slice(2)).toEqual(['still drained: amber', 'still drained: amber']);
+    expect(stack.listSubjects().slice(2)).toEqual([wording('amber'), wording('amber')]);
     expect(stack.notices.at(-1)?.message).toContain('baton drain amber --undo');
 
     stack.calls.length = 0;

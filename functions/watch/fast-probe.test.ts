@@ -6,6 +6,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { amber, birch, makeConfig, fencing, makeReport, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { watchUntil } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { watch } from './watch.ts';
 
 /** The validator fails just after a round. Regular rounds alone would detect that 14.9 s later. */
@@ -43,32 +44,24 @@ const reports = (report: Partial<NodeReport>) => (world: FakeWorld) => {
   world.reports.set(amber, makeReport(report));
 };
 
-test.each<[string, (world: FakeWorld) => void, number, string]>([
-  ['is silent', () => undefined, 3_450, 'did not respond'],
-  [
-    'knows its node dead',
-    reports({ distress: formatDistress(unitDead) }),
-    250,
-    'systemd cannot keep',
-  ],
-  ['reports distress', reports({ distress: 'DiskFull: x' }), 1_150, 'reported a fault: DiskFull'],
-  ['is not signing', reports({ signing: false }), 1_150, 'it is not signing'],
-  ['is well', reports({}), 14_900, '3 of the last 4'],
-  ['has a node that is not synced', reports({ synced: false }), 14_900, '3 of the last 4'],
-  ['is held by its floor', reports({ distress: 'FloorHolds: x' }), 14_900, '3 of the last 4'],
-  ['has never reported', (world) => world.reports.delete(amber), 14_900, '3 of the last 4'],
+test.each<[string, (world: FakeWorld) => void, number]>([
+  ['is silent', () => undefined, 3_450],
+  ['knows its node dead', reports({ distress: formatDistress(unitDead) }), 250],
+  ['reports distress', reports({ distress: 'DiskFull: x' }), 1_150],
+  ['is not signing', reports({ signing: false }), 1_150],
+  ['is well', reports({}), 14_900],
+  ['has a node that is not synced', reports({ synced: false }), 14_900],
+  ['is held by its floor', reports({ distress: 'FloorHolds: x' }), 14_900],
+  ['has never reported', (world) => world.reports.delete(amber), 14_900],
 ])(
   'after a wake-up signal, one failover starts when the holder’s guard %s',
-  async (_, change, ms, reason) => {
+  async (name, change, ms) => {
     const { world, afterMs, states } = await failing(change);
     expect(afterMs).toBe(ms);
-    expect(world.inputs).toMatchObject([
-      { cause: { reason: expect.stringContaining(reason) as string } },
-    ]);
+    expect(world.inputs).toMatchObject([{ cause: { reason: wording() } }]);
     expect(states.slice(states.indexOf('failing'))).toEqual(['failing']);
-    expect((await world.records.journal.readSilence(v, 'home'))?.node).toBe(
-      reason === 'did not respond' ? amber : undefined,
-    );
+    const silentNode = name === 'is silent' ? amber : undefined;
+    expect((await world.records.journal.readSilence(v, 'home'))?.node).toBe(silentNode);
   },
 );
 

@@ -14,6 +14,7 @@ import { healthRecord, type HealthRecord } from '../../core/health/record.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { HealthMonitor, type HealthMonitorDeps } from './health-monitor.ts';
 
@@ -63,22 +64,19 @@ const watchFor = async (
     record = monitor.list()[0]?.record;
     await clock.run(clock.sleep(durationMs(5_000)));
   }
-  const lines = sent.map(({ second, severity, subject }) => `${second} ${severity} ${subject}`);
-  return { lines, sent, record, id: config.id, startMs: clock.epochMs() - clock.monotonicMs() };
+  return { sent, record, id: config.id, startMs: clock.epochMs() - clock.monotonicMs() };
 };
 
 const during = (from: number, to: number, reading: Reading) => (second: number) =>
   second >= from && second < to ? reading : 'signing';
 
 test('an outage alerts once, resolves, and is recorded as a failover that Baton would have started', async () => {
-  const { lines, sent, record, id, startMs } = await watchFor(400, during(30, 200, 'failing'));
-  expect(lines).toEqual([
-    `40 critical Baton: ${id}: not signing`,
-    `270 critical Baton: resolved, ${id}: not signing`,
+  const { sent, record, id, startMs } = await watchFor(400, during(30, 200, 'failing'));
+  expect(sent).toMatchObject([
+    { second: 40, severity: 'critical', over: false, subject: wording(id) },
+    { second: 270, severity: 'critical', over: true, subject: wording(id) },
   ]);
-  expect(sent[0]?.message).toMatch(
-    /stopped signing\. .*3 .*probes found no signature.* would have started a failover\./s,
-  );
+  expect(sent[0]?.message).toEqual(wording());
   expect(record?.shadowFailovers).toEqual([
     { atMs: startMs + 40_000, head: 40, endedMs: startMs + 210_000 },
   ]);
@@ -86,11 +84,11 @@ test('an outage alerts once, resolves, and is recorded as a failover that Baton 
 
 test('one vantage is enough to alert, and the alert says that a failover needs two', async () => {
   const { sent } = await watchFor(60, () => 'failing', { vantages: 1 });
-  expect(sent).toMatchObject([{ message: expect.stringContaining('a second vantage') as string }]);
+  expect(sent).toMatchObject([{ message: wording() }]);
 });
 
 test('lost sight warns after 5 minutes and pages after 20', async () => {
-  expect((await watchFor(900, during(30, 320, 'blind'))).lines).toEqual([]);
+  expect((await watchFor(900, during(30, 320, 'blind'))).sent).toEqual([]);
   const { sent } = await watchFor(1_300, during(30, Infinity, 'blind'));
   expect(sent).toMatchObject([
     { second: 330, severity: 'warning' },
@@ -111,26 +109,27 @@ test('lost sight does not resolve an outage', async () => {
 });
 
 test('a halt is found although no watcher lives as long as it takes', async () => {
-  const { lines, record, id } = await watchFor(200, during(30, Infinity, 'still'));
-  expect(lines).toEqual([`85 critical Baton: ${id}: chain halted`]);
+  const { sent, record, id } = await watchFor(200, during(30, Infinity, 'still'));
+  expect(sent).toMatchObject([{ second: 85, severity: 'critical', subject: wording(id) }]);
+  expect(record?.probe?.state).toBe('halted');
   expect(record?.shadowFailovers).toBeUndefined();
 });
 
 test('a validator out of the set is inactive, and not unobservable', async () => {
-  const { lines, record } = await watchFor(1_500, () => 'jailed');
-  expect([lines, record?.probe?.state]).toEqual([[], 'inactive']);
+  const { sent, record } = await watchFor(1_500, () => 'jailed');
+  expect([sent, record?.probe?.state]).toEqual([[], 'inactive']);
 });
 
 test('misses alert although the other vantage is down', async () => {
   const { sent } = await watchFor(600, (_, vantage) => (vantage === 0 ? 'failing' : 'blind'));
   expect(sent).toMatchObject([{ second: 10, severity: 'critical' }]);
-  expect(sent[0]?.message).toContain('a second vantage');
+  expect(sent[0]?.message).toEqual(wording());
 });
 
 test('a stuck vantage is no halt, even while a request to the other one fails', async () => {
-  const { lines } = await watchFor(300, (second, vantage) => {
+  const { sent } = await watchFor(300, (second, vantage) => {
     if (vantage === 0) return second < 30 ? 'signing' : 'still';
     return second === 200 ? 'blind' : 'signing';
   });
-  expect(lines).toEqual([]);
+  expect(sent).toEqual([]);
 });

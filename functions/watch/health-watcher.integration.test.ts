@@ -15,6 +15,8 @@ import { keysIn } from '../../test/safety/sim/cloud/clients.ts';
 import { makeConfig, makeLease, robin, t } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
 import { WatchedStack } from '../../test/support/cli/watched-stack.ts';
+import { findTexts, getHeadline } from '../../test/support/page-text.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { createCosmosNetwork } from '../../test/system/watch/cosmos-network.ts';
 import { networks } from '../../test/system/watch/networks.ts';
 import { renderWidgetPage } from '../operators/console-widget.ts';
@@ -63,11 +65,11 @@ describe('a validator without nodes', () => {
     const stack = await createFailing();
     await stack.run(7);
     expect(stack.notices).toMatchObject([
-      { subject: 'Baton: solo: not signing', severity: 'critical', validator: 'solo' },
+      { subject: wording('solo'), severity: 'critical', validator: 'solo' },
     ]);
     expect(await stack.survey()).toMatchObject({ DutyHealthCritical: 1, DutyHealthSilent: 0 });
     const page = await renderPage(stack, { page: 'validator', validator: solo.id });
-    expect(page).toContain('Would have failed over');
+    expect(page).toContain('id="bt-shadow"');
     expect(page).not.toContain('baton failover');
     stack.world.observe = () => 'signing';
     await stack.run(4);
@@ -87,8 +89,8 @@ describe('a validator without nodes', () => {
     expect(metrics).toMatchObject({ FleetPaused: 0, FenceTestAgeHours: 0, DutyHealthSilent: 0 });
     expect(stack.world.measured.figures).toContain('WatchRounds 1');
     expect(stack.notices).toEqual([]);
-    expect(await renderPage(stack, { page: 'fleet', filter: defaultFilter })).toContain(
-      'solo signs.',
+    expect(getHeadline(await renderPage(stack, { page: 'fleet', filter: defaultFilter }))).toEqual(
+      wording('solo'),
     );
   });
 
@@ -134,7 +136,7 @@ describe('a validator without nodes', () => {
     stack.world.observe = () => 'signing';
     await stack.run(3);
     expect(stack.notices).toMatchObject([
-      { subject: 'Baton: solo: not signing' },
+      { subject: wording('solo') },
       { over: true, page: stack.notices[0]?.page },
     ]);
     expect((await stack.records.health.read(solo.id))?.record.shadowFailovers).toHaveLength(1);
@@ -171,7 +173,7 @@ describe('an alert is sent once', () => {
     };
     stack.world.observe = () => (stack.clock.monotonicMs() < 45_000 ? 'signing' : 'failing');
     await stack.run(4);
-    expect(listSubjects(stack)).toEqual(['Baton: solo: not signing']);
+    expect(listSubjects(stack)).toEqual([wording('solo')]);
   });
 
   test('although the watcher that sent it could not save its record', async () => {
@@ -182,7 +184,7 @@ describe('an alert is sent once', () => {
     await stack.run(2);
     stack.beforeCall = () => undefined;
     await stack.run(8);
-    expect(listSubjects(stack)).toEqual(['Baton: solo: not signing']);
+    expect(listSubjects(stack)).toEqual([wording('solo')]);
   });
 
   test('and again for a later outage, although the first was never resolved', async () => {
@@ -194,7 +196,7 @@ describe('an alert is sent once', () => {
     await stack.run(6);
     stack.world.observe = () => 'failing';
     await stack.run(1);
-    expect(listSubjects(stack)).toEqual(Array(2).fill('Baton: solo: not signing'));
+    expect(listSubjects(stack)).toEqual(Array(2).fill(wording('solo')));
   });
 
   test('after the topic has refused it, which raises DutyHealthSilent meanwhile', async () => {
@@ -204,7 +206,7 @@ describe('an alert is sent once', () => {
     expect(await stack.survey()).toMatchObject({ DutyHealthSilent: 1 });
     stack.publish = () => true;
     await stack.run(2);
-    expect(listSubjects(stack)).toEqual(['Baton: solo: not signing']);
+    expect(listSubjects(stack)).toEqual([wording('solo')]);
     expect(await stack.survey()).toMatchObject({ DutyHealthSilent: 0 });
   });
 
@@ -224,9 +226,7 @@ describe('an alert is sent once', () => {
     stack.watchers = [0, 1].map((shard) => ({ shard, shards: 2 }));
     await stack.add(solo, makeMonitored('other', 'west'));
     await stack.run(8);
-    expect(stack.notices).toMatchObject([
-      { subject: expect.stringContaining('chain halted') as string, over: false },
-    ]);
+    expect(stack.notices).toMatchObject([{ subject: wording('halted'), over: false }]);
     halted.delete('solo');
     await stack.run(4);
     expect(stack.notices).toHaveLength(1);
@@ -271,11 +271,11 @@ describe('a held alert', () => {
       await stack.records.pause(id, { by: robin, reason: 'maintenance', atMs: 1 });
     }
     await stack.run(7);
-    expect(listSubjects(stack)).toEqual(['Baton: hub-2: heading for a penalty']);
+    expect(listSubjects(stack)).toEqual([wording('hub-2')]);
     expect(await stack.survey()).toMatchObject({ DutyHealthCritical: 0, DutyHealthSilent: 0 });
     await stack.records.resume(hub.id);
     await stack.run(2);
-    expect(listSubjects(stack).slice(1)).toEqual(['Baton: hub-1: missing duties']);
+    expect(listSubjects(stack).slice(1)).toEqual([wording('hub-1')]);
   });
 
   test('missed duties do not repeat the page about a validator that is down', async () => {
@@ -287,7 +287,7 @@ describe('a held alert', () => {
     await stack.finish();
     await storeCondition(stack, config, 'MissingDuties');
     await stack.run(3);
-    expect(listSubjects(stack)).toEqual(['Baton: hub-1 is failing']);
+    expect(listSubjects(stack)).toEqual([wording('hub-1', 'failing')]);
   });
 });
 
@@ -313,7 +313,7 @@ describe('the open alerts are resolved', () => {
       { over: false, severity: 'critical' },
       { over: true, severity: 'critical', page: stack.notices[0]?.page },
     ]);
-    expect(stack.notices[1]?.message).toContain(`no longer watches ${config.id}`);
+    expect(stack.notices[1]?.message).toEqual(wording(config.id));
     expect(await stack.records.health.read(config.id)).toBeUndefined();
     expect(await stack.records.health.readRoster()).toEqual([]);
     await expectAllowed(stack);
@@ -409,7 +409,7 @@ describe('on a simulated mainnet', () => {
     await stack.run(10);
     expect(stack.notices.at(-1)).toMatchObject({
       severity: 'critical',
-      message: expect.stringContaining('It is not in the active set') as string,
+      message: wording(),
     });
   });
 
@@ -427,18 +427,18 @@ describe('on a simulated mainnet', () => {
     await stack.add(jailed, steady);
     await stack.run(4);
     const pages = stack.notices.filter(({ severity }) => severity !== 'info');
-    expect(pages).toMatchObject([{ subject: 'Baton: dead: jailed', severity: 'critical' }]);
+    expect(pages).toMatchObject([{ subject: wording('dead', 'jailed'), severity: 'critical' }]);
     expect(stack.world.measured.figures).not.toContain('FleetUnobservable 1');
 
     const status = buildValidatorStatus(
       await readSnapshot(stack.deps('Conclude'), jailed.id, never),
     );
     expect(status).toMatchObject({ health: 'inactive', level: 'act', duty: { status: 'jailed' } });
-    expect(status.headline).toMatch(/^dead is jailed\./);
+    expect(status.headline).toEqual(wording());
     const fleetPage = await renderPage(stack, { page: 'fleet', filter: defaultFilter });
-    expect(fleetPage).toContain('dead is jailed.');
+    expect(findTexts(fleetPage, 'class="card ').join()).toContain(status.headline);
     const page = await renderPage(stack, { page: 'validator', validator: steady.id });
-    expect(page).toContain('Recent duties');
+    expect(page).toContain('class="recent"');
     expect((await stack.records.health.read(steady.id))?.record.recent).toMatch(/^[+x]{25,}$/);
 
     const started = await stack.world.clock.run(

@@ -8,6 +8,7 @@ import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig, robin, run } from '../../test/support/core.ts';
 import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { assess } from '../failover/assess.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -24,6 +25,8 @@ import { watch } from './watch.ts';
 const names = (count: number): ValidatorId[] =>
   Array.from({ length: count }, (_, index) => `hub-${index + 1}` as ValidatorId);
 const hub = chainLabel(makeConfig().chain);
+/** Which validators get the slots depends on the order in which their requests complete. */
+const maskNames = (text = ''): string => text.replace(/hub-\d+/g, 'hub-N');
 
 /**
  * Many validators on one chain. Each call of `deps` is a separate process, and all share the table.
@@ -61,17 +64,12 @@ describe('two vantages with the same fault', () => {
     for (const id of names(300)) expect((await chain.world.stores.lease.read(id))?.version).toBe(1);
     expect(chain.notices).toHaveLength(1);
     const [{ subject, message } = { subject: '', message: '' }] = chain.notices;
-    expect(subject).toBe(`Baton: failovers of ${hub} are held back`);
+    expect(subject).toEqual(wording(hub));
     const moved = chain.world.started.map((item) => item.split('.')[0]).join(', ');
-    expect(message.split('\n')).toEqual([
-      `300 of 300 validators of ${hub} fail at once. Baton started 5 failovers within an hour (${moved}).`,
-      'Baton holds the rest back: at most 5 may start automatically on one chain.',
-      'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
-      'If a validator that was moved signs now, the vantages were right.',
-      'Next: baton breaker',
-      expect.stringMatching(/^To let the rest start: baton breaker --lift hub-\d+$/),
-      'To stop all failovers: baton breaker --trip --reason "…"',
-    ]);
+    expect(message).toContain(moved);
+    expect(maskNames(message)).toEqual(
+      wording(300, hub, 'baton breaker --lift hub-', 'baton breaker --trip'),
+    );
   });
   test('move no more with several watchers in two Regions than with one', async () => {
     const chain = createChain(60);
@@ -137,10 +135,8 @@ describe('the limit of the whole fleet', () => {
     await fleet.world.clock.run(Promise.all(inputs.map((input) => runWatch(fleet, 42_000, input))));
     expect(fleet.world.started).toHaveLength(50);
     expect(await countChainSlots(fleet)).toBe(50);
-    expect(fleet.notices.map(({ subject }) => subject)).toEqual([
-      'Baton: failovers of all chains are held back',
-    ]);
-    expect(fleet.notices[0]?.message).toContain('at most 50 may start automatically in the whole');
+    expect(fleet.notices.map(({ subject }) => subject)).toEqual([wording()]);
+    expect(maskNames(fleet.notices[0]?.message)).toEqual(wording(50));
     expect(fleet.notices[0]?.message).toContain('baton breaker --lift-fleet\n');
   });
   test('does not hold back the loss of a zone with 40 validators', async () => {
@@ -181,12 +177,8 @@ describe('a page without a failover', () => {
     const chain = createChain(300, change);
     await chain.world.clock.run(runWatch(chain, 62_000));
     expect(chain.world.started).toEqual([]);
-    expect(chain.notices.map(({ subject }) => subject)).toEqual([
-      `Baton: 300 validators of ${hub} are ${state}`,
-    ]);
-    expect(chain.notices[0]?.message).toMatch(
-      /^300 validators of .*: hub-1, .* and 280 more\.\nFor example, hub-1: .*\nNext: baton status$/,
-    );
+    expect(chain.notices.map(({ subject }) => subject)).toEqual([wording(300, hub, state)]);
+    expect(maskNames(chain.notices[0]?.message)).toEqual(wording(300, 280, 'baton status'));
   });
   test('that could not be sent is sent in the next round', async () => {
     const chain = createChain(3, (world) => (world.observe = () => 'halted'));
@@ -194,9 +186,7 @@ describe('a page without a failover', () => {
     const sent: string[] = [];
     const notify: Deps['notify'] = { send: async ({ subject }) => sent.push(subject) > 1 };
     await chain.world.clock.run(runWatch(chain, 62_000, {}, { ...deps, notify }));
-    expect(sent).toEqual(
-      Array.from({ length: 2 }, () => `Baton: 3 validators of ${hub} are halted`),
-    );
+    expect(sent).toEqual(Array.from({ length: 2 }, () => wording(hub, 'halted')));
   });
 });
 
@@ -318,7 +308,7 @@ describe('assess', () => {
     await limits.count(fleetScope, { execution: run('elsewhere'), nowMs: clock.epochMs() });
     expect(await runAssess(world, makeRequest(run('one')))).toMatchObject({
       code: 'HeldBack',
-      sentence: 'The hourly limit on automatic failovers of all chains is reached.',
+      sentence: wording(),
     });
     const cause = { kind: 'operator' as const, by: robin, reason: 'It burns.' };
     expect(await runAssess(world, { ...makeRequest(run('two')), cause })).toMatchObject({
@@ -364,9 +354,7 @@ test('refusals that page operators expire with the hour, and the message says so
   }
   await clock.run(runWatch(chain, 42_000));
   expect(chain.world.started).toEqual([]);
-  expect(chain.notices[0]?.message).toContain(
-    'Baton started 0 failovers within an hour. It refused 20 others, and notified operators of each.\n',
-  );
+  expect(maskNames(chain.notices[0]?.message)).toEqual(wording(20));
 });
 
 describe('300 simultaneous alarms', () => {
@@ -389,13 +377,11 @@ describe('300 simultaneous alarms', () => {
     );
     expect(chain.world.started).toHaveLength(5);
     expect(results.filter(({ execution }) => execution !== null)).toHaveLength(5);
-    expect(results.find(({ execution }) => execution === null)?.sentence).toMatch(
-      /^baton-failover-hub-\d+ fired, but hub-\d+ is not moved\. The hourly limit on automatic failovers of cometbft hub is reached\.$/,
+    expect(maskNames(results.find(({ execution }) => execution === null)?.sentence)).toEqual(
+      wording(),
     );
     expect(chain.notices).toHaveLength(1);
-    expect(chain.notices[0]?.message).toMatch(
-      /^An alarm fired for hub-\d+ on cometbft hub\. Baton started 5 failovers within an hour/,
-    );
+    expect(maskNames(chain.notices[0]?.message)).toEqual(wording());
   });
 });
 
@@ -412,11 +398,7 @@ describe('while an operator has stopped all failovers', () => {
     await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toEqual([]);
     expect(chain.notices.map(({ message }) => message)).toEqual([
-      [
-        `4 of 4 validators of ${hub} fail at once. Baton moves none of them.`,
-        'robin stopped all failovers (1970-01-01 00:00:00 UTC): The explorer shows every signature.',
-        'Next: baton breaker',
-      ].join('\n'),
+      wording(hub, 'robin', 'The explorer shows every signature.', 'baton breaker'),
     ]);
     const entry = { through: 1, by: robin, reason: 'Looked.', atMs: 1 };
     await records.clearBreaker(await records.readBreaker(), entry);
@@ -449,5 +431,5 @@ test('a failed notification is sent by the next caller', async () => {
   works = true;
   await tell();
   await tell();
-  expect(sent).toEqual([`Baton: failovers of ${hub} are held back`]);
+  expect(sent).toEqual([wording(hub)]);
 });

@@ -4,6 +4,7 @@ import { updateOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { amber, birch, makeReport, robin, run, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { assess } from '../failover/assess.ts';
 import { call, watchUntil } from '../../test/support/failover.ts';
 import { watch } from './watch.ts';
@@ -35,9 +36,9 @@ describe('Watch', () => {
   test("starts a failover when the holder's guard reports that it is not signing", async () => {
     const world = halted(distressed('ValidatorDown: it is down.'));
     expect(await startedIn(world)).toHaveLength(1);
-    expect(JSON.stringify(world.inputs)).toContain(
-      'The guard of the holder reports: ValidatorDown: it is down.',
-    );
+    expect(world.inputs).toMatchObject([
+      { cause: { reason: wording('ValidatorDown: it is down.') } },
+    ]);
   });
   test('starts one when that guard is silent', async () => {
     expect(await startedIn(halted(silent))).toHaveLength(1);
@@ -45,7 +46,7 @@ describe('Watch', () => {
   test('pages instead while the guard reports that it is signing', async () => {
     const world = halted();
     expect(await startedIn(world)).toEqual([]);
-    expect(world.notices).toEqual(['Baton: hub-1 is halted']);
+    expect(world.notices).toEqual([wording('hub-1', 'halted')]);
   });
   test('starts none if the holder is blocked by its watermark, because the next one would be too', async () => {
     expect(await startedIn(halted(distressed('FloorHolds: the chain waits.')))).toEqual([]);
@@ -54,13 +55,13 @@ describe('Watch', () => {
     const world = halted(distressed('ValidatorDown: it is down.'));
     world.waitsFor = 'network';
     expect(await startedIn(world)).toEqual([]);
-    expect(world.notices).toEqual(['Baton: hub-1 is halted']);
+    expect(world.notices).toEqual([wording('hub-1', 'halted')]);
   });
   test('pages if only one of two vantages can see the misses, and the holder is silent', async () => {
     const world = halted(silent);
     world.observe = (vantage) => (vantage === 'east' ? 'failing' : 'unobservable');
     expect(await startedIn(world)).toEqual([]);
-    expect(world.notices).toEqual(['Baton: hub-1 is unobservable']);
+    expect(world.notices).toEqual([wording('hub-1', 'unobservable')]);
   });
   test("detects a halt that takes longer than one watcher's lifetime", async () => {
     const world = halted(silent);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { makeConfig, fencing, makeLease, run, t, v } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
@@ -38,7 +39,7 @@ test('an alarm starts an execution with its name and reason as the cause', async
   const result = await start(world);
   expect(result).toEqual({
     execution: result.execution,
-    sentence: `Started ${result.execution} because baton-failover-hub-1 fired.`,
+    sentence: wording(String(result.execution), 'hub-1'),
   });
   expect(result.execution).toMatch(/^hub-1\.t1\.alarm-[a-f0-9]{12}$/);
   expect(world.started).toEqual([result.execution]);
@@ -57,7 +58,7 @@ describe('one event', () => {
     const first = await start(world);
     expect(await start(world)).toEqual({
       execution: first.execution,
-      sentence: `This event has started ${first.execution} before.`,
+      sentence: wording(String(first.execution)),
     });
     expect(world.started).toEqual([first.execution]);
   });
@@ -70,7 +71,7 @@ describe('one event', () => {
     world.lease = { ...lease, claim: run(first.execution ?? '') };
     expect(await start(world)).toEqual({
       execution: first.execution,
-      sentence: `This event has started ${first.execution} before.`,
+      sentence: wording(String(first.execution)),
     });
     expect(world.started).toEqual([first.execution]);
   });
@@ -88,14 +89,14 @@ test.each(['OK', 'INSUFFICIENT_DATA'])(
     const world = new FakeWorld();
     expect(await start(world, alarmEvent({ value, name: 'x' }))).toEqual({
       execution: null,
-      sentence: `The alarm x is ${value}: nothing to do.`,
+      sentence: wording(value),
     });
     expect(world.inputs).toEqual([]);
   },
 );
 
 test.each([
-  ['none', '', 'The alarm gave no reason.'],
+  ['none', '', wording()],
   ['one that is longer than a cause may be', 'x'.repeat(1_023), 'x'.repeat(1_000)],
   ['one that is cut within a character', `${'x'.repeat(999)}😀`, `${'x'.repeat(999)}\u{fffd}`],
 ])('a reason that is %s is normalized', async (_, given, expected) => {
@@ -115,9 +116,9 @@ describe('nothing is started', () => {
     const world = new FakeWorld();
     await expect(start(world, alarmEvent({ name }))).rejects.toMatchObject({
       code: 'ValidatorUnknown',
-      message: `the alarm ${name} names no validator`,
+      message: wording(name),
       field: 'detail.alarmName',
-      fix: 'Name the alarm baton-failover- and then the validator, as baton status shows it.',
+      fix: wording('baton status'),
     });
     expect(world.inputs).toEqual([]);
   });
@@ -163,7 +164,7 @@ describe('an event', () => {
     handler(event, { getRemainingTimeInMillis: () => 10_000 }, undefined as never);
   test('as EventBridge sends it is accepted', async () => {
     expect(await invoke(alarmEvent())).toMatchObject({
-      sentence: expect.stringMatching(/^Started hub-1/) as string,
+      sentence: wording('hub-1'),
     });
   });
   test.each<[string, Record<string, unknown>]>([

@@ -8,6 +8,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import { amber, birch, v } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makeHealthyWorld } from '../../test/support/survey.ts';
 import { readSnapshot } from '../queries/snapshot.ts';
 import { survey } from './survey.ts';
@@ -54,13 +55,12 @@ test("the holder's companion alerts once by unit and node, also while a standby'
   expect(await runForMinutes(3)).toEqual([]);
   await setState(birch, { ...stopped, problem: 'masked' });
   const [standby] = await runForMinutes(3);
-  expect(standby?.message).toContain('Companion service feeder.service on birch is masked.');
+  expect(standby?.message).toEqual(wording('feeder.service', 'birch'));
   await setState(amber, down);
   const alerts = await runForMinutes(5);
-  expect(alerts).toMatchObject([{ subject: 'Baton: hub-1 is missing a companion service' }]);
-  expect(alerts[0]?.message).toContain(
-    'Companion service feeder.service on amber is not running. Baton keeps trying to start it. ' +
-      'This starts no failover. On amber:\nNext: systemctl status feeder.service',
+  expect(alerts).toMatchObject([{ subject: wording('hub-1') }]);
+  expect(alerts[0]?.message).toEqual(
+    wording('feeder.service', 'amber', 'systemctl status feeder.service'),
   );
   await setState(amber, running);
   expect(await runForMinutes(2)).toMatchObject([{ page: alerts[0]?.page, over: true }]);
@@ -86,7 +86,7 @@ test('a failed read is a finding of its own, and a guard without companions is n
   world.down.add(`${itemKeys.node(v, amber)}#companions`);
   expect(await readStatus()).toMatchObject({
     health: 'healthy',
-    remarks: [{ text: expect.stringContaining('on amber cannot be read') as string }],
+    remarks: [{ text: wording('amber') }],
   });
   configure([]);
   expect((await readStatus()).remarks).toEqual([]);

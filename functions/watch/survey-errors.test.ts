@@ -3,6 +3,7 @@ import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { birch, fencing, makeLease, makeReport, v, t } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   getMetric,
   makeFleetDeps,
@@ -16,7 +17,7 @@ describe('read errors', () => {
     async (service) => {
       const world = makeHealthyWorld();
       world.broken.add(service);
-      expect((await runSurvey(world)).sentence).toMatchSnapshot();
+      expect((await runSurvey(world)).sentence).toEqual(wording(v));
       expect([getMetric(world, 'NeedsPerson'), getMetric(world, 'SurveyDone')]).toEqual([1, 1]);
     },
   );
@@ -25,9 +26,7 @@ describe('read errors', () => {
     async (service) => {
       const world = makeHealthyWorld();
       world.down.add(service);
-      expect((await runSurvey(world)).sentence).toBe(
-        'Looked at 0 of 1 validators. Could not be checked: hub-1.',
-      );
+      expect((await runSurvey(world)).sentence).toEqual(wording('hub-1'));
       expect(
         ['NeedsPerson', 'SurveyDone', 'Validators'].map((name) => getMetric(world, name)),
       ).toEqual([0, 0, 1]);
@@ -50,7 +49,7 @@ describe('read errors', () => {
   ])('a validator without a %s needs an operator', async (_, change) => {
     const world = makeHealthyWorld();
     change(world);
-    expect((await runSurvey(world)).sentence).toMatchSnapshot();
+    expect((await runSurvey(world)).sentence).toEqual(wording(v));
     expect(getMetric(world, 'NeedsPerson')).toBe(1);
   });
   test('a lease that cannot be read does not hide two signers', async () => {
@@ -64,7 +63,8 @@ describe('read errors', () => {
     const world = makeHealthyWorld();
     const work = runSurvey(world);
     await world.clock.sleep(durationMs(1_000)).then(() => world.down.add('reports'));
-    expect((await work).sentence).toContain('Could not be checked: hub-1.');
+    expect((await work).sentence).toEqual(wording(v));
+    expect([getMetric(world, 'NeedsPerson'), getMetric(world, 'SurveyDone')]).toEqual([0, 0]);
   });
   test.each(['down', 'broken'] as const)(
     'on the verdict (%s) give no verdict metric',
@@ -128,7 +128,7 @@ describe('a large fleet', () => {
     };
     expect(await runSurvey(world, deps)).toEqual({
       validators: 75,
-      sentence: 'Looked at 75 of 75 validators.',
+      sentence: wording(75),
     });
     expect(peak).toBe(20);
     const terms = world.measured.figures.filter((figure) => figure.startsWith('LeaseTerm/'));
@@ -140,10 +140,8 @@ describe('a large fleet', () => {
   });
   test('is reported as not seen if time runs out', async () => {
     const world = makeHealthyWorld();
-    expect((await runSurvey(world, world.deps(), () => 9_999)).sentence).toBe(
-      'Looked at 0 of 1 validators. Could not be checked: hub-1.',
-    );
-    expect(world.clock.monotonicMs()).toBe(0);
+    expect((await runSurvey(world, world.deps(), () => 9_999)).sentence).toEqual(wording('hub-1'));
+    expect([world.clock.monotonicMs(), getMetric(world, 'SurveyDone')]).toEqual([0, 0]);
   });
   test('is polled only while there is time, and validators with too few polls are not reported on', async () => {
     const world = makeHealthyWorld();

@@ -4,6 +4,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { amber, birch, robin, v } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
 import { makeIncident } from '../../test/support/lost-machine.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
 import { survey } from './survey.ts';
 
@@ -43,20 +44,18 @@ test('each problem pages once regardless of other problems, and a common cause i
   } = await createHarness();
   expect(await runForMinutes(3)).toEqual([]);
   state.silent.add(first);
-  expect(await runForMinutes(8)).toMatchObject([{ subject: `Baton: ${first} is missing a guard` }]);
+  expect(await runForMinutes(8)).toMatchObject([{ subject: wording(first) }]);
   state.down.add(second);
   const down = await runForMinutes(8);
   expect(down).toMatchObject([
     {
-      subject: `Baton: ${second} is down`,
-      message: expect.stringContaining(`Next: baton failover ${second}`) as string,
+      subject: wording(second),
+      message: wording(`baton failover ${second}`),
     },
   ]);
   for (const id of others.slice(0, 20)) state.silent.add(id);
   const many = await runForMinutes(8);
-  expect(many.map(({ subject }) => subject)).toEqual([
-    expect.stringMatching(/^Baton: 20 validators of .* are missing a guard$/),
-  ]);
+  expect(many.map(({ subject }) => subject)).toEqual([wording(20)]);
 
   state.down.clear();
   for (const id of others.slice(1)) state.silent.delete(id);
@@ -102,7 +101,7 @@ test('the page of a retired validator is resolved', async () => {
 
 test.each([
   ['has been paged', true, ['hub-3']],
-  ['could not be paged', false, ['3 validators']],
+  ['could not be paged', false, ['3']],
 ])('the validators of a lost machine that %s', async (_, isPaged, paged) => {
   const { world, deps, state, minutes: runForMinutes } = await createHarness();
   const incident = makeIncident({ isPaged });
@@ -110,5 +109,5 @@ test.each([
   await deps.records.incidents.open(incident);
   state.down = new Set(['hub-1', 'hub-2', 'hub-3']);
   const subjects = (await runForMinutes(4)).map(({ subject }) => subject);
-  expect(subjects).toEqual(paged.map((name): unknown => expect.stringContaining(name)));
+  expect(subjects).toEqual(paged.map((name) => wording(name)));
 });

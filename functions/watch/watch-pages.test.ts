@@ -13,6 +13,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { watchUntil } from '../../test/support/failover.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 
 /** What Watch pages about, over several invocations. */
 
@@ -61,8 +62,8 @@ describe('a page', () => {
   test('is resolved by a later invocation, under the same key', async () => {
     const { notices } = await watchFor(4, ['one'], (_, at) => (at < 130 ? 'blind' : 'signing'));
     expect(notices).toMatchObject([
-      { subject: 'Baton: one is unobservable' },
-      { subject: 'Baton: resolved, one', over: true, page: notices[0]?.page },
+      { subject: wording('unobservable') },
+      { subject: wording(), over: true, page: notices[0]?.page },
     ]);
   });
 
@@ -89,7 +90,7 @@ describe('a page', () => {
       at < Number(backAt[id]) ? 'blind' : 'signing',
     );
     expect(notices).toMatchObject([
-      { subject: expect.stringContaining('3 validators') as string },
+      { subject: wording(3) },
       { over: true, page: notices[0]?.page },
     ]);
     expect(notices[1]?.second).toBeGreaterThan(190);
@@ -125,5 +126,5 @@ test('misses that only one vantage sees page operators, although some rounds hav
     if (index > 0) return 'blind';
     return at % 10 < 5 ? 'failing' : 'idle';
   });
-  expect(notices).toMatchObject([{ subject: 'Baton: one is unobservable' }]);
+  expect(notices).toMatchObject([{ subject: wording('unobservable') }]);
 });

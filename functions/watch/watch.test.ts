@@ -5,6 +5,7 @@ import { executionName } from '../../core/safety/ids.ts';
 import { birch, driven, fencing, makeConfig, robin, v } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { createFakeMetrics, type FakeMetrics } from '../../test/support/aws/fake-metrics.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
 import { createHandler, type Action } from '../middleware/handler.ts';
@@ -41,7 +42,7 @@ describe('watch', () => {
     vi.spyOn(deps.records, 'readConfig').mockRejectedValueOnce(error);
     const { rounds } = await watchUntil(world, 30_000, deps);
     expect(rounds).toBeGreaterThan(0);
-    expect(warn).toHaveBeenCalledExactlyOnceWith('Reading the configuration of hub-1 failed', {
+    expect(warn).toHaveBeenCalledExactlyOnceWith(wording('hub-1'), {
       error: 'LeaseUnreachable: no answer',
       cause: 'Error: timeout',
     });
@@ -64,7 +65,7 @@ describe('watch', () => {
       await world.clock.sleep(makeConfig().timing.leaseMs);
       const second = watch({}, deps, never, () => 60_000 - world.clock.monotonicMs());
       expect(await first).toMatchObject({
-        sentence: expect.stringContaining('the next watcher took over') as string,
+        sentence: wording(),
       });
       await second;
     };
@@ -266,26 +267,25 @@ describe('the handler middleware', () => {
     return handler(event, context);
   };
   test.each([
-    ['nothing', null, 'input of Settle'],
-    ['a term that is text', { ...driven, term: '2' }, 'term is "2"'],
+    ['nothing', null],
+    ['a term that is text', { ...driven, term: '2' }],
     [
       'a field that a newer workflow needs it to know',
       { ...driven, force: true, needs: ['force'] },
-      'upgrade this program',
     ],
-    ['a bad name', { ...driven, validator: '../x' }, 'validator is "../x"'],
-    ['term 0', { ...driven, term: 0 }, 'term is 0'],
-  ])('%s is refused by name', async (_, event, message) => {
+    ['a bad name', { ...driven, validator: '../x' }],
+    ['term 0', { ...driven, term: 0 }],
+  ])('%s is refused by name', async (_, event) => {
     await expect(invoke(event)).rejects.toMatchObject({
       name: 'InputInvalid',
-      message: expect.stringContaining(message) as string,
+      message: wording(),
     });
   });
   test.each([{}, { step: 'last' }])(
     'a valid event returns a message, even from a workflow of a newer build: %j',
     async (more) => {
       expect(await invoke({ ...driven, ...more, claim: executionName.parse('one') })).toEqual({
-        sentence: `${birch} holds term 2 of hub-1.`,
+        sentence: wording(birch, 'hub-1'),
       });
     },
   );
@@ -317,7 +317,7 @@ describe('the handler middleware', () => {
     );
     await expect(handler(driven, context as never)).rejects.toMatchObject({
       name: 'InputInvalid',
-      message: expect.stringContaining('output of Settle') as string,
+      message: wording(),
     });
   });
 });

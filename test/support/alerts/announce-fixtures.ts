@@ -91,8 +91,13 @@ export const getPostedBlocks = (world: FakeWorld): string => {
   for (const { blocks } of world.slack.posted) {
     expect(asSlackTakesThem.safeParse(blocks).error?.issues).toBe(undefined);
   }
-  return JSON.stringify(world.slack.posted.map(({ blocks }) => blocks));
+  return listSlackTexts(world.slack.posted.map(({ blocks }) => blocks));
 };
+/** Every text in a Slack message or dialog, one on each line. */
+export const listSlackTexts = (shown: unknown): string =>
+  [...JSON.stringify(shown).matchAll(/"text":("(?:[^"\\]|\\.)*")/g)]
+    .map(([, text = '']) => JSON.parse(text) as string)
+    .join('\n');
 export const link =
   '<https://us-east-1.console.aws.amazon.com/states/home?region=us-east-1#/v2/executions/details/' +
   'arn:aws:states:us-east-1:123456789012:execution:baton-failover:hub-1.t1.e|hub-1.t1.e>';
