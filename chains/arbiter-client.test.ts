@@ -1,24 +1,11 @@
 import { expect, test } from 'vitest';
-import {
-  applyClaim,
-  buildClaim,
-  type Arbiter,
-  type ClaimOutcome,
-  type DutyClaim,
-  type UnknownOutcome,
-} from '../core/safety/arbiter.ts';
-import { amber, attempt, v } from '../test/support/core.ts';
+import { buildClaim, type DutyClaim } from '../core/safety/arbiter.ts';
+import { ArbiterHarness } from '../test/support/chains/arbiter-harness.ts';
+import { amber, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { ArbiterClient } from './arbiter-client.ts';
 
-const opened: Arbiter = {
-  validator: v,
-  phase: 'open',
-  watermark: { kind: 'slot', slot: 10 },
-  claimed: null,
-  version: 1,
-  attempt: attempt('open'),
-};
+const floor = { kind: 'slot', slot: 10 } as const;
 const claim = (slot: number, lane?: string): DutyClaim =>
   buildClaim({
     validator: v,
@@ -27,42 +14,39 @@ const claim = (slot: number, lane?: string): DutyClaim =>
     duty: { kind: 'slot', slot },
     claimed: { content: 'a'.repeat(64), signature: 'QQ==', time: null },
   });
-const silent: UnknownOutcome = { outcome: 'unknown', cause: new Error('silent') };
 
-/** A client over one item, which a test may restore. */
-const setUp = (fates: ('silent' | 'lost')[] = []) => {
-  const at = { item: opened, asked: 0 };
-  const sendClaim = async (claim: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> => {
-    at.asked += 1;
-    const fate = fates.shift();
-    if (fate === 'silent') return silent;
-    const outcome = applyClaim(at.item, claim);
-    if (outcome.outcome === 'won') at.item = outcome.item;
-    return fate === 'lost' ? silent : outcome;
+const setUp = async (fates: ArbiterHarness['next'] = []) => {
+  const harness = await new ArbiterHarness().open(floor);
+  harness.next.push(...fates);
+  return {
+    harness,
+    arbiter: new ArbiterClient({ claim: harness.claim, clock: new VirtualClock() }),
   };
-  return { at, arbiter: new ArbiterClient({ claim: sendClaim, clock: new VirtualClock() }) };
 };
 
 test('a claim is sent at most twice, and a lost response is recovered', async () => {
-  const once = setUp(['lost']);
+  const once = await setUp(['lost']);
   expect(await once.arbiter.claim(claim(11))).toMatchObject({
     outcome: 'repeat',
     claimed: { signature: 'QQ==' },
   });
-  expect([once.at.asked, once.at.item.version]).toEqual([2, 2]);
-  const never = setUp(['silent', 'silent', 'silent']);
-  expect(await never.arbiter.claim(claim(11))).toEqual(silent);
-  expect(never.at.asked).toBe(2);
+  expect([once.harness.asked.length, once.harness.item().get()?.version]).toEqual([2, 2]);
+  const never = await setUp(['silent', 'silent', 'silent']);
+  expect(await never.arbiter.claim(claim(11))).toEqual({
+    outcome: 'unknown',
+    cause: new Error('silent'),
+  });
+  expect(never.harness.asked.length).toBe(2);
 });
 
 test('an arbiter restored from a backup releases nothing', async () => {
-  const { at, arbiter } = setUp();
+  const { harness, arbiter } = await setUp();
   await arbiter.claim(claim(11));
-  const early = at.item;
+  const restore = harness.backup();
   await arbiter.claim(claim(12));
   await arbiter.claim(claim(13));
-  expect(at.item.version).toBe(4);
-  at.item = early;
+  expect(harness.item().get()?.version).toBe(4);
+  restore();
   // This is above the restored watermark but below what was signed, so the claim would win.
   expect(await arbiter.claim(claim(12))).toMatchObject({
     outcome: 'unknown',
@@ -81,10 +65,10 @@ test('an arbiter restored from a backup releases nothing', async () => {
 });
 
 test('each lane has its own version', async () => {
-  const { at, arbiter } = setUp();
+  const { harness, arbiter } = await setUp();
+  for (const lane of ['avote', 'bvote']) await harness.open(floor, lane);
   await arbiter.claim(claim(11, 'avote'));
   await arbiter.claim(claim(12, 'avote'));
-  at.item = opened;
   expect(await arbiter.claim(claim(11, 'bvote'))).toMatchObject({
     outcome: 'won',
     item: { version: 2 },

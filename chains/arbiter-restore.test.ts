@@ -18,7 +18,7 @@ import {
   useFolder,
   vote,
 } from '../test/support/chains/privval.ts';
-import { FakeArbiter } from '../test/support/fake-arbiter.ts';
+import { ArbiterHarness } from '../test/support/chains/arbiter-harness.ts';
 import { ArbiterVersions } from './arbiter-versions.ts';
 import type { MemberSigner } from './cometbft/privval/member-signer.ts';
 import { node as ethereumNode } from './ethereum/config.ts';
@@ -33,8 +33,8 @@ import { StateFile } from './watermark-file.ts';
 
 useFolder();
 
-let arbiter: FakeArbiter;
-const claim: FakeArbiter['claim'] = (claim) => arbiter.claim(claim);
+let arbiter: ArbiterHarness;
+const claim: ArbiterHarness['claim'] = (claim) => arbiter.claim(claim);
 
 const signerOn = (node: NodeId): MemberSigner => {
   const signer = createMemberSigner({
@@ -51,8 +51,8 @@ const trySign = async (signer: MemberSigner, height: number, fill: number): Prom
   (await signer.sign(vote({ height: BigInt(height), blockId: block(fill) }), 'c')).ok;
 
 describe('on CometBFT', () => {
-  beforeEach(() => {
-    arbiter = new FakeArbiter().open({ kind: 'consensus', height: 1, round: 0, step: 3 });
+  beforeEach(async () => {
+    arbiter = await new ArbiterHarness().open({ kind: 'consensus', height: 1, round: 0, step: 3 });
   });
   test('a block that lost at a height cannot win there after a restore', async () => {
     const putBack = arbiter.backup();
@@ -99,9 +99,9 @@ describe('on CometBFT', () => {
 });
 
 test('on Ethereum, a vote that lost for an epoch cannot win there after a restore', async () => {
-  arbiter = new FakeArbiter();
+  arbiter = new ArbiterHarness();
   for (const { lane, part } of buildLanes(publicKeys).all) {
-    arbiter.open(part({ kind: 'eip3076', slot: 10, source: 1, target: 2 }), lane);
+    await arbiter.open(part({ kind: 'eip3076', slot: 10, source: 1, target: 2 }), lane);
   }
   const putBack = arbiter.backup();
   const chain = ethereumNode.parse({

@@ -18,7 +18,7 @@ import {
   type TestVote,
 } from '../../test/support/chains/ethereum.ts';
 import { StateFile } from '../watermark-file.ts';
-import { FakeArbiter } from '../../test/support/fake-arbiter.ts';
+import { ArbiterHarness } from '../../test/support/chains/arbiter-harness.ts';
 import type { EthereumNode } from './config.ts';
 import { buildLanes } from './lanes.ts';
 import { EthereumMemberDriver } from './member-driver.ts';
@@ -30,17 +30,17 @@ const cedar = nodeId.parse('i-0cedaa0000000003');
 const never = new AbortController().signal;
 const floor = { kind: 'eip3076', slot: 10, source: 1, target: 2 } as const;
 
-const openArbiter = (): FakeArbiter => {
-  const opened = new FakeArbiter();
-  for (const { lane, part } of buildLanes(publicKeys).all) opened.open(part(floor), lane);
+const openArbiter = async (): Promise<ArbiterHarness> => {
+  const opened = new ArbiterHarness();
+  for (const { lane, part } of buildLanes(publicKeys).all) await opened.open(part(floor), lane);
   return opened;
 };
 
-let arbiter = openArbiter();
+let arbiter = await openArbiter();
 const drivers: EthereumMemberDriver[] = [];
 afterEach(async () => {
   await Promise.all(drivers.splice(0).map((driver) => driver.demote()));
-  arbiter = openArbiter();
+  arbiter = await openArbiter();
 });
 
 const createDriver = (
@@ -138,7 +138,7 @@ describe('a failing arbiter', () => {
     const driver = await activatedDriver(amber);
     arbiter.next.push('lost');
     expect(await requestSignature(driver, makeVoteRequest(1, 3))).toBe(200);
-    expect(arbiter.items.get(`${first}vote`)?.version).toBe(2);
+    expect(arbiter.item(`${first}vote`).get()?.version).toBe(2);
   });
   test('a claim whose response was lost twice can be repeated by the other signer, but not changed', async () => {
     const [driver, other] = [await activatedDriver(amber), await activatedDriver(birch)];
@@ -149,20 +149,20 @@ describe('a failing arbiter', () => {
   });
   test('a closed arbiter stops all signers', async () => {
     const driver = await activatedDriver(amber);
-    arbiter.close();
+    await arbiter.close();
     expect(await requestSignature(driver, makeBlockRequest(20))).toBe(412);
     expect(await requestSignature(driver, makeSelectionRequest(20))).toBe(200);
   });
   test('a key without an arbiter signs nothing', async () => {
-    arbiter.items.clear();
+    arbiter.table.items.clear();
     expect(await requestSignature(await activatedDriver(amber), makeBlockRequest(20))).toBe(412);
   });
   test('a signature that does not match the message is not released', async () => {
     const [driver, other] = [await activatedDriver(amber), await activatedDriver(birch)];
     expect(await requestSignature(driver, makeBlockRequest(20))).toBe(200);
-    const item = arbiter.items.get(`${first}block`);
+    const item = arbiter.item(`${first}block`).get();
     if (item?.claimed) {
-      arbiter.items.set(`${first}block`, {
+      arbiter.item(`${first}block`).set({
         ...item,
         claimed: { ...item.claimed, signature: 'QQ==' },
       });
@@ -182,7 +182,7 @@ describe('membership', () => {
   test('a non-member claims nothing', async () => {
     const driver = await activatedDriver(amber, { maySign: () => false });
     expect(await requestSignature(driver, makeBlockRequest(20))).toBe(412);
-    expect(arbiter.items.get(`${first}block`)?.version).toBe(1);
+    expect(arbiter.item(`${first}block`).get()?.version).toBe(1);
   });
   test('a signature is not released if the node lost its membership during the claim', async () => {
     const driver = await activatedDriver(amber);
@@ -212,7 +212,7 @@ test('three signers release no conflicting signatures, under any requests and lo
   let round = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 25 }), async (steps) => {
-      arbiter = openArbiter();
+      arbiter = await openArbiter();
       round += 1;
       const signers = [
         await activatedDriver(amber, { name: `a${round}` }),

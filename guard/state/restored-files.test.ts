@@ -1,14 +1,15 @@
 import { cpSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { nodeRecords } from '../../adapters/aws/stores/node-records.ts';
 import { parseNode } from '../../chains/cometbft/config.ts';
 import { CometbftDriver } from '../../chains/cometbft/driver.ts';
 import { Signer, type SignOutcome } from '../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import type { NodeReport } from '../../core/safety/report.ts';
-import { meetsReportCondition } from '../../core/safety/sole-writer.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { Table } from '../../test/safety/sim/cloud/table.ts';
+import { connectTo } from '../../test/support/aws/table-client.ts';
 import { amber, makeLease, v } from '../../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/chains/privval.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
@@ -26,7 +27,8 @@ import { WriterFile } from './writer-file.ts';
 useFolder();
 
 const backupDir = (): string => `${dir}-copy`;
-let table: NodeReport | undefined;
+const table = new Table(() => undefined);
+const records = nodeRecords(connectTo(table));
 let runs = 0;
 
 /**
@@ -65,20 +67,15 @@ const runGuard = async (
     deleteWatermark: () => {
       state.remove();
     },
-    markRival: async () => true,
+    markRival: (report, rival) => records.markRival(report, rival),
     diskFreeBytes: () => 1,
     pause: (signal) => clock.sleep(durationMs(500), signal),
     timeout: () => clock.timeout(config.timing.readTimeoutMs),
-    read: async () => table,
+    read: () => records.readReport(v, amber),
     readLease: async () => undefined,
     home: async () => ({ moved: false, commit: async () => undefined }),
     readHighestTerm: () => 0,
-    write: async (report, over) => {
-      if (!meetsReportCondition(table, over, report.sequence))
-        return { outcome: 'refused', found: table };
-      table = report;
-      return { outcome: 'done', rival: null };
-    },
+    write: (report, over) => records.writeReport(report, over),
   });
   const node: { signer: Signer | null } = { signer: null };
   const lease: Lease = makeLease({
@@ -167,13 +164,13 @@ const expectOnce = async (outcome: 'signed' | 'closed'): Promise<void> => {
     [7, 1],
   ]);
   expect([again?.ok, older?.ok, next?.ok]).toEqual([false, false, outcome === 'signed']);
-  expect(table?.distress ?? '').toMatch(
+  expect((await records.readReport(v, amber))?.distress ?? '').toMatch(
     outcome === 'closed' ? /baton (failover|switchover) hub-1/ : '',
   );
 };
 
 beforeEach(() => {
-  table = undefined;
+  table.items.clear();
 });
 
 test.each<[string, () => void, 'signed' | 'closed']>([

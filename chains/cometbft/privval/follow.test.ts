@@ -4,10 +4,10 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { Arbiter } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { toPrivateKey } from '../../../adapters/os/ed25519.ts';
-import { amber, birch } from '../../../test/support/core.ts';
+import { amber, birch, v } from '../../../test/support/core.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import { StateFile } from '../../watermark-file.ts';
-import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
+import { ArbiterHarness } from '../../../test/support/chains/arbiter-harness.ts';
 import { createMemberSigner, dir, seed, useFolder } from '../../../test/support/chains/privval.ts';
 import type { MemberSigner } from './member-signer.ts';
 import type { Vote } from './read.ts';
@@ -31,22 +31,22 @@ const vote = (height: bigint, hash = 7, type: 1 | 2 = 1): Vote => ({
   extension: new Uint8Array(),
 });
 
-let arbiter: FakeArbiter;
+let arbiter: ArbiterHarness;
 let counts = { claims: 0, looks: 0, signs: 0 };
 let readFails = false;
-beforeEach(() => {
-  arbiter = new FakeArbiter().open({ kind: 'consensus', height: 1, round: 0, step: 3 });
+beforeEach(async () => {
+  arbiter = await new ArbiterHarness().open({ kind: 'consensus', height: 1, round: 0, step: 3 });
   counts = { claims: 0, looks: 0, signs: 0 };
   readFails = false;
 });
-const claim: FakeArbiter['claim'] = (claim) => {
+const claim: ArbiterHarness['claim'] = (claim) => {
   counts.claims += 1;
   return arbiter.claim(claim);
 };
 const readArbiter = async (): Promise<Arbiter | undefined> => {
   counts.looks += 1;
   if (readFails) throw new Error('no answer');
-  return arbiter.item;
+  return arbiter.store.read(v);
 };
 
 let signerCount = 0;
@@ -64,7 +64,7 @@ const signVote = async (signer: MemberSigner, duty: Vote): Promise<string> => {
   return outcome.ok ? Buffer.from(outcome.signed.signature).toString('hex') : outcome.reason;
 };
 const lastClaimed = (): string =>
-  Buffer.from(arbiter.item?.claimed?.signature ?? '', 'base64').toString('hex');
+  Buffer.from(arbiter.item().get()?.claimed?.signature ?? '', 'base64').toString('hex');
 
 /** birch loses the first race. */
 const loseFirstRace = async (key?: MemberKey) => {
@@ -86,10 +86,10 @@ describe('a follower', () => {
   });
   test('saves it as its own, so it signs nothing else for that duty even after a restore of the arbiter', async () => {
     const { first, second, again } = await loseFirstRace();
-    const early = arbiter.item;
+    const restore = arbiter.backup();
     await signVote(first, vote(6n));
     await signVote(second, vote(6n));
-    arbiter.item = early;
+    restore();
     expect(await signVote(again(), vote(6n, 8))).toBe(
       'a duty at or above height 6, round 0, step 2 may have been signed',
     );
@@ -139,7 +139,7 @@ describe('a follower', () => {
   });
   test('reports a closed arbiter', async () => {
     const { second } = await loseFirstRace();
-    arbiter.close();
+    await arbiter.close();
     expect(await signVote(second, vote(6n))).toBe('the arbiter of this validator is closed');
     expect(second.fault).toEqual({
       code: 'ArbiterClosed',
@@ -149,11 +149,10 @@ describe('a follower', () => {
   test('releases no signature that does not match the message', async () => {
     const { first, second } = await loseFirstRace();
     await signVote(first, vote(6n));
-    if (arbiter.item?.claimed) {
-      arbiter.item = {
-        ...arbiter.item,
-        claimed: { ...arbiter.item.claimed, signature: Buffer.alloc(64, 1).toString('base64') },
-      };
+    const item = arbiter.item().get();
+    if (item?.claimed) {
+      const signature = Buffer.alloc(64, 1).toString('base64');
+      arbiter.item().set({ ...item, claimed: { ...item.claimed, signature } });
     }
     expect(await signVote(second, vote(6n))).toBe(
       'the signature in the arbiter does not match this message',

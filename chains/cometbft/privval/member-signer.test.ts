@@ -20,7 +20,7 @@ import {
   vote,
 } from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
-import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
+import { ArbiterHarness } from '../../../test/support/chains/arbiter-harness.ts';
 import type { MemberSigner, MemberSignerOptions } from './member-signer.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
@@ -32,7 +32,7 @@ const unknown: UnknownOutcome = { outcome: 'unknown', cause: new TypeError('no a
 const floor = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 } as const;
 
 const signerOn = (
-  { claim }: Pick<FakeArbiter, 'claim'>,
+  { claim }: Pick<ArbiterHarness, 'claim'>,
   options: Partial<MemberSignerOptions> = {},
 ) => {
   const signer = createMemberSigner({ claim, ...options });
@@ -55,7 +55,7 @@ const refused = async (
 
 describe('the released signature', () => {
   test('is the one that won: a proposal, votes, and a precommit with its extension', async () => {
-    const signer = signerOn(new FakeArbiter().open(floor));
+    const signer = signerOn(await new ArbiterHarness().open(floor));
     for (const duty of [
       proposal(),
       vote({ type: 1 }),
@@ -81,17 +81,17 @@ describe('the released signature', () => {
     }
   });
   test('is the stored one with its timestamp, if another signer claimed the same message', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     const first = requireSigned(await signerOn(table).sign(vote(), 'c'));
     const other = requireSigned(
       await signerOn(table, { node: birch }).sign(vote({ timestamp: later }), 'c'),
     );
     expect(hex(other.signature)).toBe(hex(first.signature));
     expect(other.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
-    expect(table.item?.version).toBe(2);
+    expect(table.item().get()?.version).toBe(2);
   });
   test('is withheld if another signer claimed another message or a later duty', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     requireSigned(await signerOn(table).sign(vote(), 'c'));
     const other = signerOn(table, { node: birch });
     expect(await refused(other, vote({ blockId: block(2) }))).toEqual([
@@ -102,7 +102,7 @@ describe('the released signature', () => {
     expect((await refused(third, vote({ height: 4n })))?.[0]).toBe(2);
   });
   test('is withheld at the starting watermark, without an arbiter, and after it is closed', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     expect(await refused(signerOn(table), vote({ height: 3n }))).toEqual([
       2,
       'the arbiter refuses height 3, round 0, step 3: it was opened with height 3, round 2147483647, step 3',
@@ -110,13 +110,13 @@ describe('the released signature', () => {
     const signer = signerOn(table);
     requireSigned(await signer.sign(vote(), 'c'));
     expect(signer.fault).toBe(null);
-    table.close();
+    await table.close();
     expect(await refused(signer, vote())).toEqual([5, 'the arbiter of this validator is closed']);
     expect(signer.fault).toEqual({
       code: 'ArbiterClosed',
       message: 'the arbiter of this validator is closed.',
     });
-    table.item = undefined;
+    table.item().set(undefined);
     expect(await refused(signer, vote({ height: 6n }))).toEqual([
       5,
       'this validator has no arbiter',
@@ -162,7 +162,7 @@ describe('the released signature', () => {
       },
     ],
   ])('is withheld if the arbiter returns %s', async (_, tamper) => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     table.tamper = tamper;
     expect((await refused(signerOn(table), vote()))?.[0]).toBe(5);
   });
@@ -170,7 +170,7 @@ describe('the released signature', () => {
 
 describe('without a response from the arbiter', () => {
   test('it tries twice, refuses with a reason, and reports the fault', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     table.tamper = () => unknown;
     const signals: number[] = [];
     const signer = signerOn(table, {
@@ -194,7 +194,7 @@ describe('without a response from the arbiter', () => {
     expect(signer.fault).toBe(null);
   });
   test('a lost response is recovered by repeating the claim with the same signature', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     table.tamper = (outcome, index) => (index === 0 ? unknown : outcome);
     const signed = requireSigned(await signerOn(table).sign(vote(), 'c'));
     expect(table.asked.length).toBe(2);
@@ -204,7 +204,7 @@ describe('without a response from the arbiter', () => {
     );
   });
   test('a duty requested again with another timestamp is claimed with the first signature', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     table.tamper = (outcome, index) => (index < 2 ? unknown : outcome);
     const signer = signerOn(table);
     expect((await refused(signer, vote()))?.[0]).toBe(5);
@@ -213,7 +213,7 @@ describe('without a response from the arbiter', () => {
     expect(new Set(table.asked.map((claim) => JSON.stringify(claim))).size).toBe(1);
   });
   test('the first signature survives a restart', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     table.tamper = () => unknown;
     expect((await refused(signerOn(table), vote()))?.[0]).toBe(5);
     table.tamper = (outcome) => outcome;
@@ -221,7 +221,7 @@ describe('without a response from the arbiter', () => {
     expect(signed.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
   });
   test('another message for that duty is refused without a claim', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     table.tamper = () => unknown;
     const signer = signerOn(table);
     await signer.sign(vote(), 'c');
@@ -246,12 +246,12 @@ describe('requests that never reach the arbiter', () => {
       [3, 'the request is not a valid vote or proposal'],
     ],
   ])('%s', async (_, duty, chainId, isOpen, expected) => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     expect(await refused(signerOn(table, { isOpen }), duty, chainId)).toEqual(expected);
     expect(table.asked).toEqual([]);
   });
   test('it signs nothing without its key, and rejects a key of another length', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     const signer = signerOn(table);
     expect(signer.loaded).toBe(true);
     signer.unload();
@@ -272,7 +272,7 @@ describe('during a claim', () => {
     ],
     ['the gate was closed', (_, open) => (open.now = false)],
   ])('nothing is released when %s', async (_, meanwhile) => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     const open = { now: true };
     const signer = signerOn(table, { isOpen: () => open.now });
     table.tamper = (outcome) => {
@@ -286,7 +286,7 @@ describe('during a claim', () => {
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
   test('the next duty waits', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     let release: () => void = () => undefined;
     table.tamper = (outcome, index) =>
       index > 0 ? outcome : new Promise((resolve) => (release = () => resolve(outcome)));
@@ -301,7 +301,7 @@ describe('during a claim', () => {
     expect(table.asked.map(({ duty }) => duty.kind === 'consensus' && duty.step)).toEqual([2, 3]);
   });
   test('the signature is on disk before the claim, and a disk failure stops the signer', async () => {
-    const table = new FakeArbiter().open(floor);
+    const table = await new ArbiterHarness().open(floor);
     const file = join(dir, 'w.json');
     const state = new StateFile(file);
     table.tamper = (outcome) => {
@@ -336,7 +336,7 @@ test('three signers release one signature per duty, under any requests, lost res
   });
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
-      const table = new FakeArbiter().open(floor);
+      const table = await new ArbiterHarness().open(floor);
       const folder = join(dir, String((runs += 1)));
       const on = (node: NodeId) =>
         signerOn(table, { node, state: new StateFile(join(folder, `${node}.json`)) });

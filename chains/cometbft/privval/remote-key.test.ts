@@ -14,7 +14,7 @@ import {
   vote,
 } from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
-import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
+import { ArbiterHarness } from '../../../test/support/chains/arbiter-harness.ts';
 import { extensionBytes, signBytes } from './write.ts';
 
 /**
@@ -39,8 +39,8 @@ class Key {
   }
 }
 
-const setUp = () => {
-  const { claim, asked: claims } = new FakeArbiter().open(floor);
+const setUp = async () => {
+  const { claim, asked: claims } = await new ArbiterHarness().open(floor);
   const open = { now: true };
   const limits: number[] = [];
   const key = new Key();
@@ -62,7 +62,7 @@ const setUp = () => {
 };
 
 test('signs the duty and its extension remotely, each within 1.5 s, and then claims', async () => {
-  const { signer, key, claims, limits } = setUp();
+  const { signer, key, claims, limits } = await setUp();
   const duty = vote({ extension: Buffer.from('e') });
   const outcome = await signer.sign(duty, 'c');
   if (!outcome.ok) throw new Error(outcome.reason);
@@ -82,7 +82,7 @@ test('signs the duty and its extension remotely, each within 1.5 s, and then cla
 });
 
 test('requests no signature for a duty that it already signed or refuses', async () => {
-  const { signer, key } = setUp();
+  const { signer, key } = await setUp();
   await signer.sign(vote({ type: 1 }), 'c');
   expect((await signer.sign(vote({ type: 1 }), 'c')).ok).toBe(true);
   expect(key.asked.length).toBe(1);
@@ -96,7 +96,7 @@ test('requests no signature for a duty that it already signed or refuses', async
 
 describe('a failing key', () => {
   test('releases, saves and claims nothing, and is reported until the next signature', async () => {
-    const { signer, key, claims, file } = setUp();
+    const { signer, key, claims, file } = await setUp();
     key.meanwhile = () => Promise.reject(failed);
     expect(await signer.sign(vote(), 'c')).toEqual({
       ok: false,
@@ -115,7 +115,7 @@ describe('a failing key', () => {
     expect(signer.fault).toBe(null);
   });
   test('withholds the vote even if only the extension fails', async () => {
-    const { signer, key, claims } = setUp();
+    const { signer, key, claims } = await setUp();
     key.meanwhile = () => (key.asked.length === 2 ? Promise.reject(new TypeError('x')) : undefined);
     expect(await signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 6 });
     expect(signer.fault).toEqual({
@@ -132,7 +132,7 @@ describe('while KMS is signing', () => {
     ['the key was loaded again', ({ signer, key }) => (signer.unload(), signer.load(key))],
     ['the gate was closed', ({ open }) => (open.now = false)],
   ])('nothing is saved or claimed when %s', async (_, act) => {
-    const fixture = setUp();
+    const fixture = await setUp();
     fixture.key.meanwhile = () => act(fixture);
     expect(await fixture.signer.sign(vote(), 'c')).toEqual({
       ok: false,
@@ -143,7 +143,7 @@ describe('while KMS is signing', () => {
     expect(existsSync(fixture.file)).toBe(false);
   });
   test('no second duty starts', async () => {
-    const fixture = setUp();
+    const fixture = await setUp();
     let release: () => void = () => undefined;
     fixture.key.meanwhile = () =>
       fixture.key.asked.length > 1 ? undefined : new Promise((resolve) => (release = resolve));

@@ -1,7 +1,9 @@
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
+import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
+import { nodeRecords } from '../../../adapters/aws/stores/node-records.ts';
 import type { Activation, Driver, Handover, Health } from '../../../chains/driver.ts';
-import type { Lease } from '../../../core/safety/lease.ts';
-import type { NodeReport } from '../../../core/safety/report.ts';
-import { meetsReportCondition } from '../../../core/safety/sole-writer.ts';
+import { lease, type Lease } from '../../../core/safety/lease.ts';
+import { nodeReport, type NodeReport } from '../../../core/safety/report.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import {
@@ -21,12 +23,14 @@ import { Reporter } from '../../../guard/reporting/reporter.ts';
 import type { HomeTable } from '../../../guard/state/table-file.ts';
 import type { Loop } from '../../../guard/machine/watchdog.ts';
 import type { WriterStore } from '../../../guard/state/writer-file.ts';
+import { Table } from '../../safety/sim/cloud/table.ts';
+import { accessItem, connectTo } from '../aws/table-client.ts';
 import { amber, makeLease, v } from '../core.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
 /**
- * Runs a guard on a virtual clock, with a lease, a table and a validator that can each be made to
- * fail.
+ * Runs a guard on a virtual clock, with the real stores on an in-memory table. The table and the
+ * validator can each be made to fail.
  */
 
 export const makeGuardConfig = (options: Record<string, unknown> = {}): GuardConfig =>
@@ -178,7 +182,7 @@ export interface GuardHarness {
   peeks: number;
   reachable: boolean;
   writable: boolean;
-  /** The table's latency. */
+  /** The latency of writes, and of the guard's consistent reads of the lease. */
   writeMs: number;
   readMs: number;
   stored: NodeReport | undefined;
@@ -221,10 +225,36 @@ export const withGuard = async (
   const clock = new VirtualClock();
   const driver = new TestDriver();
   const config = makeGuardConfig(options.config);
+  const { validator, node } = config;
+  const table = new Table(() => undefined);
+  const leaseItem = accessItem(table, itemKeys.lease(validator), lease);
+  const reportItem = accessItem(table, itemKeys.node(validator, node), nodeReport);
+  leaseItem.set(options.lease ?? makeLease());
+  reportItem.set(options.stored);
+  const connection = connectTo(table, async (deliver, action) => {
+    const isWrite = action !== 'GetItem';
+    if (!harness.reachable || (isWrite && !harness.writable)) throw new Error('no table');
+    if (isWrite && harness.writeMs > 0) await harness.during(harness.writeMs);
+    return deliver();
+  });
+  const leases = new LeaseStore(connection);
+  const slowLeases = new LeaseStore(
+    connectTo(table, async (deliver) => {
+      if (!harness.reachable) throw new Error('no table');
+      if (harness.readMs > 0) await harness.during(harness.readMs);
+      return deliver();
+    }),
+  );
+  const records = nodeRecords(connection);
   const harness: GuardHarness = {
     clock,
     driver,
-    lease: options.lease ?? makeLease(),
+    get lease() {
+      return leaseItem.get();
+    },
+    set lease(value) {
+      leaseItem.set(value);
+    },
     peeked: undefined,
     reads: 0,
     peeks: 0,
@@ -232,7 +262,12 @@ export const withGuard = async (
     writable: true,
     writeMs: 0,
     readMs: 0,
-    stored: options.stored,
+    get stored() {
+      return reportItem.get();
+    },
+    set stored(value) {
+      reportItem.set(value);
+    },
     reporter: null,
     maySign: () => false,
     getStatus: () => guard.status,
@@ -256,37 +291,22 @@ export const withGuard = async (
       driver.lost = true;
     },
     markRival: async (report, rival) => {
-      if (!harness.reachable || !harness.writable) throw new Error('no table');
-      const { stored } = harness;
-      if (stored?.writer !== report.writer || stored?.sequence !== report.sequence) return false;
-      harness.rivalMarks.push(rival);
-      harness.stored = { ...report, rival };
-      return true;
+      const isMarked = await records.markRival(report, rival);
+      if (isMarked) harness.rivalMarks.push(rival);
+      return isMarked;
     },
     confirmStop: options.unit?.confirmStop,
     diskFreeBytes: () => 1,
     home: async () => ({ moved: false, commit: async () => undefined, ...options.home }),
-    readLease: async () => harness.lease,
+    readLease: () => leases.read(validator),
     readHighestTerm: () => options.highestTermSeen ?? 0,
     onTableRolledBack: () => {
       harness.rollbackExits += 1;
     },
     pause: (signal) => clock.sleep(durationMs(500), signal),
     timeout: () => clock.timeout(config.timing.readTimeoutMs),
-    read: async () => {
-      if (!harness.reachable) throw new Error('no table');
-      return harness.stored;
-    },
-    write: async (report, over) => {
-      if (!harness.reachable || !harness.writable) throw new Error('no table');
-      if (harness.writeMs > 0) await clock.sleep(durationMs(harness.writeMs));
-      if (!meetsReportCondition(harness.stored, over, report.sequence)) {
-        return { outcome: 'refused', found: harness.stored };
-      }
-      const rival = harness.stored?.rival ?? null;
-      harness.stored = report;
-      return { outcome: 'done', rival };
-    },
+    read: () => records.readReport(validator, node),
+    write: (report, over) => records.writeReport(report, over),
   });
   harness.reporter = reporter;
   const guard: Guard = new Guard({
@@ -313,15 +333,14 @@ export const withGuard = async (
       ? {}
       : { deadlineTickMs: durationMs(options.deadlineTickMs) }),
     readLease: async () => {
-      if (!harness.reachable) throw new Error('no table');
-      if (harness.readMs > 0) await clock.sleep(durationMs(harness.readMs));
+      const found = await slowLeases.read(validator);
       harness.reads += 1;
-      return harness.lease;
+      return found;
     },
     peekLease: async () => {
-      if (!harness.reachable) throw new Error('no table');
+      const found = await leases.peek(validator);
       harness.peeks += 1;
-      return harness.peeked === undefined ? harness.lease : harness.peeked;
+      return harness.peeked ?? found;
     },
     openKey: async () => {
       if (!harness.reachable) throw new Error('no KMS');
