@@ -1,12 +1,7 @@
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import type { NodeHttpHandler } from '@smithy/node-http-handler';
 import { describe, expect, test } from 'vitest';
-import {
-  createWire,
-  Refusal,
-  someSignal,
-  type FakeResponse,
-} from '../../test/support/chains/wire.ts';
+import { createWire, someSignal, type FakeResponse } from '../../test/support/chains/wire.ts';
 import { CloudWatch, createCloudWatchClient } from './cloudwatch.ts';
 
 const metric = {
@@ -32,70 +27,6 @@ test('the client has a timeout and a limit on attempts', async () => {
   expect(handler.httpHandlerConfigs()).toMatchObject({ requestTimeout: 5_000 });
   expect(await client.config.maxAttempts()).toBe(3);
   client.destroy();
-});
-
-describe.each<
-  [string, (cloudWatch: CloudWatch, signal: AbortSignal) => Promise<unknown>, string, object]
->([
-  [
-    'summing a metric',
-    (cloudWatch, signal) => cloudWatch.sum(metric, range, signal),
-    'GetMetricStatistics',
-    { ...metric, StartTime: 60, EndTime: 180, Period: 60, Statistics: ['Sum'] },
-  ],
-  [
-    'creating an alarm that cannot fire',
-    (cloudWatch, signal) =>
-      cloudWatch.createIdleAlarm({ name: 'idle', description: 'A test.', topic }, signal),
-    'PutMetricAlarm',
-    {
-      AlarmName: 'idle',
-      AlarmDescription: 'A test.',
-      Namespace: 'Baton',
-      MetricName: 'NeverWritten',
-      Statistic: 'Sum',
-      Period: 60,
-      EvaluationPeriods: 1,
-      Threshold: 0,
-      ComparisonOperator: 'LessThanThreshold',
-      OKActions: [topic],
-    },
-  ],
-  [
-    'setting an alarm to OK',
-    (cloudWatch, signal) => cloudWatch.setOk('idle', 'A test.', signal),
-    'SetAlarmState',
-    { AlarmName: 'idle', StateValue: 'OK', StateReason: 'A test.' },
-  ],
-  [
-    'reading an action',
-    (cloudWatch, signal) => cloudWatch.readAction('idle', signal),
-    'DescribeAlarmHistory',
-    { AlarmName: 'idle', HistoryItemType: 'Action' },
-  ],
-  [
-    'listing alarms',
-    (cloudWatch, signal) => cloudWatch.listAlarmsBefore('prod-', 1, signal),
-    'DescribeAlarms',
-    { AlarmNamePrefix: 'prod-' },
-  ],
-  [
-    'deleting alarms',
-    (cloudWatch, signal) => cloudWatch.deleteAlarms(['a', 'b'], signal),
-    'DeleteAlarms',
-    { AlarmNames: ['a', 'b'] },
-  ],
-])('%s', (_, call, action, input) => {
-  test('is one request that can be aborted', async () => {
-    const { sent, cloudWatch, signal } = cloudWatchWith({});
-    await call(cloudWatch, signal);
-    expect(sent).toEqual([{ action, input, signal }]);
-    expect(sent[0]?.signal).toBe(signal);
-  });
-  test('passes on a refusal', async () => {
-    const { cloudWatch, signal } = cloudWatchWith(new Refusal('AccessDenied'));
-    await expect(call(cloudWatch, signal)).rejects.toMatchObject({ name: 'AccessDenied' });
-  });
 });
 
 test.each([

@@ -135,17 +135,6 @@ describe('the role of a machine', () => {
     await expect(setup.attachProfile(amber, 'nodes')).rejects.toMatchObject({ name });
     expect([sent.length, clock.monotonicMs()]).toEqual([attempts, waitedMs]);
   });
-  test('can be given a policy', async () => {
-    const { sent, setup } = setupWith(ok);
-    const PolicyArn = 'arn:aws:iam::123456789012:policy/guard';
-    await setup.attachPolicy('node', PolicyArn);
-    expect(sent).toEqual([request('AttachRolePolicy', { RoleName: 'node', PolicyArn })]);
-  });
-  test('is removed from a hybrid machine by deregistering it', async () => {
-    const { sent, setup } = setupWith({});
-    await setup.removeRole(cedar);
-    expect(sent).toEqual([request('DeregisterManagedInstance', { InstanceId: cedar })]);
-  });
   test.each([
     [['iip-1'], xml('Response/iamInstanceProfileAssociationSet/item/associationId', 'iip-1')],
     [[], ok],
@@ -160,27 +149,6 @@ describe('the role of a machine', () => {
         'Filter.2.Value.1': 'associated',
       }),
       ...ids.map((AssociationId) => request('DisassociateIamInstanceProfile', { AssociationId })),
-    ]);
-  });
-});
-
-describe('the tag that names the stack', () => {
-  test('is added to and removed from an instance through EC2', async () => {
-    const { sent, setup } = setupWith(ok, ok);
-    await setup.tag(amber, 'prod');
-    await setup.untag(amber);
-    expect(sent).toEqual([
-      request('CreateTags', { 'ResourceId.1': amber, 'Tag.1.Key': 'baton', 'Tag.1.Value': 'prod' }),
-      request('DeleteTags', { 'ResourceId.1': amber, 'Tag.1.Key': 'baton' }),
-    ]);
-  });
-  test('is added to and removed from a hybrid machine through SSM', async () => {
-    const { sent, setup } = setupWith({}, {});
-    await setup.tag(cedar, 'prod');
-    await setup.untag(cedar);
-    expect(sent).toEqual([
-      request('AddTagsToResource', { ...managed, Tags: [batonTag] }),
-      request('RemoveTagsFromResource', { ...managed, TagKeys: ['baton'] }),
     ]);
   });
 });

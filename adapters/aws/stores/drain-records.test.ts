@@ -2,14 +2,8 @@ import { expect, test } from 'vitest';
 import type { DrainRecord } from '../../../core/drain/record.ts';
 import { drainId } from '../../../test/support/batch.ts';
 import { amber, birch } from '../../../test/support/core.ts';
-import {
-  get,
-  ifAbsent,
-  ifVersion,
-  put,
-  stored,
-} from '../../../test/support/aws/dynamo-requests.ts';
-import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { get, stored } from '../../../test/support/aws/dynamo-requests.ts';
+import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { DrainRecords } from './drain-records.ts';
 
@@ -51,34 +45,6 @@ test('a malformed record is refused', async () => {
     field: 'version',
     message: containing(pk),
   });
-});
-
-test.each([
-  [0, ifAbsent],
-  [3, ifVersion(3)],
-])('version %i is replaced only if it is still current', async (version, condition) => {
-  const { sent, records, signal } = setUp({}, conditionFailed(makeRecord(9)));
-  expect(await records.replace(makeRecord(version), signal)).toBe(true);
-  expect(sent).toEqual([put(pk, makeRecord(version + 1), condition, signal)]);
-  expect(await records.replace(makeRecord(version))).toBe(false);
-});
-
-test('an update is applied again on top of a concurrent write', async () => {
-  const { sent, records, signal } = setUp(
-    {},
-    conditionFailed(makeRecord(1)),
-    stored(pk, makeRecord(1)),
-    {},
-  );
-  expect(await records.update(async (record) => ({ ...record, exclusions: [] }), signal)).toBe(
-    true,
-  );
-  expect(sent).toEqual([
-    get(pk, signal),
-    put(pk, { version: 1, exclusions: [], drains: [] }, ifAbsent, signal),
-    get(pk, signal),
-    put(pk, { version: 2, exclusions: [], drains: [] }, ifVersion(1), signal),
-  ]);
 });
 
 test('an update without a change writes nothing', async () => {

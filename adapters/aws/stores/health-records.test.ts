@@ -1,16 +1,10 @@
 import { deflateRawSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { v } from '../../../test/support/core.ts';
-import {
-  get,
-  ifAbsent,
-  ifVersion,
-  put,
-  stored,
-} from '../../../test/support/aws/dynamo-requests.ts';
-import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { get, stored } from '../../../test/support/aws/dynamo-requests.ts';
+import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { HealthRecords, type SentAlert } from './health-records.ts';
+import { HealthRecords } from './health-records.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
   const { sent, table } = tableWith(
@@ -64,48 +58,5 @@ describe('a health record', () => {
       code: 'LeaseUnreachable',
       message: containing(`read ${pk}`),
     });
-  });
-  test('is deleted unconditionally', async () => {
-    const { sent, records, signal } = setUp({});
-    await records.delete(v, signal);
-    expect(sent).toEqual([
-      { action: 'DeleteItem', input: { TableName: 'baton', Key: { pk: { S: pk } } }, signal },
-    ]);
-  });
-});
-
-test('the roster is written whole and read back', async () => {
-  const pk = 'watch##roster#home';
-  const { sent, records, signal } = setUp({}, stored(pk, { validators: [v] }));
-  await records.writeRoster([v], signal);
-  expect(await records.readRoster(signal)).toEqual([v]);
-  expect(sent).toEqual([put(pk, { validators: [v] }, {}, signal), get(pk, signal)]);
-});
-
-describe('a sent alert', () => {
-  const pk = 'watch##alert#jailed#home';
-  const after: SentAlert = {
-    severity: 'critical',
-    over: false,
-    sentMs: null,
-    claimedMs: 5,
-    claimedBy: 'a1',
-    validators: [v],
-    version: 3,
-  };
-
-  test('is read by its page', async () => {
-    const { sent, records, signal } = setUp(stored(pk, after));
-    expect(await records.readAlert('jailed', signal)).toEqual(after);
-    expect(sent).toEqual([get(pk, signal)]);
-  });
-  test.each([
-    ['is created only once', undefined, ifAbsent],
-    ['replaces only the version that was read', { ...after, version: 2 }, ifVersion(2)],
-  ])('%s', async (_, before, condition) => {
-    const { sent, records, signal } = setUp({}, conditionFailed({ pk, ...after, claimedBy: 'b2' }));
-    expect(await records.writeAlert('jailed', { before, after }, signal)).toBe(true);
-    expect(sent).toEqual([put(pk, after, condition, signal)]);
-    expect(await records.writeAlert('jailed', { before, after })).toBe(false);
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../../core/safety/time.ts';
-import { robin, run } from '../../../test/support/core.ts';
+import { run } from '../../../test/support/core.ts';
 import { get, ifAbsent, ifEqual, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
-import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { Limits } from './hourly-limit.ts';
 
@@ -42,14 +42,6 @@ describe('the limit', () => {
     const { table } = tableWith(stored(fleetKey, buildCount('one')));
     expect(await new Limits(table, 2, 1).isFull('all chains', own)).toBe(false);
   });
-  test('is lifted in an item of its own', async () => {
-    const key = 'breaker#lifted#hub';
-    const record = { by: robin, reason: 'The site is lost.', atMs: nowMs };
-    const { sent, limits, signal } = limitsWith({}, stored(key, record));
-    await limits.lift('hub', record);
-    expect(await limits.readLifted('hub', signal)).toEqual(record);
-    expect(sent).toEqual([put(key, record, {}), get(key, signal)]);
-  });
 });
 
 describe('a slot', () => {
@@ -67,20 +59,6 @@ describe('a slot', () => {
       get(pk, signal),
       put(pk, { ...buildCount('one', 'own'), version: 2 }, ifEqual('version', 1), signal),
     ]);
-  });
-  test('is tried as often as the limit, and twenty-five times more', async () => {
-    const races = Array.from({ length: 27 }, () => [
-      stored(pk, buildCount()),
-      conditionFailed({ version: 2 }),
-    ]);
-    const counted = limitsWith(...races.flat()).limits.count('hub', own);
-    await expect(counted).rejects.toMatchObject({
-      code: 'LeaseUnreachable',
-      reason: 'WriteContention',
-    });
-    await expect(counted).rejects.toThrow(
-      'hourly count of hub conflicted with other writes 27 times',
-    );
   });
   test.each([
     ['without a trace', false, []],

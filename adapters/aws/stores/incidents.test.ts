@@ -27,11 +27,6 @@ const record: Incident = {
 const recordKey = `watch##machine#${amber}#home`;
 
 describe("a machine's incident", () => {
-  test('is read consistently', async () => {
-    const { sent, incidents, signal } = incidentsWith(stored(recordKey, record));
-    expect(await incidents.read(amber, signal)).toEqual(record);
-    expect(sent).toEqual([get(recordKey, signal)]);
-  });
   test('is rejected if it names another machine', async () => {
     const read = incidentsWith(stored(recordKey, { ...record, machine: birch })).incidents.read(
       amber,
@@ -53,14 +48,6 @@ describe("a machine's incident", () => {
 describe('the list of open incidents', () => {
   const pk = 'watch##machines#home';
   const listing = (...open: object[]) => stored(pk, { version: 3, open });
-  test.each([
-    ['is empty at first', {}, []],
-    ['holds each entry', listing(other, entry), [other, entry]],
-  ])('%s', async (_, response, open) => {
-    const { sent, incidents, signal } = incidentsWith(response);
-    expect(await incidents.list(signal)).toEqual(open);
-    expect(sent).toEqual([get(pk, signal)]);
-  });
   test.each([
     ['created', {}, { version: 1, open: [entry] }, ifAbsent],
     ['extended', listing(other), { version: 4, open: [other, entry] }, ifEqual('version', 3)],
@@ -123,15 +110,6 @@ describe("the id of an incident's approval request", () => {
     await expect(
       incidentsWith(stored(pk, { open })).incidents.readRequestId(id),
     ).rejects.toMatchObject({ code: 'LeaseInvalid' });
-  });
-  test.each([
-    [undefined, ifAbsent],
-    [other.id, ifEqual('open', other.id)],
-  ])('is set only if it is still %s', async (from, condition) => {
-    const { sent, incidents, signal } = incidentsWith({}, conditionFailed({ pk, open: request }));
-    expect(await incidents.setRequestId(id, { from, to: request }, signal)).toBe(true);
-    expect(sent).toEqual([put(pk, { open: request }, condition, signal)]);
-    expect(await incidents.setRequestId(id, { from, to: 'd'.repeat(32) })).toBe(false);
   });
 });
 

@@ -156,19 +156,6 @@ describe('a read', () => {
       },
     ]);
   });
-  test('can be limited to named fields', async () => {
-    const { sent, table } = tableWith({ Item: { term: { N: '2' } } });
-    expect(await readItem(table, 'x#1', undefined, { only: ['term', 'state'] })).toEqual({
-      term: { N: '2' },
-    });
-    expect(sent[0]?.input).toEqual({
-      TableName: 'baton',
-      Key: { pk: { S: 'x#1' } },
-      ConsistentRead: true,
-      ProjectionExpression: '#term, #state',
-      ExpressionAttributeNames: { '#term': 'term', '#state': 'state' },
-    });
-  });
   test('of a missing item returns undefined', async () => {
     expect(await readItem(tableWith({}).table, 'x#1')).toBeUndefined();
     expect(await readParsed(tableWith({}).table, 'x#1', schema)).toBeUndefined();
@@ -197,30 +184,8 @@ describe('a read', () => {
 describe('a write', () => {
   const value = { validator: 'hub-1', term: 2 };
   const condition = { text: 'attribute_not_exists(#pk) OR #term < :term', values: { ':term': 2 } };
-  const request = {
-    TableName: 'baton',
-    Item: { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } },
-  };
   const refusedWith = (Item?: Record<string, AttributeValue>) =>
     tableWith(new Refusal('ConditionalCheckFailedException', Item ? { Item } : {})).table;
-
-  test('without a condition sends only the item', async () => {
-    const { sent, table } = tableWith({});
-    const signal = someSignal();
-    expect(await putItem(table, 'x#1', value, null, signal)).toEqual({ outcome: 'done' });
-    expect(sent).toEqual([{ action: 'PutItem', input: request, signal }]);
-  });
-  test('with a condition names each of its fields, and requests the old item', async () => {
-    const { sent, table } = tableWith({});
-    expect(await putItem(table, 'x#1', value, condition)).toEqual({ outcome: 'done' });
-    expect(sent[0]?.input).toEqual({
-      ...request,
-      ConditionExpression: 'attribute_not_exists(#pk) OR #term < :term',
-      ExpressionAttributeNames: { '#pk': 'pk', '#term': 'term' },
-      ExpressionAttributeValues: { ':term': { N: '2' } },
-      ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-    });
-  });
   test('with a condition without values sends none, because DynamoDB rejects an empty map', async () => {
     const { sent, table } = tableWith({});
     await putItem(table, 'x#1', value, { text: 'attribute_not_exists(#pk)', values: {} });

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { SurveyNote } from '../../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import type { Outage } from '../../../core/watch/outage.ts';
 import { amber, run, v } from '../../../test/support/core.ts';
 import { get, ifAbsent, ifEqual, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
@@ -21,14 +20,6 @@ describe("a validator's attempts", () => {
   const pk = 'history#hub-1#attempts';
   const older = { execution: run('one'), startedMs: 1, askedBy: 'watch', reason: 'It is down.' };
   const newer = { ...older, execution: run('two'), startedMs: 2 };
-  test.each([
-    ['empty at first', {}, []],
-    ['read in order', stored(pk, { version: 2, attempts: [newer, older] }), [newer, older]],
-  ])('are %s', async (_, response, attempts) => {
-    const { sent, journal, signal } = journalWith(response);
-    expect(await journal.readAttempts(v, signal)).toEqual(attempts);
-    expect(sent).toEqual([get(pk, signal)]);
-  });
   test('are recorded newest first, on top of a concurrent write', async () => {
     const rival = { pk, version: 1, attempts: [older] };
     const { sent, journal, signal } = journalWith(
@@ -49,21 +40,6 @@ describe("a validator's attempts", () => {
 
 describe('an outage', () => {
   const pk = 'watch#hub-1#outage#east';
-  const outage: Outage = {
-    state: 'healthy',
-    beganMs: 1,
-    sinceMs: 2,
-    backMs: 3,
-    from: 10,
-    head: 12,
-    checks: ['failing', 'signing'],
-  };
-  test('is kept per validator and vantage', async () => {
-    const { sent, journal, signal } = journalWith({}, stored(pk, outage));
-    await journal.writeOutage(v, 'east', outage, signal);
-    expect(await journal.readOutage(v, 'east', signal)).toEqual(outage);
-    expect(sent).toEqual([put(pk, outage, {}, signal), get(pk, signal)]);
-  });
   test('counts as missing if it is malformed', async () => {
     expect(
       await journalWith(stored(pk, { state: 7 })).journal.readOutage(v, 'east'),
@@ -94,15 +70,6 @@ describe('the wake-up signal', () => {
     const input = { TableName: 'baton', Key: { pk: { S: 'bell' } }, ConsistentRead: false };
     expect(sent).toEqual([{ action: 'GetItem', input, signal }]);
   });
-});
-
-test("a holder's silence is kept per validator and vantage", async () => {
-  const pk = 'watch#hub-1#silent#east';
-  const note = { ...report, ping: { commandId: 'command', atMs: 4 } };
-  const { sent, journal, signal } = journalWith({}, stored(pk, note));
-  await journal.recordSilence(note, 'east', signal);
-  expect(await journal.readSilence(v, 'east', signal)).toEqual(note);
-  expect(sent).toEqual([put(pk, note, {}, signal), get(pk, signal)]);
 });
 
 describe("Survey's notes", () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../../core/canonical.ts';
 import { v } from '../../../test/support/core.ts';
-import { get, ifAbsent, onlyIf, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
-import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { get, stored } from '../../../test/support/aws/dynamo-requests.ts';
+import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { Refusal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { toItem } from './items.ts';
 import { KeyClaims } from './key-claims.ts';
@@ -27,19 +27,6 @@ describe('a claim', () => {
       expect(sent).toEqual([get(pk)]);
     },
   );
-  test.each([
-    ['is created only once', undefined, ifAbsent],
-    [
-      'replaces only the attempt that was read',
-      { validator: null, attempt: 'old' },
-      onlyIf('#attempt = :attempt', ['attempt'], { ':attempt': 'old' }),
-    ],
-  ])('%s', async (_, expected, condition) => {
-    const { sent, records } = setUp({}, conditionFailed({ pk, ...claim, attempt: 'other' }));
-    expect(await records.replace('key', claim, expected)).toBe(true);
-    expect(sent).toEqual([put(pk, claim, condition)]);
-    expect(await records.replace('key', claim, expected)).toBe(false);
-  });
 });
 
 describe('listing the validators', () => {

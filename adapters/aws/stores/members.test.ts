@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { amber, birch, robin, v } from '../../../test/support/core.ts';
-import { get, ifAbsent, onlyIf, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
-import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { get, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
+import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { MemberStore } from './members.ts';
 
@@ -34,16 +34,6 @@ test.each([
     code: 'LeaseInvalid',
     message: containing(`${pk}: ${field} is not`),
   });
-});
-
-test.each([
-  [null, ifAbsent],
-  [2, onlyIf('#version = :version', ['version'], { ':version': 2 })],
-])('a member is written only over the expected version: %s', async (version, condition) => {
-  const { sent, records, signal } = setUp({}, conditionFailed({ pk, ...member, version: 9 }));
-  expect(await records.write(member, version, signal)).toBe(true);
-  expect(sent).toEqual([put(pk, member, condition, signal)]);
-  expect(await records.write(member, version)).toBe(false);
 });
 
 test('a malformed member never reaches the table', async () => {

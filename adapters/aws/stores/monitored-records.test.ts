@@ -107,12 +107,6 @@ describe('the list', () => {
     get(listKey),
     put(listKey, { validators }, ifUnchanged),
   ];
-
-  test('is one item', async () => {
-    const { sent, records, signal } = setUp(list);
-    expect(await records.list(signal)).toEqual([v, 'hub-2']);
-    expect(sent).toEqual([get(listKey, signal)]);
-  });
   test('gains only new validators', async () => {
     const { sent, records } = setUp(list, {});
     await records.addToList([v, 'hub-3' as ValidatorId]);

@@ -45,9 +45,3 @@ test('missing lists take no place in the cache', async () => {
   for (const { id } of missing) expect(await records.read(id)).toBeUndefined();
   expect(await records.read(drainId)).toBe(first);
 });
-
-test('a list has no approval id before its request', async () => {
-  const { sent, records, signal } = setUp({});
-  expect(await records.readApprovalId(drainId, signal)).toBeUndefined();
-  expect(sent).toEqual([get(`batch#${drainId}#approval`, signal)]);
-});

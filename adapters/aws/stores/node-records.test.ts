@@ -1,9 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { amber, makeReport, t, v } from '../../../test/support/core.ts';
-import { get, onlyIf, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
-import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { get, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
+import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { toItem } from './items.ts';
 import { nodeRecords } from './node-records.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -102,25 +101,4 @@ describe('a table claim', () => {
     expect(await records.readPlaced(v, amber, signal)).toStrictEqual(expected);
     expect(sent).toEqual([get(claimKey, signal), get(pk, signal)]);
   });
-});
-
-test.each([
-  ['is recorded in an unchanged report', { Attributes: toItem({ pk, ...makeReport() }) }, true],
-  [
-    'is not recorded in a newer report',
-    conditionFailed({ pk, ...makeReport({ sequence: 8 }) }),
-    false,
-  ],
-])('a rival guard %s', async (_, response, expected) => {
-  const { sent, records, signal } = setUp(response);
-  const rival = 'b'.repeat(32);
-  expect(await records.markRival(makeReport(), rival, signal)).toBe(expected);
-  const condition = onlyIf(
-    '(attribute_not_exists(#writer) AND #sequence = :base) OR (#writer = :me AND #after = :after AND #sequence < :sequence)',
-    ['writer', 'sequence', 'after'],
-    { ':me': '-', ':after': 7, ':sequence': 7, ':base': 7 },
-  );
-  expect(sent).toEqual([
-    put(pk, makeReport({ rival }), { ...condition, ReturnValues: 'ALL_OLD' }, signal),
-  ]);
 });

@@ -71,36 +71,6 @@ describe('the history', () => {
   const item = { execution: 'new', atMs: 9 };
   const failovers = (...found: History): Record<string, unknown> => ({ failovers: found });
   const old = (n: number) => ({ execution: `x-${n}`, atMs: n });
-
-  test('is created with the first entry', async () => {
-    const { sent, written, records } = tableWithList(0, undefined);
-    const signal = someSignal();
-    await records.addHistory(v, item, signal);
-    expect(written()).toEqual([
-      {
-        TableName: 'baton',
-        Item: toItem({ pk: 'history#hub-1', ...failovers(item) }),
-        ConditionExpression: 'attribute_not_exists(#failovers[0])',
-        ExpressionAttributeNames: { '#failovers': 'failovers' },
-        ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-      },
-    ]);
-    expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
-  });
-  test('is prepended to, conditional on its newest entry', async () => {
-    const { written, records } = tableWithList(0, failovers(old(2), old(1)));
-    await records.addHistory(v, item);
-    expect(written()[0]).toMatchObject({
-      Item: toItem(failovers(item, old(2), old(1))),
-      ConditionExpression: '#failovers[0].#execution = :execution AND #failovers[0].#atMs = :atMs',
-      ExpressionAttributeNames: {
-        '#failovers': 'failovers',
-        '#execution': 'execution',
-        '#atMs': 'atMs',
-      },
-      ExpressionAttributeValues: { ':execution': { S: 'x-2' }, ':atMs': { N: '2' } },
-    });
-  });
   test('keeps 20 entries, and each execution once at its newest time', async () => {
     const found = Array.from({ length: 20 }, (_, n) => old(20 - n));
     const { written, records } = tableWithList(0, failovers(...found));

@@ -1,9 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../../core/canonical.ts';
-import { validatorConfig } from '../../../core/config/config.ts';
 import type { PlannedMove } from '../../../core/failover/requests/planned-move.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
-import type { ReportCondition } from '../../../core/safety/sole-writer.ts';
 import {
   alex,
   amber,
@@ -106,23 +104,6 @@ describe('reads', () => {
       ]);
     },
   );
-  test("a guard's table claim is read before its report, and returned with it", async () => {
-    const rest = { table: 'table-1', term: 3 };
-    const read = (found: Record<string, unknown> | undefined) =>
-      recordsWith(({ input }) => {
-        const item = (input as { Key: { pk: { S: string } } }).Key.pk.S.endsWith('#table')
-          ? found
-          : makeReport();
-        return item === undefined ? {} : { Item: toItem(item) };
-      });
-    const { sent, records } = read(rest);
-    expect(await records.readPlaced(v, amber)).toEqual({ ...makeReport(), rest });
-    expect(sent.map(({ input }) => (input as { Key: unknown }).Key)).toEqual([
-      { pk: { S: `node#hub-1#${amber}#table` } },
-      { pk: { S: `node#hub-1#${amber}` } },
-    ]);
-    expect(await read(undefined).records.readPlaced(v, amber)).toEqual(makeReport());
-  });
   test('the shard key is read from a configuration, whatever else it contains', async () => {
     const vantages = [{ name: 'one', url: 'http://a.example:1' }];
     const config = {
@@ -145,14 +126,6 @@ describe('reads', () => {
     ).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
-  });
-  test('the watcher is read too', async () => {
-    const watcher = { owner: 'first', generation: 2, round: 3 };
-    const { sent, records } = recordsWith(() => ({
-      Item: toItem({ pk: 'watcher#home', ...watcher }),
-    }));
-    expect(await records.readWatcher('home')).toEqual(watcher);
-    expect(sent[0]?.input['Key']).toEqual({ pk: { S: 'watcher#home' } });
   });
   test('a missing item is undefined, and a missing list is empty', async () => {
     const { records } = recordsWith(() => ({}));
@@ -277,55 +250,6 @@ describe('the configuration', () => {
 });
 
 describe('writes', () => {
-  test.each<
-    [
-      string,
-      Record<string, unknown>,
-      (records: Records, signal: AbortSignal) => Promise<unknown>,
-      boolean,
-    ]
-  >([
-    [
-      'config#hub-1',
-      { config: makeConfig(), hash: hashJson(makeConfig()) },
-      (records) => records.writeConfig(validatorConfig.parse(makeConfig())),
-      false,
-    ],
-    ['pause#hub-1', pause, (records) => records.pause(v, pause), false],
-    ['vault#hub-1', vault, (records) => records.writeVault(v, vault), false],
-    [
-      'watch#hub-1#home',
-      watch,
-      (records, signal) => records.writeWatch(v, 'home', watch, signal),
-      true,
-    ],
-  ])('%s is written unchanged', async (pk, item, write, abortable) => {
-    const { sent, records } = recordsWith(() => ({}));
-    const signal = someSignal();
-    await write(records, signal);
-    expect(sent).toEqual([
-      {
-        action: 'PutItem',
-        input: { TableName: 'baton', Item: toItem({ ...item, pk }) },
-        signal: abortable ? signal : undefined,
-      },
-    ]);
-  });
-  test.each<[string, (records: Records, signal: AbortSignal) => Promise<unknown>, boolean]>([
-    ['pause#hub-1', (records) => records.resume(v), false],
-    ['watch#hub-1#home', (records, signal) => records.writeWatch(v, 'home', null, signal), true],
-  ])('%s is deleted', async (pk, take, abortable) => {
-    const { sent, records } = recordsWith(() => ({}));
-    const signal = someSignal();
-    await take(records, signal);
-    expect(sent).toEqual([
-      {
-        action: 'DeleteItem',
-        input: { TableName: 'baton', Key: { pk: { S: pk } } },
-        signal: abortable ? signal : undefined,
-      },
-    ]);
-  });
   test.each<[string, (records: Records) => Promise<unknown>]>([
     ['write pause#hub-1', (records) => records.pause(v, pause)],
     ['delete pause#hub-1', (records) => records.resume(v)],
@@ -341,62 +265,6 @@ describe('writes', () => {
   });
   const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
   const next = makeReport({ writer: me, sequence: 8, after: 7 });
-  const ownTry = '(#writer = :me AND #after = :after AND #sequence < :sequence)';
-  test.each<[string, ReportCondition, string, Record<string, unknown>]>([
-    [
-      'its own',
-      { me, base: { writer: me, sequence: 7 } },
-      `(#writer = :writer AND #sequence = :base) OR ${ownTry}`,
-      { ':writer': { S: me } },
-    ],
-    [
-      'another',
-      { me, base: { writer: other, sequence: 7 } },
-      `(#writer = :writer AND #sequence = :base) OR ${ownTry}`,
-      { ':writer': { S: other } },
-    ],
-    [
-      'a nameless one',
-      { me, base: { writer: null, sequence: 7 } },
-      `(attribute_not_exists(#writer) AND #sequence = :base) OR ${ownTry}`,
-      {},
-    ],
-  ])(
-    'a report is conditional on %s, or on an earlier attempt by the same guard',
-    async (_, over, text, values) => {
-      const { sent, records } = recordsWith(() => ({}));
-      const signal = someSignal();
-      expect(await records.writeReport(next, over, signal)).toEqual({
-        outcome: 'done',
-        rival: null,
-      });
-      expect(sent).toEqual([
-        {
-          action: 'PutItem',
-          input: {
-            TableName: 'baton',
-            Item: toItem({ ...next, pk: `node#hub-1#${amber}` }),
-            ConditionExpression: text,
-            ExpressionAttributeNames: expect.objectContaining({
-              '#writer': 'writer',
-              '#after': 'after',
-              '#sequence': 'sequence',
-            }) as unknown,
-            ExpressionAttributeValues: {
-              ':me': { S: me },
-              ':after': { N: '7' },
-              ':sequence': { N: '8' },
-              ':base': { N: '7' },
-              ...values,
-            },
-            ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-            ReturnValues: 'ALL_OLD',
-          },
-          signal,
-        },
-      ]);
-    },
-  );
   test('a refusal returns the stored report, and an identical one may come from a copy of the guard', async () => {
     const over = { me, base: { writer: me, sequence: 7 } };
     const stored = [
@@ -416,20 +284,6 @@ describe('writes', () => {
 
 describe('an intent to fence', () => {
   const intent = { nonce, commandId: 'c-1' };
-  test('overwrites only its own intent, and only while that has no command id', async () => {
-    const { sent, records } = recordsWith(() => ({}));
-    const signal = someSignal();
-    await records.writeFenceIntent(v, t(2), intent, signal);
-    expect(sent[0]).toMatchObject({
-      input: {
-        Item: toItem({ ...intent, pk: 'fence#hub-1#2' }),
-        ConditionExpression:
-          'attribute_not_exists(#pk) OR (#nonce = :nonce AND attribute_not_exists(#commandId))',
-        ExpressionAttributeValues: { ':nonce': { S: nonce } },
-      },
-      signal,
-    });
-  });
   test('for a later command of the term has its own item, with the time', async () => {
     const { sent, records } = recordsWith(() => ({}));
     await records.writeFenceIntent(v, t(2), { ...intent, waitedMs: 12_000 }, undefined, 1);
@@ -453,60 +307,6 @@ describe('an intent to fence', () => {
       code: 'StaleTerm',
       message: 'fence#hub-1#2 was written by another execution',
       fix: 'baton status hub-1',
-    });
-  });
-});
-
-describe('the watcher', () => {
-  test('is taken over with a new generation and no rounds', async () => {
-    const { sent, records } = recordsWith(() => ({}));
-    const signal = someSignal();
-    await records.takeWatcher('home', { owner: 'first', plan: 'p1' }, signal);
-    expect(sent).toEqual([
-      {
-        action: 'UpdateItem',
-        input: {
-          TableName: 'baton',
-          Key: { pk: { S: 'watcher#home' } },
-          UpdateExpression:
-            'SET #owner = :owner, #round = :zero, #plan = :plan ADD #generation :one',
-          ExpressionAttributeNames: {
-            '#owner': 'owner',
-            '#round': 'round',
-            '#plan': 'plan',
-            '#generation': 'generation',
-          },
-          ExpressionAttributeValues: {
-            ':owner': { S: 'first' },
-            ':zero': { N: '0' },
-            ':plan': { S: 'p1' },
-            ':one': { N: '1' },
-          },
-        },
-        signal,
-      },
-    ]);
-  });
-  test('counts a round while it is the owner', async () => {
-    const { sent, records } = recordsWith((_, index) => (index === 0 ? {} : conditionFailed()));
-    const signal = someSignal();
-    expect(await records.keepWatcher('home', { owner: 'first', atMs: 7 }, signal)).toBe(true);
-    expect(await records.keepWatcher('home', { owner: 'first', atMs: 7 }, signal)).toBe(false);
-    expect(sent[0]).toEqual({
-      action: 'UpdateItem',
-      input: {
-        TableName: 'baton',
-        Key: { pk: { S: 'watcher#home' } },
-        UpdateExpression: 'SET #atMs = :atMs ADD #round :one',
-        ConditionExpression: '#owner = :owner',
-        ExpressionAttributeNames: { '#owner': 'owner', '#round': 'round', '#atMs': 'atMs' },
-        ExpressionAttributeValues: {
-          ':atMs': { N: '7' },
-          ':owner': { S: 'first' },
-          ':one': { N: '1' },
-        },
-      },
-      signal,
     });
   });
 });

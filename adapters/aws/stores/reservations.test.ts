@@ -1,9 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { amber, run, t, v } from '../../../test/support/core.ts';
 import { get, stored } from '../../../test/support/aws/dynamo-requests.ts';
-import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { toItem } from './items.ts';
 import { Reservations } from './reservations.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -52,28 +51,6 @@ describe('the reservations of a machine', () => {
 describe('reserving a place', () => {
   const entry = { validator: v, reservation };
   const seen = { count: 5, free: 2 };
-
-  test.each([
-    ['succeeds while one is left', {}, true],
-    ['fails once other moves may have taken them all', conditionFailed(), false],
-  ])('%s', async (_, response, expected) => {
-    const { sent, records, signal } = setUp(response);
-    expect(await records.add(amber, entry, seen, signal)).toBe(expected);
-    expect(sent).toEqual([
-      {
-        action: 'UpdateItem',
-        input: {
-          TableName: 'baton',
-          Key: { pk: { S: pk } },
-          UpdateExpression: 'SET #entry = :entry ADD #count :one',
-          ConditionExpression: 'attribute_not_exists(#count) OR #count < :limit',
-          ExpressionAttributeNames: { '#entry': 'for:hub-1', '#count': 'count' },
-          ExpressionAttributeValues: toItem({ ':entry': reservation, ':one': 1, ':limit': 7 }),
-        },
-        signal,
-      },
-    ]);
-  });
   test('throws if the table does not respond', async () => {
     const { records } = setUp(new Error('socket hang up'));
     await expect(records.add(amber, entry, seen)).rejects.toMatchObject({

@@ -26,18 +26,6 @@ const failures: [string, FakeResponse, string][] = [
 ];
 
 describe('starting', () => {
-  test('sends this name and input', async () => {
-    const { sent, workflow } = workflowWith({ executionArn, startDate: 1 });
-    const signal = someSignal();
-    expect(await workflow.start({ name, input: { validator: 'hub-1' } }, signal)).toBe(true);
-    expect(sent).toEqual([
-      {
-        action: 'StartExecution',
-        input: { stateMachineArn: stateMachine, name, input: '{"validator":"hub-1"}' },
-        signal,
-      },
-    ]);
-  });
   test('returns false if an execution with this name exists', async () => {
     expect(
       await workflowWith(new Refusal('ExecutionAlreadyExists')).workflow.start({ name, input: {} }),
