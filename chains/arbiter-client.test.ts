@@ -3,6 +3,7 @@ import { buildClaim, type DutyClaim } from '../core/safety/arbiter.ts';
 import { ArbiterHarness } from '../test/support/chains/arbiter-harness.ts';
 import { amber, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 import { ArbiterClient } from './arbiter-client.ts';
 
 const floor = { kind: 'slot', slot: 10 } as const;
@@ -52,7 +53,7 @@ test('an arbiter restored from a backup releases nothing', async () => {
     outcome: 'unknown',
     cause: {
       name: 'ArbiterWentBack',
-      message: 'the arbiter is at version 3, but was already at version 4',
+      message: snapshotted(),
     },
   });
   expect(await arbiter.claim(claim(5))).toMatchObject({

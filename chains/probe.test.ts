@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { makeConfig } from '../test/support/core.ts';
 import { after, unsearched } from '../test/support/chains/probe.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { toAddress } from './cometbft/identity.ts';
 import { chains } from './index.ts';
@@ -133,7 +134,7 @@ describe('cometbft', () => {
     world.head = 12;
     expect((await probe(config, after(first))).result).toMatchObject({
       observation: 'failing',
-      sentence: 'No signature in commits 10 to 11.',
+      sentence: snapshotted('10', '11'),
       lastSigned: 9,
     });
   });
@@ -151,7 +152,7 @@ describe('cometbft', () => {
       observation: 'unobservable',
       noDuty: 'inactive',
       head: 10,
-      sentence: `${ownAddress} is not in the validator set.`,
+      sentence: snapshotted(ownAddress),
     });
   });
   const voted = (validator_address: string): unknown[] => [
@@ -162,7 +163,7 @@ describe('cometbft', () => {
   ];
   test('evidence of a double signature is reported, whether or not it is signing', async () => {
     world.evidence = voted(ownAddress);
-    const slashed = `Block 9 holds evidence that ${ownAddress} signed twice.`;
+    const slashed = snapshotted(ownAddress);
     expect((await probe(config)).result).toMatchObject({ observation: 'signing', slashed });
     world.signed = new Set();
     expect((await probe(config)).result).toMatchObject({ observation: 'failing', slashed });
@@ -182,7 +183,7 @@ describe('cometbft', () => {
     world.evidence = 'nonsense';
     const { result } = await probe(config);
     expect(result).not.toHaveProperty('slashed');
-    expect(result.sentence).toContain('The evidence in block 9 has not been read yet.');
+    expect(result.sentence).toEqual(snapshotted());
   });
   test('a stalled head is a halt only after the timeout', async () => {
     const first = await probe(config);

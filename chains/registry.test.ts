@@ -3,6 +3,7 @@ import { validatorConfig } from '../core/config/config.ts';
 import { buildChainSchema } from '../core/config/validators-file.ts';
 import { yaml } from '../test/support/core.ts';
 import { testSchemaRows, long } from '../test/support/schema.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 import { getChain, registry } from './registry.ts';
 
 const base = (): Record<string, unknown> => {
@@ -24,9 +25,7 @@ test('an unknown chain is reported', () => {
   expect(() => getChain({ id: 'hub-1', chain: { kind: 'dogecoin' } })).toThrow(
     expect.objectContaining({
       code: 'ChainUnknown',
-      message: expect.stringContaining(
-        'hub-1: this version knows no chain of kind dogecoin',
-      ) as string,
+      message: snapshotted('hub-1'),
     }),
   );
   expect(() => getChain({ id: 'hub-1', chain: { kind: 'toString' } })).toThrow(

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { monotonicMs } from '../core/safety/time.ts';
 import { parseProperties } from '../adapters/os/commands.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 import { UnitMonitor } from './unit-monitor.ts';
 
 const loops = 'keeps restarting';
@@ -85,22 +86,14 @@ test.each<[string, (string | null)[], boolean[]]>([
 });
 
 test.each([
-  [
-    'LoadState=masked\nActiveState=inactive',
-    false,
-    'a.service is masked, so it cannot be started.',
-  ],
-  [
-    'LoadState=not-found\nActiveState=inactive',
-    false,
-    'a.service is not-found, so it cannot be started.',
-  ],
+  ['LoadState=masked\nActiveState=inactive', false, snapshotted('a.service')],
+  ['LoadState=not-found\nActiveState=inactive', false, snapshotted('a.service')],
   ['LoadState=loaded\nActiveState=inactive', false, undefined],
-  ['LoadState=loaded\nActiveState=inactive', true, 'a.service is inactive.'],
+  ['LoadState=loaded\nActiveState=inactive', true, snapshotted('a.service', 'inactive')],
   ['LoadState=loaded\nActiveState=active', true, undefined],
   ['', true, undefined],
 ])('findStandbyDistress: %j, must run: %s', async (properties, mustRun, message) => {
   const systemctl = { properties: async () => parseProperties(properties) };
   const monitor = new UnitMonitor(systemctl, 'a.service', { monotonicMs: () => monotonicMs(0) });
-  expect((await monitor.findStandbyDistress({ mustRun }))?.message).toBe(message);
+  expect((await monitor.findStandbyDistress({ mustRun }))?.message).toEqual(message);
 });

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
 import { birch, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 
 /** Two guards with one node identity, on two machines. */
 
@@ -133,11 +134,7 @@ describe.each(['stop', 'hold'])("a holder's guard, under policy %s", (onControlP
       expect(signs(harness)).toBe(false);
       expect(harness.driver.log.at(-1)).toBe('demote');
       expect(harness.rivalMarks).toEqual([me]);
-      expect(
-        harness.logLines.some((line) =>
-          line.startsWith('NodeCloned: another guard has this node identity'),
-        ),
-      ).toBe(true);
+      expect(harness.logLines).toContainEqual(snapshotted('NodeCloned'));
       await harness.during(120_000);
       expect(signs(harness)).toBe(false);
       expect(harness.stored).toMatchObject({ writer: other });
@@ -183,9 +180,7 @@ test('the writer reports that it has a rival', async () => {
     await harness.during(1_000);
     if (harness.stored) harness.stored = { ...harness.stored, rival: other };
     await harness.during(4_500);
-    expect(harness.stored?.distress).toContain(
-      `NodeCloned: another guard with this node's identity is trying to report (${other})`,
-    );
+    expect(harness.stored?.distress).toEqual(snapshotted('NodeCloned', other));
     expect(signs(harness)).toBe(true);
     await harness.during(125_000);
     expect(harness.stored?.distress).toBe(null);

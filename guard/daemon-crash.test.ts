@@ -11,6 +11,7 @@ import {
   type GuardHarness,
 } from '../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 
 /** The guard and the driver of kind `systemd`, with a daemon that crashes under `Restart=no`. */
 
@@ -108,7 +109,7 @@ test('restMs counts from the crash', async () => {
     daemon.state = 'failed';
     await harness.during(3_900);
     expect(daemon.starts).toBe(1);
-    expect(harness.stored?.distress).toContain('ValidatorDown: x.service has crashed');
+    expect(harness.stored?.distress).toEqual(snapshotted('ValidatorDown', 'x.service'));
     await harness.during(2_000);
     expect(daemon.state).toBe('active');
   });
@@ -147,7 +148,7 @@ test('it stays down if a fence masks it between two attempts', async () => {
     Object.assign(daemon, { isMasked: true, passesStateCheck: true });
     await harness.during(10_000);
     expect(daemon.starts).toBe(1);
-    expect(harness.stored?.distress).toContain('x.service is masked');
+    expect(harness.stored?.distress).toEqual(snapshotted('x.service'));
   });
 });
 
@@ -181,7 +182,7 @@ test('a crash loop is reported until the daemon has run for a minute', async () 
     }
     expect(harness.stored).toMatchObject({
       signing: true,
-      distress: 'ValidatorDown: x.service keeps crashing.',
+      distress: snapshotted('ValidatorDown', 'x.service'),
     });
     await harness.during(60_000);
     expect(harness.stored?.distress).toBe(null);

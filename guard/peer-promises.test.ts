@@ -7,6 +7,7 @@ import { durationMs, monotonicMs } from '../core/safety/time.ts';
 import { getRawPublicKey } from '../adapters/os/ed25519.ts';
 import { birch, cedar, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 import type { GuardView } from './peers/peers.ts';
 
 /**
@@ -82,9 +83,7 @@ describe('a holder', () => {
       async (harness) => {
         await harness.during(3_000);
         expect(signs(harness)).toBe(false);
-        expect(harness.logLines.join()).toContain(
-          'GuardRefused: the timing or the peers have changed since this node began term 1',
-        );
+        expect(harness.logLines.join()).toEqual(snapshotted('GuardRefused'));
       },
     );
   });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { v } from '../test/support/core.ts';
 import { never } from '../test/support/deps.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 import { restart, type RestartOptions } from './restart.ts';
 
 const near: RestartOptions['driver'] = {
@@ -16,29 +17,19 @@ test('describes what the validator will do', async () => {
     'Not at 5.',
   ]);
 });
-test.each<[string, string, RestartOptions['driver'], string]>([
-  ['an unknown value', 'now', near, '--restart now: expected quietly or cancel'],
-  [
-    'a chain without planned restarts',
-    'quietly',
-    {},
-    'a validator of kind near cannot schedule a restart at a height',
-  ],
-  [
-    'a chain that cannot cancel it',
-    'cancel',
-    {},
-    'a validator of kind near cannot schedule a restart at a height',
-  ],
+test.each<[string, string, RestartOptions['driver'], string[]]>([
+  ['an unknown value', 'now', near, ['--restart']],
+  ['a chain without planned restarts', 'quietly', {}, ['near']],
+  ['a chain that cannot cancel it', 'cancel', {}, ['near']],
   [
     'a restart that failed',
     'quietly',
     { restartQuietly: () => Promise.reject(new Error('none is long enough')) },
-    'no restart is planned: none is long enough',
+    ['none is long enough'],
   ],
-])('refuses %s', async (_, how, driver, message) => {
+])('refuses %s', async (_, how, driver, data) => {
   await expect(requestRestart(how, driver)).rejects.toMatchObject({
     name: 'GuardRefused',
-    message,
+    message: snapshotted(...data),
   });
 });

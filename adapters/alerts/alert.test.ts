@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { toAlert, truncate } from './alert.ts';
 
 const id = '95df01b4-ee98-5cb9-9903-4c221d41eb5e';
@@ -40,7 +41,7 @@ describe('a notice', () => {
               '/states/home#/v2/executions/details/',
               'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.0a1b2c3d',
             ].join(''),
-            text: 'The execution in the console',
+            text: snapshotted(),
           },
         ],
       });
@@ -93,7 +94,7 @@ describe('an alarm', () => {
       links: [
         {
           href: `${consoleUrl}/cloudwatch/home#alarmsV2:alarm/baton-ValidatorNeedsHuman`,
-          text: 'The alarm in the console',
+          text: snapshotted(),
         },
       ],
     });
@@ -147,11 +148,11 @@ describe('a message that is neither a notice nor an alarm', () => {
     },
   );
   test.each([
-    [null, 'First line\nsecond', 'First line'],
-    ['  ', 'First line', 'First line'],
-    [null, '  ', 'baton: an empty message'],
-  ])('with the subject %j still gets a subject', (subject, message, shown) => {
-    expect(toAlert(makeSnsMessage({ subject, message }), 'baton').subject).toBe(shown);
+    [null, 'First line\nsecond'],
+    ['  ', 'First line'],
+    [null, '  '],
+  ])('with the subject %j still gets a subject', (subject, message) => {
+    expect(toAlert(makeSnsMessage({ subject, message }), 'baton').subject).toEqual(snapshotted());
   });
   test.each([{}, { kind: 'ended' }])(
     'with an empty body uses its subject as text',

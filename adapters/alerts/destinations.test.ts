@@ -8,6 +8,7 @@ import {
   routingKey,
 } from '../../test/support/alerts/relay.ts';
 import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { toAlert } from './alert.ts';
 import { bindDestination, publicHosts, relaySettings, type Destination } from './index.ts';
 import { signWebhook } from './webhook.ts';
@@ -97,7 +98,7 @@ describe('opsgenie', () => {
       body: {
         message: 'Approve?',
         alias: 'baton:execution:hub-1.t7.e',
-        description: `a < b & c\n\nThe execution in the console: ${executionLink}`,
+        description: snapshotted('a < b & c', executionLink),
         tags: ['baton', 'waiting'],
         details: { stack: 'baton', validator: 'hub-1', execution: 'hub-1.t7.e' },
         entity: 'hub-1',
@@ -135,7 +136,7 @@ describe('telegram', () => {
       headers: { 'content-type': 'application/json' },
       body: {
         chat_id: chat,
-        text: `<b>Approve?</b>\n\na &lt; b &amp; c\n\n<a href="${executionLink}">The execution in the console</a>`,
+        text: snapshotted(`<b>Approve?</b>\n\na &lt; b &amp; c\n\n<a href="${executionLink}">`),
         parse_mode: 'HTML',
         link_preview_options: { is_disabled: true },
         disable_notification: false,

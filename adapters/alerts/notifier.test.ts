@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { botToken, chat, everySecret, Receivers } from '../../test/support/alerts/relay.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { parseAlertsFile } from './alerts-file.ts';
 import type { Destination } from './index.ts';
 import { createNotifier } from './notifier.ts';
@@ -147,16 +148,16 @@ test('a Telegram group that became a supergroup still gets the alert, in its top
   receivers.supergroup = -1009999;
   expect(await create(find('telegram', { topic: 7 })).send(notice(1))).toBe(true);
   expect(receivers.telegram).toMatchObject([{ chat_id: '-1009999', message_thread_id: 7 }]);
-  expect(logs).toEqual(['the group is now a supergroup, so set chat to "-1009999"']);
+  expect(logs).toEqual([snapshotted('-1009999')]);
 });
 
 test.each([
-  ['discord', 'refused it (status 401): invalid webhook token'],
-  ['slack', 'refused it (status 403): invalid_token'],
-] as const)('a revoked %s webhook is named as such', async (kind, how) => {
+  ['discord', ['401', 'invalid webhook token']],
+  ['slack', ['403', 'invalid_token']],
+] as const)('a revoked %s webhook is named as such', async (kind, data) => {
   const { url } = find(kind) as { url: string };
   expect(await create(find(kind, { url: `${url}2` })).deliver(notice(1))).toMatchObject([
-    { taken: false, how },
+    { taken: false, how: snapshotted(...data) },
   ]);
 });
 
@@ -164,7 +165,7 @@ test('a ping of the heartbeat returns the cause of its failure', async () => {
   const { ping } = create();
   expect([await ping?.(signal), receivers.pings]).toEqual([null, 1]);
   receivers.scripts['ping'] = [{ status: 404 }];
-  expect(await ping?.(signal)).toBe('refused it (status 404)');
+  expect(await ping?.(signal)).toEqual(snapshotted('404'));
 });
 
 describe('the alerts file', () => {
@@ -185,13 +186,13 @@ describe('the alerts file', () => {
   });
 
   test.each([
-    [{ url: { env: 'HOOK' } }, 'destinations.0.url: the environment variable HOOK is not set'],
-    [{ url: 'hooks.slack.com/SECRET' }, 'destinations.0.url: expected an http or https URL'],
-    [{ url: 'https://a.example', 'x:SECRET': null }, 'destinations.0: has an unknown field'],
-    [{ url: 'https://a.example', minSeverity: 'high' }, 'destinations.0.minSeverity: Invalid'],
-  ])('names the field of %j, and not its value', async (fields, message) => {
+    [{ url: { env: 'HOOK' } }, ['destinations.0.url', 'HOOK']],
+    [{ url: 'hooks.slack.com/SECRET' }, ['destinations.0.url']],
+    [{ url: 'https://a.example', 'x:SECRET': null }, ['destinations.0']],
+    [{ url: 'https://a.example', minSeverity: 'high' }, ['destinations.0.minSeverity']],
+  ])('names the field of %j, and not its value', async (fields, data) => {
     const error = String(await parse({ kind: 'slack', ...fields }).catch((e: unknown) => e));
-    expect(error).toContain(`alerts.yaml: ${message}`);
+    expect(error).toEqual(snapshotted('alerts.yaml', ...data));
     expect(error).not.toContain('SECRET');
   });
 });

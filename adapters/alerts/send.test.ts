@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { everySecret, Receivers, type Script } from '../../test/support/alerts/relay.ts';
 import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { toAlert, type Alert } from './alert.ts';
 import { publicHosts, type Destination } from './index.ts';
 import { isAllowedUrl, post } from './post.ts';
@@ -148,7 +149,7 @@ describe('transient errors', () => {
   });
   test.each(kinds)('%s: gives up after three attempts', async (kind) => {
     script(kind, { status: 500 }, { status: 502 }, { status: 504 }, { status: 504 });
-    expect(await send(destinationFor(kind))).toMatchObject(notTaken('refused it (status 504)'));
+    expect(await send(destinationFor(kind))).toMatchObject(notTaken(snapshotted('504')));
     expect(receivers.received.length).toBe(3);
   });
   test.each([
@@ -164,9 +165,7 @@ describe('transient errors', () => {
   });
   test('a longer retry delay is left to the next invocation', async () => {
     script('pagerduty', { status: 429, headers: { 'retry-after': '6' } });
-    expect(await send(destinationFor('pagerduty'))).toMatchObject(
-      notTaken('refused it (status 429)'),
-    );
+    expect(await send(destinationFor('pagerduty'))).toMatchObject(notTaken(snapshotted('429')));
     expect([receivers.received.length, slept]).toEqual([1, []]);
   });
   test('repeated 429s end after three attempts', async () => {
@@ -179,23 +178,19 @@ describe('transient errors', () => {
 describe('a hostile server', () => {
   test.each([301, 302, 303, 307, 308])('a redirect %i is not followed', async (status) => {
     script('webhook', { status, headers: { location: `${receivers.url}/hook/elsewhere` } });
-    expect(await send(destinationFor('webhook'))).toMatchObject(
-      notTaken(`responded with a redirect, which is not followed (status ${status})`),
-    );
+    expect(await send(destinationFor('webhook'))).toMatchObject(notTaken(snapshotted(status)));
     expect(receivers.received.map(({ path }) => path)).toEqual(['/hook/hookpathSECRET']);
   });
   test.each(['silent', 'drip'] as const)('a %s server times out', async (how) => {
     tryMs = 60;
     script('telegram', how, how, how, how);
-    expect(await send(destinationFor('telegram'))).toMatchObject(notTaken('no answer in time'));
+    expect(await send(destinationFor('telegram'))).toMatchObject(notTaken(snapshotted()));
     expect(receivers.received.length).toBe(3);
   });
   test('an endless response is cut off, and does not count as accepted', async () => {
     script('telegram', 'flood', 'flood', 'flood');
     const before = process.memoryUsage().arrayBuffers;
-    expect(await send(destinationFor('telegram'))).toMatchObject(
-      notTaken('responded without confirming the message (status 200)'),
-    );
+    expect(await send(destinationFor('telegram'))).toMatchObject(notTaken(snapshotted('200')));
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(8_000_000);
     expect(receivers.received.length).toBe(1);
   });
@@ -214,12 +209,12 @@ describe('a hostile server', () => {
       name: 'on-call',
       kind: 'pagerduty',
       taken: false,
-      how: 'refused it (status 400)',
+      how: snapshotted('400'),
     });
   });
   test('nothing is sent when no time is left', async () => {
     expect(await send(destinationFor('webhook'), waiting, AbortSignal.abort())).toMatchObject(
-      notTaken('no time was left'),
+      notTaken(snapshotted()),
     );
     expect(receivers.received).toEqual([]);
   });
@@ -243,9 +238,7 @@ describe('allowed addresses', () => {
   });
   test('an excluded address receives nothing', async () => {
     const request = { url: receivers.hosts().telegram, headers: {}, body: '{}' };
-    await expect(post(request, { reach: 'public', signal: never })).rejects.toThrow(
-      'the host resolves to an address that is not public',
-    );
+    await expect(post(request, { reach: 'public', signal: never })).rejects.toThrow(snapshotted());
     expect(receivers.received).toEqual([]);
   });
   test('a name that resolves to a private address is refused without revealing it', async () => {
@@ -263,7 +256,7 @@ describe('allowed addresses', () => {
       name: 'hook',
       kind: 'webhook',
       taken: false,
-      how: 'the host resolves to an address that is not public',
+      how: snapshotted(),
     });
   });
 });

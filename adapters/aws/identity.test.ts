@@ -2,6 +2,7 @@ import { STSClient } from '@aws-sdk/client-sts';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { alex } from '../../test/support/core.ts';
 import { Refusal, createWire, type FakeResponse } from '../../test/support/chains/wire.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { adviseOnRefusal, formatRefusal, getCallerArn } from './identity.ts';
 
 const whoAmIWith = (answer: FakeResponse): Promise<string> =>
@@ -21,45 +22,57 @@ test("the caller's identity comes from STS", async () => {
   expect(await whoAmIWith(identity(`<Arn>${alex}</Arn>`))).toBe(alex);
 });
 
-test.each<[string, FakeResponse, string, string]>([
-  ['an expired session', new Refusal('ExpiredToken'), 'ExpiredToken', 'The session has expired'],
-  ['a deleted key', new Refusal('InvalidClientTokenId'), 'InvalidClientTokenId', 'aws configure'],
+test.each<[string, FakeResponse, string[], string]>([
+  [
+    'an expired session',
+    new Refusal('ExpiredToken'),
+    ['ExpiredToken'],
+    snapshotted('AWS_SESSION_TOKEN'),
+  ],
+  [
+    'a deleted key',
+    new Refusal('InvalidClientTokenId'),
+    ['InvalidClientTokenId'],
+    snapshotted('aws configure'),
+  ],
   [
     'an answer that names nobody',
     identity('<UserId>U</UserId>'),
-    'Error: STS returned no ARN',
-    'aws sts get-caller-identity',
+    [],
+    snapshotted('aws sts get-caller-identity'),
   ],
-])('%s is reported with its cause and the next step', async (_, answer, cause, fix) => {
+])('%s is reported with its cause and the next step', async (_, answer, data, fix) => {
   await expect(whoAmIWith(answer)).rejects.toMatchObject({
     code: 'InputInvalid',
     reason: 'CredentialsInvalid',
-    message: expect.stringContaining(`AWS could not authenticate you: ${cause}`) as string,
-    fix: expect.stringContaining(fix) as string,
+    message: snapshotted(...data),
+    fix,
     cause: expect.any(Error) as Error,
   });
 });
 
 test.each([
-  ['RequestExpired', 'Request has expired.', /clock is wrong/],
-  ['RequestTimeTooSkewed', 'The difference is too large.', /clock is wrong/],
-  ['SignatureDoesNotMatch', 'Signature expired: 20260101T000000Z', /clock is wrong/],
-  ['InvalidSignatureException', 'Signature not yet current', /clock is wrong/],
-  ['SignatureDoesNotMatch', 'Check your secret.', /aws configure$/],
-  ['UnrecognizedClientException', '', /aws configure$/],
-  ['ExpiredTokenException', '', /session has expired/],
-  ['AccessDenied for role/ExpiredToken', '', /get-caller-identity$/],
-  ['AccessDenied for role/UnrecognizedClient', '', /get-caller-identity$/],
-])('the advice after %s %j is %s', (name, message, advice) => {
-  expect(adviseOnRefusal({ name, message })).toMatch(advice);
+  ['RequestExpired', 'Request has expired.', []],
+  ['RequestTimeTooSkewed', 'The difference is too large.', []],
+  ['SignatureDoesNotMatch', 'Signature expired: 20260101T000000Z', []],
+  ['InvalidSignatureException', 'Signature not yet current', []],
+  ['SignatureDoesNotMatch', 'Check your secret.', ['aws configure']],
+  ['UnrecognizedClientException', '', ['aws configure']],
+  ['ExpiredTokenException', '', ['AWS_SESSION_TOKEN']],
+  ['AccessDenied for role/ExpiredToken', '', ['get-caller-identity']],
+  ['AccessDenied for role/UnrecognizedClient', '', ['get-caller-identity']],
+])('the advice after %s %j', (name, message, commands) => {
+  expect(adviseOnRefusal({ name, message })).toEqual(snapshotted(...commands));
 });
 
 test.each([
-  ['AWS_PROFILE', 'ops', /aws configure --profile ops$/],
-  ['BATON_LOCAL', '1', /local cloud that has stopped.*baton local env/],
-])('the advice takes %s into account', (variable, value, advice) => {
+  ['AWS_PROFILE', 'ops', ['aws configure --profile']],
+  ['BATON_LOCAL', '1', ['baton local env']],
+])('the advice takes %s into account', (variable, value, data) => {
   vi.stubEnv(variable, value);
-  expect(adviseOnRefusal({ name: 'InvalidClientTokenId', message: '' })).toMatch(advice);
+  expect(adviseOnRefusal({ name: 'InvalidClientTokenId', message: '' })).toEqual(
+    snapshotted(...data),
+  );
 });
 
 test.each([

@@ -2,6 +2,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { afterEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../../local/loopback.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { createSender, type OutgoingRequest, type Send } from './http-client.ts';
 
 const servers: Server[] = [];
@@ -36,7 +37,7 @@ test('limits the size after decompression', async () => {
     response.end(gzipSync('x'.repeat(Number(request.url?.slice(1)))));
   });
   expect((await get(createSender({}), `${url}/1000`)).text).toHaveLength(1_000);
-  await expect(get(createSender({}), `${url}/1001`)).rejects.toThrow('larger than 1000 bytes');
+  await expect(get(createSender({}), `${url}/1001`)).rejects.toThrow(snapshotted('1000'));
 });
 
 test('reports Retry-After, and follows no redirect', async () => {
@@ -52,14 +53,14 @@ test('reports Retry-After, and follows no redirect', async () => {
 test('times out in the middle of a body', async () => {
   const { url } = await serve((_, response) => response.write('{'));
   await expect(get(createSender({}), url, { timeoutMs: 50 })).rejects.toThrow(
-    'no response within 50 ms',
+    snapshotted('TimeoutError', '50'),
   );
 });
 
 test('does not quote a header that it cannot send', async () => {
   const { url } = await serve((_, response) => response.end());
   await expect(get(createSender({}), url, { headers: { key: 'SECRET\n1' } })).rejects.toThrow(
-    /^a header contains an invalid character \(ERR_INVALID_CHAR\)$/,
+    snapshotted('ERR_INVALID_CHAR'),
   );
 });
 
@@ -78,7 +79,7 @@ test('uses the proxies for other machines, and never for this one', async () => 
   expect((await get(send, 'http://rpc.test/status')).text).toBe('proxied http://rpc.test/status');
   expect((await get(send, own.url)).text).toBe('direct');
   await expect(get(send, 'https://rpc.test/token')).rejects.toThrow(
-    /^the proxy did not connect to it \(ERR_PROXY_TUNNEL\)$/,
+    snapshotted('ERR_PROXY_TUNNEL'),
   );
   expect(tunnels).toEqual([['rpc.test:443', `Basic ${btoa('ops:SECRET')}`]]);
 });

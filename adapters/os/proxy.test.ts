@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { lacksProxySupport, readProxySetting } from './proxy.ts';
 
 test.each([
@@ -26,15 +27,14 @@ test('a domain in no_proxy includes its subdomains', () => {
 });
 
 test.each([
-  ['socks5://u:secret@proxy:1080', '24.5.0', 'expected http://HOST:PORT'],
-  ['http://u:secret%@proxy:3128', '24.5.0', 'percent-encoded'],
-  ['http://u:secret@proxy:port', '24.5.0', 'expected http://HOST:PORT'],
-  ['http://u:secret@proxy:3128', '22.20.0', 'Node 22.20.0 cannot use a proxy'],
-  ['http://u:secret@proxy:3128', '23.11.0', 'Node 23.11.0 cannot use a proxy'],
-])('%s on Node %s is unusable, and the reason omits the password', (value, version, reason) => {
+  ['socks5://u:secret@proxy:1080', '24.5.0', ['http://HOST:PORT']],
+  ['http://u:secret%@proxy:3128', '24.5.0', []],
+  ['http://u:secret@proxy:port', '24.5.0', ['http://HOST:PORT']],
+  ['http://u:secret@proxy:3128', '22.20.0', ['22.20.0']],
+  ['http://u:secret@proxy:3128', '23.11.0', ['23.11.0']],
+])('%s on Node %s is unusable, and the reason omits the password', (value, version, data) => {
   const setting = readProxySetting({ https_proxy: value }, version);
-  expect(setting.state).toBe('unusable');
-  expect(JSON.stringify(setting)).toContain(reason);
+  expect(setting).toEqual({ state: 'unusable', reason: snapshotted(...data) });
   expect(JSON.stringify(setting)).not.toContain('secret');
 });
 

@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { readBodyText } from './reply.ts';
 
 test('a body is read completely, up to its limit in bytes', async () => {
   expect(await readBodyText(new Response('é😀'), 6)).toBe('é😀');
-  await expect(readBodyText(new Response('é😀x'), 6)).rejects.toThrow(
-    'the response is larger than 6 bytes',
-  );
+  await expect(readBodyText(new Response('é😀x'), 6)).rejects.toThrow(snapshotted());
   expect(await readBodyText(new Response(null), 0)).toBe('');
 });
 

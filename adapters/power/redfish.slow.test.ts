@@ -8,6 +8,7 @@ import { Bmc, chassisPath, uuid } from '../../test/support/power/bmc.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
 import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
 import { PowerSightings } from '../aws/stores/power-sightings.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
 
@@ -98,8 +99,8 @@ describe('a fence', () => {
   };
   test('passes through PoweringOff, and is proof only at Off', async () => {
     const redfish = client();
-    expect(await pass(redfish)).toEqual(noProof('Redfish says PoweringOff; only Off counts'));
-    expect(await pass(redfish)).toEqual(noProof('Redfish says PoweringOff; only Off counts'));
+    expect(await pass(redfish)).toEqual(noProof(snapshotted('PoweringOff')));
+    expect(await pass(redfish)).toEqual(noProof(snapshotted('PoweringOff')));
     const host = new URL(bmc.power().url).host;
     expect(await pass(redfish)).toEqual({
       outcome: 'proof',
@@ -109,7 +110,7 @@ describe('a fence', () => {
         term: 2,
         by: `Redfish ${host}`,
         atMs: 5,
-        how: `Redfish shows system 437XR1138R2 (UUID ${uuid}) as Off.`,
+        how: snapshotted('437XR1138R2', uuid),
       },
     });
     expect(bmc.heard.filter((item) => item === order)).toHaveLength(1);
@@ -120,7 +121,7 @@ describe('a fence', () => {
     const redfish = client();
     bmc.afterOrder = ['On'];
     for (nowMs = 0; nowMs < 20_000; nowMs += 2_500) {
-      expect(await pass(redfish)).toEqual(noProof('Redfish says On; only Off counts'));
+      expect(await pass(redfish)).toEqual(noProof(snapshotted('On')));
     }
     expect(bmc.heard.filter((item) => item === order)).toHaveLength(4);
   });
@@ -133,7 +134,7 @@ describe('a fence', () => {
   });
   test('Off from before the order is no proof, so the order is still sent', async () => {
     [bmc.states, bmc.afterOrder] = [['Off'], ['PoweringOn', 'On']];
-    expect(await pass(client())).toEqual(noProof('Redfish says PoweringOn; only Off counts'));
+    expect(await pass(client())).toEqual(noProof(snapshotted('PoweringOn')));
     expect(bmc.heard).toContain(order);
   });
   test.each([
@@ -147,9 +148,7 @@ describe('a fence', () => {
     for (const text of [undefined, 'Bad Request', '{"error":{}}']) {
       [bmc.states, bmc.resetStatus] = [['Off'], 400];
       if (text !== undefined) bmc.instead.set(order, { status: 400, text });
-      await expect(pass(client())).rejects.toThrow(
-        'the controller responded to the reset request with status 400',
-      );
+      await expect(pass(client())).rejects.toThrow(snapshotted('400'));
     }
   });
   describe('of a machine that the controller already reported off', () => {
@@ -164,9 +163,7 @@ describe('a fence', () => {
       bmc.chassis = 'On';
       for (const status of [204, 409]) {
         bmc.resetStatus = status;
-        expect(await pass(client())).toEqual(
-          noProof('Redfish reported Off before the power was cut, and its chassis is On'),
-        );
+        expect(await pass(client())).toEqual(noProof(snapshotted()));
       }
     });
     test('is no proof while its guard reports', async () => {
@@ -190,11 +187,7 @@ describe('a fence', () => {
       ['is not there', () => bmc.instead.set(`GET ${chassisPath}`, { status: 404 })],
     ])('is no proof when the chassis %s', async (_, change) => {
       change();
-      expect(await pass(client())).toEqual(
-        noProof(
-          'Redfish reported Off before the power was cut, and its chassis is not known to be off',
-        ),
-      );
+      expect(await pass(client())).toEqual(noProof(snapshotted()));
     });
     test('is proof if its chassis goes off after the order, even though its guard has reported', async () => {
       const [redfish, report] = [client(), makeReport({ node: cedar, floor: 2 })];
@@ -283,7 +276,7 @@ describe('a fence', () => {
   test('Off is read twice, a second apart', async () => {
     const redfish = client();
     bmc.afterOrder = ['Off', 'On'];
-    expect(await pass(redfish)).toEqual(noProof('Redfish says On; only Off counts'));
+    expect(await pass(redfish)).toEqual(noProof(snapshotted('On')));
     expect(slept).toEqual([1_000]);
   });
 });
@@ -295,86 +288,52 @@ describe('the state is unknown', () => {
     ['another Id', { Id: '1' }],
   ])('%s', async (_, change) => {
     [bmc.system, bmc.states] = [change, ['Off']];
-    expect(await state()).toEqual(
-      unknownState(
-        `Redfish: the controller manages a system other than 437XR1138R2 with UUID ${uuid}`,
-      ),
-    );
-    await expect(client().off(powerRequest(), never)).rejects.toThrow('a system other than');
+    expect(await state()).toEqual(unknownState(snapshotted('437XR1138R2', uuid)));
+    await expect(client().off(powerRequest(), never)).rejects.toThrow(snapshotted());
     expect(bmc.heard).not.toContain(order);
   });
   test.each([
-    ['no JSON', { status: 200, text: 'Off' }, 'the system is not JSON'],
-    [
-      'no state',
-      { status: 200, body: { Id: '437XR1138R2', UUID: uuid } },
-      'the system is not a valid Redfish resource',
-    ],
+    ['no JSON', { status: 200, text: 'Off' }, []],
+    ['no state', { status: 200, body: { Id: '437XR1138R2', UUID: uuid } }, []],
     [
       'a state that is null',
       { status: 200, body: { Id: '437XR1138R2', UUID: uuid, PowerState: null, Actions: {} } },
-      'the system is not a valid Redfish resource',
+      [],
     ],
-    [
-      'too long',
-      { status: 200, text: ' '.repeat(300_000) },
-      'the controller did not respond: its response is too long',
-    ],
-    [
-      'not found',
-      { status: 404 },
-      'the controller responded to the request for the system with status 404',
-    ],
-    [
-      'a server error',
-      { status: 500, body: { PowerState: 'Off' } },
-      'the controller responded to the request for the system with status 500',
-    ],
-    [
-      'a redirect',
-      { status: 302, headers: { location: '/redfish/v1/Systems/1' } },
-      'redirect, which Baton does not follow',
-    ],
-  ])('%s', async (_, reply, reason) => {
+    ['too long', { status: 200, text: ' '.repeat(300_000) }, []],
+    ['not found', { status: 404 }, ['404']],
+    ['a server error', { status: 500, body: { PowerState: 'Off' } }, ['500']],
+    ['a redirect', { status: 302, headers: { location: '/redfish/v1/Systems/1' } }, []],
+  ])('%s', async (_, reply, data) => {
     bmc.states = ['Off'];
     bmc.instead.set(getSystem, reply);
     const reported = await state();
-    expect(reported).toEqual(unknownState(expect.stringContaining(reason) as string));
+    expect(reported).toEqual(unknownState(snapshotted(...data)));
     expect(bmc.tokens.size).toBe(0);
   });
   test('after a timeout, at login or at the read', async () => {
-    expect(await state(powerRequest(), silent(getSystem))).toEqual(
-      unknownState('Redfish: the controller did not respond: no answer in time'),
-    );
+    expect(await state(powerRequest(), silent(getSystem))).toEqual(unknownState(snapshotted()));
     bmc.instead.clear();
     const reported = await state(powerRequest(), silent(`POST ${sessions}`));
-    expect(reported).toEqual(
-      unknownState('Redfish: the controller did not respond: no answer in time'),
-    );
+    expect(reported).toEqual(unknownState(snapshotted()));
   });
   test('after a broken connection', async () => {
     bmc.instead.set(getSystem, 'hang up');
-    expect(await state()).toEqual(
-      unknownState(expect.stringContaining('Redfish: the controller did not respond: ') as string),
-    );
+    expect(await state()).toEqual(unknownState(snapshotted()));
   });
   test('after a refused login, or when the controller has no free session', async () => {
     secret = { password: 'wrong password' };
-    expect(await state()).toEqual(
-      unknownState('Redfish: the controller refused the login (status 401)'),
-    );
+    expect(await state()).toEqual(unknownState(snapshotted('401')));
     [secret, bmc.maxSessions] = [{}, 0];
-    expect(await state()).toEqual(
-      unknownState('Redfish: the controller responded to the login with status 503'),
-    );
+    expect(await state()).toEqual(unknownState(snapshotted('503')));
   });
   test('after a login without a token', async () => {
     bmc.instead.set(`POST ${sessions}`, { status: 201, body: {} });
-    expect(await state()).toEqual(unknownState('Redfish: the login returned no token'));
+    expect(await state()).toEqual(unknownState(snapshotted()));
   });
   test('if the parameter is missing', async () => {
     secret = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
-    expect(await state()).toEqual(unknownState('Redfish: /baton/power/amber is not there'));
+    expect(await state()).toEqual(unknownState(snapshotted('/baton/power/amber')));
     expect(bmc.heard).toEqual([]);
   });
 });
@@ -444,11 +403,7 @@ describe('a redirect', () => {
   ])('to %s never receives the password', async (_, status, location) => {
     bmc.instead.set(`POST ${sessions}`, { status, headers: { location } });
     const reported = await client().state(powerRequest(), never);
-    expect(reported).toEqual(
-      unknownState(
-        'Redfish: the controller responded to the login with a redirect, which Baton does not follow',
-      ),
-    );
+    expect(reported).toEqual(unknownState(snapshotted()));
     expect(bmc.heard).toEqual([`POST ${sessions}`]);
   });
 });
@@ -459,28 +414,18 @@ describe('the server', () => {
       powerRequest({ fingerprint: createSelfSigned().fingerprint }),
       never,
     );
-    expect(reported).toEqual(
-      unknownState(
-        'Redfish: the controller did not respond: its certificate does not match the configured fingerprint',
-      ),
-    );
+    expect(reported).toEqual(unknownState(snapshotted()));
     expect(bmc.heard).toEqual([]);
   });
   test('without a fingerprint needs a certificate from a trusted CA', async () => {
     const reported = await client().state(powerRequest({ fingerprint: undefined }), never);
-    expect(reported).toEqual(
-      unknownState('Redfish: the controller did not respond: DEPTH_ZERO_SELF_SIGNED_CERT'),
-    );
+    expect(reported).toEqual(unknownState(snapshotted('DEPTH_ZERO_SELF_SIGNED_CERT')));
     expect(bmc.heard).toEqual([]);
   });
   test('at a disallowed address is not called', async () => {
     loopback = false;
     for (const power of [{}, { allowPrivate: true }]) {
-      expect(await client().state(powerRequest(power), never)).toEqual(
-        unknownState(
-          'Redfish: the controller did not respond: its address is in a range that Baton may not call',
-        ),
-      );
+      expect(await client().state(powerRequest(power), never)).toEqual(unknownState(snapshotted()));
     }
     expect(bmc.heard).toEqual([]);
   });
@@ -497,7 +442,7 @@ describe('the fence test', () => {
     expect(await runTest()).toEqual({
       works: true,
       code: 'works',
-      how: 'Redfish shows system 437XR1138R2 as On and offers ForceOff.',
+      how: snapshotted('437XR1138R2', 'ForceOff'),
     });
     expect(bmc.heard).toEqual([`POST ${sessions}`, getSystem, `DELETE ${sessions}/1`]);
   });
@@ -516,29 +461,19 @@ describe('the fence test', () => {
     bmc.instead.set(`GET ${info}`, listing(['On', 'ForceOff']));
     expect((await runTest()).code).toBe('works');
     bmc.instead.set(`GET ${info}`, listing(['On']));
-    expect(await runTest()).toEqual(
-      unusable('Redfish: the controller does not offer the reset type ForceOff.'),
-    );
+    expect(await runTest()).toEqual(unusable(snapshotted('ForceOff')));
   });
   test.each([
     [
       'no ForceOff',
       { 'ResetType@Redfish.AllowableValues': ['On', 'GracefulShutdown'] },
-      'the controller does not offer the reset type ForceOff',
+      ['ForceOff'],
     ],
-    [
-      'a reset elsewhere',
-      { target: '/redfish/v1/Systems/2/Actions/ComputerSystem.Reset' },
-      'the reset action belongs to another system',
-    ],
-    [
-      'a list elsewhere',
-      { '@Redfish.ActionInfo': 'https://evil.example/' },
-      'the link to the reset types leads outside this controller',
-    ],
-  ])('fails for %s', async (_, reset, message) => {
+    ['a reset elsewhere', { target: '/redfish/v1/Systems/2/Actions/ComputerSystem.Reset' }, []],
+    ['a list elsewhere', { '@Redfish.ActionInfo': 'https://evil.example/' }, []],
+  ])('fails for %s', async (_, reset, data) => {
     bmc.reset = reset;
-    expect(await runTest()).toEqual(unusable(`Redfish: ${message}.`));
+    expect(await runTest()).toEqual(unusable(snapshotted(...data)));
   });
   test.each<[string, Record<string, unknown>]>([
     ['no list', {}],
@@ -551,17 +486,13 @@ describe('the fence test', () => {
     bmc.reset = reset;
     expect(await runTest()).toMatchObject({
       works: true,
-      how: expect.stringContaining(
-        'only a real power cut shows whether it accepts ForceOff',
-      ) as string,
+      how: snapshotted('ForceOff'),
     });
     expect(await client().off(powerRequest(), never)).toBe(true);
   });
   test('fails for an unknown power state', async () => {
     bmc.states = ['Hibernate'];
-    expect(await runTest()).toEqual(
-      unusable('Redfish: the controller reports no known power state.'),
-    );
+    expect(await runTest()).toEqual(unusable(snapshotted()));
   });
   test('reports each error with its code', async () => {
     bmc.system = { UUID: '00000000-7742-3448-3784-823347823834' };
@@ -575,7 +506,7 @@ describe('the fence test', () => {
   });
   test('warns about a machine that powers on automatically', async () => {
     bmc.system = { PowerRestorePolicy: 'AlwaysOn' };
-    expect((await runTest()).how).toContain('Its PowerRestorePolicy is AlwaysOn');
+    expect((await runTest()).how).toEqual(snapshotted('PowerRestorePolicy', 'AlwaysOn'));
     bmc.system = { PowerRestorePolicy: 'AlwaysOff' };
     expect((await runTest()).how).not.toContain('PowerRestorePolicy');
   });

@@ -7,6 +7,7 @@ import { signWebhook } from '../alerts/webhook.ts';
 import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../../test/support/power/power-hook.ts';
 import { PowerSightings } from '../aws/stores/power-sightings.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
 
 /**
@@ -28,7 +29,7 @@ const clock: Clock = {
 const never = new AbortController().signal;
 let sightings = new PowerSightings(new MemoryTable().connect());
 const unknownState = (reason: string) => ({ kind: 'unknown', reason });
-const unsigned = 'its response is not signed with the secret';
+const unsigned = snapshotted();
 
 beforeEach(async () => {
   sightings = new PowerSightings(new MemoryTable().connect());
@@ -77,7 +78,7 @@ describe('a fence', () => {
         term: 2,
         by: `webhook ${new URL(hook.power().url).host}`,
         atMs: 5,
-        how: `The signed response of ${new URL(hook.power().url).host} reports that the power is off.`,
+        how: snapshotted(new URL(hook.power().url).host),
       },
     });
     expect(hook.received.map(({ type }) => type)).toEqual([
@@ -100,7 +101,7 @@ describe('a fence', () => {
       ...response,
       state: type === 'fence.off' ? 'off' : 'on',
     });
-    expect(await pass()).toEqual(noProof('the webhook says on; only off counts'));
+    expect(await pass()).toEqual(noProof(snapshotted()));
   });
   test.each(['on', 'unknown'])(
     '%s is no proof, and the order is repeated every five seconds',
@@ -108,18 +109,14 @@ describe('a fence', () => {
       hook.afterOrder = state;
       const webhook = client();
       for (nowMs = 0; nowMs < 10_000; nowMs += 2_500) {
-        expect(await pass(webhook)).toEqual(noProof(`the webhook says ${state}; only off counts`));
+        expect(await pass(webhook)).toEqual(noProof(snapshotted(state)));
       }
       expect(hook.received.filter(({ type }) => type === 'fence.off')).toHaveLength(2);
     },
   );
   test('a machine reported off before the order counts as off only if its guard is silent', async () => {
     hook.state = 'off';
-    expect(await pass()).toEqual(
-      noProof(
-        'the webhook reported off before the power was cut, and its guard has reported since this term was taken',
-      ),
-    );
+    expect(await pass()).toEqual(noProof(snapshotted()));
     expect((await pass(client(), makeReport({ node: cedar, floor: 1 }))).outcome).toBe('proof');
   });
   test('a machine that was on at the order counts as off once it is reported off', async () => {
@@ -130,7 +127,7 @@ describe('a fence', () => {
   });
   test('no order is sent until the receiver reports a state', async () => {
     hook.send = ({ type }) => (type === 'fence.state' ? { status: 500 } : {});
-    await expect(pass()).rejects.toThrow('it did not report the power state');
+    await expect(pass()).rejects.toThrow(snapshotted('PowerFailed'));
     expect(hook.received.map(({ type }) => type)).toEqual(['fence.state']);
   });
   test('an order throws if the response is about another node', async () => {
@@ -172,22 +169,18 @@ describe('the state is unknown', () => {
     ['signed under the name of the question', { id: `msg_${'0'.repeat(31)}1` }, unsigned],
     ['without a signature', { headers: { 'webhook-signature': '' } }, unsigned],
     ['with a signature of another text', { headers: { 'webhook-timestamp': '1' } }, unsigned],
-    ['with status 202', { status: 202 }, 'it responded with status 202'],
-    ['with status 500', { status: 500 }, 'it responded with status 500'],
-    [
-      'with a redirect',
-      { status: 307, headers: { location: '/other' } },
-      'it responded with status 307',
-    ],
-    ['that is not JSON', { text: 'off' }, 'its response is not JSON'],
-    ['without end', { text: ' '.repeat(5_000) }, 'it did not respond: its response is too long'],
+    ['with status 202', { status: 202 }, snapshotted(202)],
+    ['with status 500', { status: 500 }, snapshotted(500)],
+    ['with a redirect', { status: 307, headers: { location: '/other' } }, snapshotted(307)],
+    ['that is not JSON', { text: 'off' }, snapshotted()],
+    ['without end', { text: ' '.repeat(5_000) }, snapshotted()],
   ])('for a response %s', async (_, sent, reason) => {
     expect(
       await offWith(
         (response) => response,
         () => sent,
       ),
-    ).toEqual(noProof(`the webhook: ${reason}`));
+    ).toEqual(noProof(reason));
   });
   test('for a replayed response', async () => {
     hook.state = 'off';
@@ -208,18 +201,16 @@ describe('the state is unknown', () => {
   });
   test('for a refused request, and for a missing secret', async () => {
     secrets = [secretTwo];
-    expect(await client().state(powerRequest(), never)).toEqual(
-      unknownState('the webhook: it rejected the signature (status 401)'),
-    );
+    expect(await client().state(powerRequest(), never)).toEqual(unknownState(snapshotted('401')));
     broken = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
     expect(await client().state(powerRequest(), never)).toEqual(
-      unknownState('the webhook: /baton/power/amber is not there'),
+      unknownState(snapshotted('/baton/power/amber')),
     );
   });
   test('if nothing is listening', async () => {
     await hook.close();
     expect(await client().state(powerRequest(), never)).toEqual(
-      unknownState('the webhook: it did not respond: ECONNREFUSED'),
+      unknownState(snapshotted('ECONNREFUSED')),
     );
     await hook.start();
   });
@@ -247,8 +238,12 @@ describe('secrets', () => {
       body,
     };
     expect(parseResponse(reply, { secrets: [secretOne], id: 'msg_1' }).state).toBe('off');
-    expect(() => parseResponse(reply, { secrets: [secretOne], id: 'msg_2' })).toThrow('not signed');
-    expect(() => parseResponse(reply, { secrets: [secretTwo], id: 'msg_1' })).toThrow('not signed');
+    expect(() => parseResponse(reply, { secrets: [secretOne], id: 'msg_2' })).toThrow(
+      snapshotted(),
+    );
+    expect(() => parseResponse(reply, { secrets: [secretTwo], id: 'msg_1' })).toThrow(
+      snapshotted(),
+    );
   });
 });
 
@@ -258,7 +253,7 @@ describe('the fence test', () => {
     expect(await tested()).toEqual({
       works: true,
       code: 'works',
-      how: 'The webhook reports that the power is on and that it can cut it.',
+      how: snapshotted(),
     });
     expect(hook.received.map(({ type }) => type)).toEqual(['fence.test']);
     expect(hook.state).toBe('on');
@@ -268,13 +263,13 @@ describe('the fence test', () => {
     expect(await tested()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: 'The webhook test failed: it reports that it cannot cut the power.',
+      how: snapshotted(),
     });
     [hook.able, hook.state] = [true, 'unknown'];
     expect(await tested()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: 'The webhook test failed: it reports the power state as unknown.',
+      how: snapshotted(),
     });
     hook.change = ({ able: _, ...response }) => ({ ...response, state: 'on' });
     expect((await tested()).works).toBe(false);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { CosmosChainOptions } from '../../test/support/chains/cosmos/chain.ts';
 import { encode, getAccountHex, toBech32 } from '../../test/support/chains/cosmos/queries.ts';
 import { CosmosVantage } from '../../test/support/chains/cosmos/watcher.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import type { FoundValidator } from '../monitor.ts';
 import { noCache } from '../round-cache.ts';
 import { findValidator } from './find-validator.ts';
@@ -56,9 +57,7 @@ describe.each(['consumer', 'plain'] as const)('on a chain of kind %s', (kind) =>
   test('a name is refused, with the way to get the key', async () => {
     await expect(find(vantage, 'Validator 117')).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: expect.stringMatching(
-        kind === 'plain' ? /largest validators are "\w{40}"/ : /consumer chain/,
-      ) as string,
+      message: snapshotted('Validator 117'),
       fix: expect.stringContaining('show-validator') as string,
     });
   });
@@ -69,15 +68,12 @@ test('finds a jailed validator', async () => {
 });
 
 test.each([
-  ['validator 11', /matches 11 validators .*"Validator 11 Staking" \(cosmosvaloper1.* and 6 more$/],
-  ['Valdiator 117 Staking', /The closest are "Validator 117 Staking"/],
-  [
-    `${toBech32('cosmosvaloper', getAccountHex(117)).slice(0, -1)}!`,
-    /The closest are "Validator 117 /,
-  ],
-  ['AB'.repeat(20), /no validator of "cosmoshub-4" matches/],
-])('%s is refused with candidates', async (query, message) => {
-  await expect(find(hub, query)).rejects.toThrow(message);
+  ['validator 11', ['Validator 11 Staking']],
+  ['Valdiator 117 Staking', ['Validator 117 Staking']],
+  [`${toBech32('cosmosvaloper', getAccountHex(117)).slice(0, -1)}!`, ['Validator 117 Staking']],
+  ['AB'.repeat(20), ['cosmoshub-4']],
+])('%s is refused with candidates', async (query, data) => {
+  await expect(find(hub, query)).rejects.toThrow(snapshotted('InputInvalid', ...data));
 });
 
 describe('with these validators', () => {
@@ -109,7 +105,9 @@ describe('with these validators', () => {
     );
   });
   test('another type of key is refused', async () => {
-    await expect(find(serve(['Amber', 'bn254']), 'Amber')).rejects.toThrow('has the type');
+    await expect(find(serve(['Amber', 'bn254']), 'Amber')).rejects.toThrow(
+      snapshotted('InputInvalid'),
+    );
   });
 });
 

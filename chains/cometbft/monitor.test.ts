@@ -3,6 +3,7 @@ import type { CosmosChainOptions } from '../../test/support/chains/cosmos/chain.
 import { firstHeight, getInitialTokens } from '../../test/support/chains/cosmos/ledger.ts';
 import { encode } from '../../test/support/chains/cosmos/queries.ts';
 import { CosmosWatcher } from '../../test/support/chains/cosmos/watcher.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 
 const own = 5;
 const minutes = (count: number): number => count * 60_000;
@@ -30,7 +31,7 @@ test('a healthy validator of the Cosmos Hub has figures, a strip and no alert', 
   await watcher.runUntil(minutes(12));
   const { reading, recent } = watcher.record;
   expect(watcher.alerts).toEqual([]);
-  expect(reading?.summary).toMatch(/^missed \d\d of 10,000; rank 6 of 180$/);
+  expect(reading?.summary).toEqual(snapshotted('10,000', 180));
   expect(reading?.gauges).toMatchObject({ windowAllowedMissedBlocks: 9_500, setRank: 6 });
   expect(recent).toMatch(/^[+x]{60}$/);
   expect(JSON.stringify(reading?.memory).length).toBeLessThan(250);
@@ -100,8 +101,8 @@ describe('time to jail', () => {
     const watcher = watch({ window: 10_000, minSigned: 0.05, missRate: missing([0, Infinity, 1]) });
     await watcher.runUntil(minutes(5));
     expect(watcher.firing).toContain('warning PenaltyAhead');
-    expect(watcher.getMessage('PenaltyAhead')).toContain(
-      `jailed in 15 h 45 min, at about height ${firstHeight + 9_501}.`,
+    expect(watcher.getMessage('PenaltyAhead')).toEqual(
+      snapshotted('15', '45', firstHeight + 9_501),
     );
   });
 
@@ -116,7 +117,7 @@ describe('time to jail', () => {
     const watcher = watch({ blockMs: 1_000, missRate: missing([0, minutes(6), 1]) });
     await watcher.runUntil(minutes(10));
     expect(watcher.firing).toEqual(['warning PenaltyAhead']);
-    expect(watcher.getMessage('PenaltyAhead')).toContain('could jail it within 2 min 20 s');
+    expect(watcher.getMessage('PenaltyAhead')).toEqual(snapshotted('20'));
     await watcher.runUntil(minutes(21));
     expect(watcher.firing).toEqual([]);
   });
@@ -169,10 +170,7 @@ describe('missed blocks', () => {
     await watcher.runUntil(minutes(20));
     expect(watcher.record.recent).toMatch(/o.*o/);
     await watcher.runUntil(minutes(35));
-    expect(watcher.alerts.map(({ subject }) => subject)).toEqual([
-      'Baton: v5: chain degraded',
-      'Baton: resolved, v5: chain degraded',
-    ]);
+    expect(watcher.alerts.map(({ subject }) => subject)).toEqual([snapshotted(), snapshotted()]);
   });
 
   test('across the network predict jail only once half of the allowance is used', async () => {
@@ -206,9 +204,7 @@ describe('its place in the set', () => {
     await watcher.runUntil(minutes(11));
     expect(watcher.firing).toEqual(['critical Jailed']);
     expect(watcher.record.probe?.state).toBe('inactive');
-    expect(watcher.getMessage('Jailed')).toMatch(
-      /too many blocks.*from 2026-01-01 00:11:01 UTC on/,
-    );
+    expect(watcher.getMessage('Jailed')).toEqual(snapshotted('2026-01-01', '00', '11', '01'));
     await watcher.runUntil(minutes(14));
     expect(watcher.firing).toEqual([]);
     expect(watcher.record.reading?.status).toBe('active');
@@ -227,7 +223,7 @@ describe('its place in the set', () => {
     const watcher = watch({ ...jail, kind: 'consumer' });
     await watcher.runUntil(minutes(11));
     expect(watcher.firing).toEqual(['critical Jailed']);
-    expect(watcher.getMessage('Jailed')).toContain('unjail" on the provider chain');
+    expect(watcher.getMessage('Jailed')).toEqual(snapshotted());
     await watcher.runUntil(minutes(14));
     expect(watcher.firing).toEqual([]);
   });
@@ -252,10 +248,10 @@ describe('its place in the set', () => {
   );
 
   test.each([
-    ['sdk', 'warning NotInSet', 'It ranks 22 for 20 seats'],
-    ['consumer', 'critical NotInSet', 'has assigned another consumer key'],
-    ['plain', 'warning NotInSet', 'not in the validator set'],
-  ] as const)('losing the seat is no outage, on a chain of kind %s', async (kind, alert, text) => {
+    ['sdk', 'warning NotInSet', ['22', '20']],
+    ['consumer', 'critical NotInSet', []],
+    ['plain', 'warning NotInSet', []],
+  ] as const)('losing the seat is no outage, on a chain of kind %s', async (kind, alert, data) => {
     const watcher = watch({
       kind,
       events: [{ type: 'stake', validator: own, atMs: minutes(1), tokens: 1 }],
@@ -263,7 +259,7 @@ describe('its place in the set', () => {
     await watcher.runUntil(minutes(8));
     expect(watcher.firing).toEqual([alert]);
     expect(watcher.alerts).toHaveLength(1);
-    expect(watcher.getMessage('NotInSet')).toContain(text);
+    expect(watcher.getMessage('NotInSet')).toEqual(snapshotted(...data));
   });
 
   test('near the edge is a warning, which a little more stake does not end', async () => {
@@ -301,13 +297,13 @@ describe('its place in the set', () => {
     watcher.intercept = (path) =>
       path.includes('ccv.provider') ? respondWith(encode({ 1: encode({ 12: 18 }) })) : undefined;
     await watcher.runUntil(0);
-    expect(watcher.getMessage('NotInSet')).toContain('It ranks 20 for 18 seats');
+    expect(watcher.getMessage('NotInSet')).toEqual(snapshotted('20', '18'));
   });
 
   test('a validator on the second page of the lists is found', async () => {
     const watcher = watch({ candidates: 1_600, window: 10 }, [1_599]);
     await watcher.runUntil(0);
-    expect(watcher.getMessage('Jailed')).toContain('too many blocks');
+    expect(watcher.getMessage('Jailed')).toEqual(snapshotted());
   });
 });
 
@@ -318,12 +314,12 @@ test('an upgrade is announced with its time, named at the halt, and resolved', a
   });
   await watcher.runUntil(minutes(2));
   expect(watcher.firing).toEqual(['info UpgradePlanned']);
-  expect(watcher.getMessage('UpgradePlanned')).toContain(
-    `"v26 Next: send funds" is planned for height ${firstHeight + 700}, in about 1 h 8 min (2026-01-01 01:10:00 UTC)`,
+  expect(watcher.getMessage('UpgradePlanned')).toEqual(
+    snapshotted('v26', firstHeight + 700, '2026-01-01', '01', '10', '00'),
   );
   await watcher.runUntil(minutes(72));
   expect(watcher.firing).toEqual(['critical ChainHalted', 'warning UpgradePlanned']);
-  expect(watcher.getMessage('ChainHalted')).toContain('for the plan "v26');
+  expect(watcher.getMessage('ChainHalted')).toEqual(snapshotted('v26'));
   await watcher.runUntil(minutes(75));
   expect(watcher.firing).toEqual([]);
 });
@@ -367,7 +363,7 @@ describe('a failing query', () => {
       watcher.intercept = (path) => (path.includes(query) ? { status: 504, text: '' } : undefined);
       await watcher.runUntil(minutes(10));
       expect(watcher.firing).toEqual(['critical HealthUnknown']);
-      expect(watcher.getMessage('HealthUnknown')).toContain('not in the active set');
+      expect(watcher.getMessage('HealthUnknown')).toEqual(snapshotted());
       watcher.intercept = () => undefined;
       await watcher.runUntil(minutes(11));
       expect(watcher.firing).toEqual(['critical Jailed']);

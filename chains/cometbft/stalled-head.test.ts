@@ -7,6 +7,7 @@ import {
   type RoundFixture,
 } from '../../test/support/chains/cometbft-round.ts';
 import { makeConfig } from '../../test/support/core.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
@@ -87,8 +88,7 @@ describe('a stalled head', () => {
     expect(await probeAfterStall(5_000, waits)).toMatchObject({
       observation: 'failing',
       waitsFor: 'validator',
-      sentence:
-        "The head has been at 15 for 5 s: the round in progress waits for this validator's vote.",
+      sentence: snapshotted('15'),
     });
   });
   test('is not inspected before a vote could be late', async () => {

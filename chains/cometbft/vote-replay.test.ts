@@ -10,6 +10,7 @@ import {
 import { makeStatus } from '../../test/support/chains/cometbft-rpc.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { at } from '../../test/support/core.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
@@ -96,10 +97,7 @@ describe('a node whose vote is missing from a stalled round', () => {
 describe('a watermark that forbids the vote that the chain needs', () => {
   const message = (last: string): Distress => ({
     code: 'FloorHolds',
-    message: [
-      "the chain waits for this validator's vote of height 16, round 0, step 2,",
-      `and this node signs nothing up to ${last}. Next: baton status VALIDATOR`,
-    ].join(' '),
+    message: snapshotted('height 16, round 0, step 2', last, 'baton status'),
   });
   test('is reported, and the node is left alone', async () => {
     expect(await runChecks({ round: () => prevote, last: at(18, 2_147_483_647, 3) })).toEqual({

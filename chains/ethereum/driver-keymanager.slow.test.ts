@@ -15,6 +15,7 @@ import {
   useEthereumFolder,
 } from '../../test/support/chains/ethereum.ts';
 import { TestClient, token } from '../../test/support/chains/keymanager.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
@@ -105,16 +106,13 @@ describe('proposer settings', () => {
     });
   });
   test.each([
-    ['noBuilder', `gasLimit of ${first} is not 45000000: the client returned HTTP 500`],
-    ['forgetsSettings', `feeRecipient of ${first} is not ${usual}: the client reports a different`],
-  ] as const)(
-    'that fail alert an operator, and the keys keep voting: %s',
-    async (fault, reason) => {
-      client.faults[fault] = true;
-      expect(await distressAfterImport()).toContain(`ProposerNotSet: ${reason}`);
-      expect(client.signsWith).toEqual([...publicKeys]);
-    },
-  );
+    ['noBuilder', ['gasLimit', first, '45000000', '500']],
+    ['forgetsSettings', ['feeRecipient', first, usual]],
+  ] as const)('that fail alert an operator, and the keys keep voting: %s', async (fault, data) => {
+    client.faults[fault] = true;
+    expect(await distressAfterImport()).toEqual(snapshotted('ProposerNotSet', ...data));
+    expect(client.signsWith).toEqual([...publicKeys]);
+  });
 });
 
 describe('a switchover', () => {
@@ -268,7 +266,7 @@ describe('a starting watermark in a client that held the keys before', () => {
       const activation = { key: keyFile(), floor: startingWatermark, isResumed: true };
       await driver.activate(activation, restartSignal);
     };
-    await expect(restart(AbortSignal.abort())).rejects.toThrow('the last signature of the client');
+    await expect(restart(AbortSignal.abort())).rejects.toThrow(snapshotted());
     await restart(signal);
     expect((await driver.health(true, signal)).distress).toBe(null);
     await close();
@@ -286,7 +284,7 @@ describe('a starting watermark in a client that held the keys before', () => {
     silent.prepare(startingWatermark);
     await expect(
       silent.activate({ key: keyFile(), floor: startingWatermark, isResumed: true }, signal),
-    ).rejects.toThrow('the last signature of the client in this term is unknown');
+    ).rejects.toThrow(snapshotted());
     const after = createDriver({ beacon: url });
     await after.demote();
     after.prepare(startingWatermark);
@@ -372,15 +370,15 @@ describe('a misbehaving client', () => {
     const driver = createDriver({ stopMs: 100 });
     client.faults.hangs = true;
     Object.assign(client.unit, { isDown: async () => false });
-    await expect(driver.demote()).rejects.toThrow('did not stop');
+    await expect(driver.demote()).rejects.toThrow(snapshotted());
     expect(readdirSync(client.keystoreDir)).toHaveLength(2);
   });
 });
 
 describe('an unconfirmed import', () => {
   test.each([
-    ['is refused for a key', { status: 'error' }, 'did not import every key: error'],
-    ['was made before', { status: 'duplicate' }, 'did not import every key: duplicate'],
+    ['is refused for a key', { status: 'error' }, snapshotted()],
+    ['was made before', { status: 'duplicate' }, snapshotted()],
     ['ends in silence', { diesAtImport: true }, ''],
   ] as const)('%s: nothing signs after the demotion that follows', async (_, faults, message) => {
     const driver = createDriver();
@@ -408,7 +406,7 @@ describe('an unconfirmed import', () => {
     driver.prepare(startingWatermark);
     await expect(
       driver.activate({ key: Buffer.from(secrets[0]), floor: startingWatermark }, signal),
-    ).rejects.toThrow('not those of this validator');
+    ).rejects.toThrow(snapshotted());
     expect(client.log).toEqual([]);
   });
   test('is aborted by closing the gate, which kills the client', async () => {
@@ -427,7 +425,7 @@ describe('an unconfirmed import', () => {
     driver.prepare(startingWatermark);
     await expect(
       driver.activate({ key: keyFile(), floor: startingWatermark }, signal),
-    ).rejects.toThrow('the client stores its keys elsewhere');
+    ).rejects.toThrow(snapshotted());
     await driver.demote();
     expect(client.signsWith).toEqual([]);
   });
@@ -507,18 +505,14 @@ describe('health', () => {
     client.plant(first);
     Object.assign(client.unit, { kill: async () => undefined });
     const health = await createDriver().health(false, signal);
-    expect(formatDistress(health.distress)).toContain(
-      'client.service does not stop, so it can sign',
-    );
+    expect(formatDistress(health.distress)).toEqual(snapshotted('client.service'));
   });
   test('reports a holder whose client is down', async () => {
     const driver = await activatedDriver();
-    expect(formatDistress((await driver.health(true, signal)).distress)).toContain(
-      'the beacon node does not respond',
-    );
+    expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(snapshotted());
     await client.unit.kill();
-    expect(formatDistress((await driver.health(true, signal)).distress)).toBe(
-      'ValidatorDown: client.service is inactive.',
+    expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(
+      snapshotted('ValidatorDown', 'client.service', 'inactive'),
     );
   });
 });

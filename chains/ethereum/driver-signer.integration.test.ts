@@ -17,6 +17,7 @@ import {
   useEthereumFolder,
   makeVoteRequest,
 } from '../../test/support/chains/ethereum.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import type { Driver } from '../driver.ts';
 import { registry } from '../registry.ts';
 import { StateFile } from '../watermark-file.ts';
@@ -226,8 +227,8 @@ describe('the configuration', () => {
 test('a standby reports a validator client that is down', async () => {
   clientState = 'inactive';
   await vi.waitFor(async () => {
-    expect((await driver.health(false, never)).distress?.message).toBe(
-      'client.service is inactive.',
+    expect((await driver.health(false, never)).distress?.message).toEqual(
+      snapshotted('client.service', 'inactive'),
     );
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { toHistory } from './eip3076.ts';
 import {
   isInterchange,
@@ -60,30 +61,26 @@ describe('an export is read', () => {
     });
   });
   test.each([
-    ['nothing', '', 'is not JSON'],
-    ['null', 'null', 'has no valid content'],
-    [
-      'a chain that is an object',
-      '{"metadata":{"genesis_validators_root":{"toString":"99"}}}',
-      'has no valid metadata',
-    ],
-    ['no data', '{}', 'has no valid metadata'],
+    ['nothing', '', []],
+    ['null', 'null', []],
+    ['a chain that is an object', '{"metadata":{"genesis_validators_root":{"toString":"99"}}}', []],
+    ['no data', '{}', []],
     [
       'another version',
       withPart(({ metadata }) => (metadata.interchange_format_version = '4')),
-      'has no valid metadata.interchange_format_version',
+      ['metadata.interchange_format_version'],
     ],
     [
       'another chain',
       withPart(({ metadata }) => (metadata.genesis_validators_root = root)),
-      `is of chain ${root}`,
+      [root],
     ],
     [
       'a number that is no text',
       withPart(
         ({ data }) => ((data[0] as { signed_blocks: unknown }).signed_blocks = [{ slot: 5 }]),
       ),
-      'data.0.signed_blocks.0.slot',
+      ['data.0.signed_blocks.0.slot'],
     ],
     [
       'a number no machine counts to',
@@ -91,31 +88,31 @@ describe('an export is read', () => {
         ({ data }) =>
           ((data[0] as { signed_blocks: unknown }).signed_blocks = [{ slot: '9999999999999999' }]),
       ),
-      'slot',
+      [],
     ],
     [
       'no votes',
       withPart(
         ({ data }) => delete (data[0] as { signed_attestations?: unknown }).signed_attestations,
       ),
-      'data.0.signed_attestations',
+      ['data.0.signed_attestations'],
     ],
     [
       'a source above its target',
       withPart(({ data }) =>
         data[0]?.signed_attestations.push({ source_epoch: '9', target_epoch: '8' }),
       ),
-      'data.0.signed_attestations.2',
+      ['data.0.signed_attestations.2'],
     ],
     [
       'an invalid key',
       withPart(({ data }) =>
         data.push({ pubkey: '0x12', signed_blocks: [], signed_attestations: [] }),
       ),
-      'data.1.pubkey',
+      ['data.1.pubkey'],
     ],
-  ])('but %s is rejected', (_, text, message) => {
-    expect(() => readInterchange(text, chain)).toThrow(message);
+  ])('but %s is rejected', (_, text, data) => {
+    expect(() => readInterchange(text, chain)).toThrow(snapshotted('InputInvalid', ...data));
   });
 });
 
@@ -143,31 +140,27 @@ describe('the watermark from a client’s export after deletion', () => {
     expect(getLastDuty(exportFor({ [first]: floor }))).toEqual(floor);
   });
   test.each([
-    ['empty', exportFor({}), 'has no complete history'],
-    [
-      'of one key of two',
-      exportFor({ [first]: floor }),
-      `has no complete history for the loaded key ${second}`,
-    ],
+    ['empty', exportFor({}), []],
+    ['of one key of two', exportFor({ [first]: floor }), [second]],
     [
       'below the starting watermark',
       exportFor({ [first]: floor, [second]: { ...floor, target: 1 } }),
-      'below the starting watermark',
+      [],
     ],
-    ['null', 'null', 'has no valid content'],
-  ])('fails if the export is %s', (_, text, message) => {
-    expect(() => getLastDuty(text, [first, second])).toThrow(message);
+    ['null', 'null', []],
+  ])('fails if the export is %s', (_, text, data) => {
+    expect(() => getLastDuty(text, [first, second])).toThrow(snapshotted('InputInvalid', ...data));
   });
   test.each(['signed_blocks', 'signed_attestations'] as const)(
     'fails if a key has no %s, because it was imported with some',
     (part) => {
       const text = JSON.parse(exportFor({ [first]: floor })) as typeof example;
       (text.data[0] ?? { [part]: null })[part] = [];
-      expect(() => getLastDuty(JSON.stringify(text))).toThrow('has no complete history');
+      expect(() => getLastDuty(JSON.stringify(text))).toThrow(snapshotted('InputInvalid'));
     },
   );
   test('fails without keys', () => {
-    expect(() => getLastDuty(exportFor({}), [])).toThrow('names no key');
+    expect(() => getLastDuty(exportFor({}), [])).toThrow(snapshotted('InputInvalid'));
   });
 });
 
@@ -199,10 +192,10 @@ describe('an export as the first watermark', () => {
     });
   });
   test.each([
-    ['nothing', '', 'is not JSON'],
-    ['null', 'null', 'has no valid content'],
-    ['no votes', withPart(({ data }) => data.splice(0)), 'contains no attestation or block'],
-  ])('%s is rejected', (_, text, message) => {
-    expect(() => getInterchangeWatermark(text)).toThrow(message);
+    ['nothing', ''],
+    ['null', 'null'],
+    ['no votes', withPart(({ data }) => data.splice(0))],
+  ])('%s is rejected', (_, text) => {
+    expect(() => getInterchangeWatermark(text)).toThrow(snapshotted('InputInvalid'));
   });
 });

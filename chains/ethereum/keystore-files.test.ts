@@ -10,6 +10,7 @@ import {
 } from '../../test/support/chains/ethereum-layouts.ts';
 import { pbkdf2Keystore, vector } from '../../test/support/chains/keystore.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { hashKeySet } from './key-set.ts';
 import { openKeystore, sealKeystore } from './keystore.ts';
 import { decryptKeystores } from './keystore-files.ts';
@@ -181,7 +182,7 @@ describe('decryption fails for', () => {
   const refused = async (
     options: Promise<unknown>,
     code: string,
-    message: string,
+    ...data: string[]
   ): Promise<void> => {
     const error = (await options.then(
       () => null,
@@ -189,35 +190,30 @@ describe('decryption fails for', () => {
     )) as { code?: string; message: string } | null;
     expect(error).toMatchObject({
       name: code,
-      message: expect.stringContaining(message) as string,
+      message: snapshotted(...data),
     });
     expect(JSON.stringify(error) + String(error?.message)).not.toMatch(
       new RegExp(`${vector.secret}|${vector.password}|hunter2`),
     );
   };
-  const cases: [string, string, string, string][] = [
-    ['another password', standard(), 'KeyInvalid', 'the password is wrong'],
-    ['an older version', standard({ version: 3 }), 'KeyInvalid', 'it is not a version 4 keystore'],
-    [
-      'a keystore that names no key',
-      standard({ pubkey: 'xyz' }),
-      'KeyInvalid',
-      'does not name its public key',
-    ],
-    ['what is not JSON', standard().slice(0, 100), 'KeyInvalid', 'is not JSON'],
-    ['what is no keystore', '{"a":1}', 'KeyInvalid', 'has 0 keystores, expected 1 to 1000'],
+  const cases: [string, string, string][] = [
+    ['another password', standard(), 'KeyInvalid'],
+    ['an older version', standard({ version: 3 }), 'KeyInvalid'],
+    ['a keystore that names no key', standard({ pubkey: 'xyz' }), 'KeyInvalid'],
+    ['what is not JSON', standard().slice(0, 100), 'KeyInvalid'],
+    ['what is no keystore', '{"a":1}', 'KeyInvalid'],
   ];
-  test.each(cases)('%s', async (_, text, code, message) => {
+  test.each(cases)('%s', async (_, text, code) => {
     put('keys/a.json', text);
     put('password.txt', 'hunter2');
-    await refused(decrypt(), code, message);
+    await refused(decrypt(), code);
   });
   test('one good keystore beside a bad one', async () => {
     const item = await createKeystore(7);
     put('keys/a.json', item.keystore);
     put('keys/b.json', standard());
     put('password.txt', item.password);
-    await refused(decrypt(), 'KeyInvalid', 'b.json does not open');
+    await refused(decrypt(), 'KeyInvalid', 'b.json');
   });
   test('a keystore that states another public key', async () => {
     const [item, other] = await Promise.all([createKeystore(7), createKeystore(9)]);
@@ -229,25 +225,16 @@ describe('decryption fails for', () => {
       }),
     );
     put('password.txt', item.password);
-    await refused(
-      decrypt(),
-      'KeyInvalid',
-      `names the public key ${other.publicKey}, but its secret belongs to ${item.publicKey}`,
-    );
+    await refused(decrypt(), 'KeyInvalid', other.publicKey, item.publicKey);
   });
   test('the invalid zero key', async () => {
     const none = await sealKeystore({ publicKey: vector.publicKey, secret: Buffer.alloc(32) });
     put('keys/a.json', none.keystore);
     put('password.txt', none.password);
-    await refused(decrypt(), 'KeyInvalid', 'belongs to no valid key');
+    await refused(decrypt(), 'KeyInvalid');
   });
   test.each<[string, Record<string, string>, string, string]>([
-    [
-      'remote keys',
-      { '0xab/remote_keystore.json': '{"version":3}' },
-      'KeyInvalid',
-      'remote signer',
-    ],
+    ['remote keys', { '0xab/remote_keystore.json': '{"version":3}' }, 'KeyInvalid'],
     [
       'a definition whose keystore is missing',
       {
@@ -257,31 +244,31 @@ describe('decryption fails for', () => {
       'KeyInvalid',
       '/gone.json',
     ],
-    ['broken definitions', { [definitions]: '- a: b\n  c: hunter2: x' }, 'InputInvalid', 'line 2'],
-  ])('%s', async (_, files, code, message) => {
+    ['broken definitions', { [definitions]: '- a: b\n  c: hunter2: x' }, 'InputInvalid'],
+  ])('%s', async (_, files, code) => {
     for (const [name, text] of Object.entries(files)) put(`keys/${name}`, text);
-    await refused(decrypt('keys', 'keys'), code, message);
+    await refused(decrypt('keys', 'keys'), code);
   });
   test('a link to keys that are not there', async () => {
     put('keys/a.json', standard());
     symlinkSync('../disk', join(root, 'keys/more'));
-    await refused(decrypt(), 'InputInvalid', 'keys/more is a link');
+    await refused(decrypt(), 'InputInvalid', 'keys/more');
   });
   test('an empty wallet, and a wallet with another password', async () => {
     put('keys/all-accounts.keystore.json', await makePrysmWallet([]));
     put('password.txt', password);
-    await refused(decrypt(), 'KeyInvalid', 'has 0 keystores');
+    await refused(decrypt(), 'KeyInvalid');
     put('password.txt', 'hunter2');
-    await refused(decrypt(), 'KeyInvalid', 'the password is wrong');
+    await refused(decrypt(), 'KeyInvalid');
   });
   test('a key without a password, and missing paths', async () => {
     put('keys/a.json', standard());
     mkdirSync(join(root, 'secrets'));
     await refused(decrypt('keys', 'secrets'), 'InputInvalid', 'a.txt');
-    await refused(decrypt('keys', 'none'), 'InputInvalid', 'cannot read');
-    await refused(decrypt('none', 'secrets'), 'InputInvalid', 'cannot read');
+    await refused(decrypt('keys', 'none'), 'InputInvalid');
+    await refused(decrypt('none', 'secrets'), 'InputInvalid');
     put('secrets/a.txt', '');
-    await refused(decrypt('keys', 'secrets'), 'InputInvalid', 'cannot read');
+    await refused(decrypt('keys', 'secrets'), 'InputInvalid');
   });
 });
 

@@ -4,6 +4,7 @@ import {
   scryptKeystore as scrypt,
   vector,
 } from '../../test/support/chains/keystore.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { openKeystore, sealKeystore } from './keystore.ts';
 
 const { password, publicKey, secret } = vector;
@@ -18,9 +19,7 @@ describe('a keystore', () => {
     expect(opened.publicKey).toBe(publicKey);
   });
   test('is not decrypted with another password', async () => {
-    await expect(openKeystore(JSON.stringify(pbkdf2), 'x')).rejects.toThrow(
-      'the password is wrong',
-    );
+    await expect(openKeystore(JSON.stringify(pbkdf2), 'x')).rejects.toThrow(snapshotted());
   });
   test('that is malformed is rejected', async () => {
     await expect(openKeystore('{}', password)).rejects.toThrow();

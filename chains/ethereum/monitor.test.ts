@@ -4,6 +4,7 @@ import type { HealthReading } from '../../core/health/reading.ts';
 import { replay } from '../../test/support/chains/beacon.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import {
   firstEpoch,
   genesisMs,
@@ -110,9 +111,7 @@ describe('attestations', () => {
       reader.node.refuse = (path) => pattern.test(path) && 404;
       const { conditions, gauges } = await reader.readUntil(6);
       expect(conditions.MissingDuties).toMatchObject({ severity: 'warning' });
-      expect(conditions.MissingDuties?.message).toMatch(
-        /^Key 140 \(0xa000008c…\) missed [45] attestations/,
-      );
+      expect(conditions.MissingDuties?.message).toEqual(snapshotted(140, '0xa000008c'));
       expect(gauges.failingKeys).toBe(1);
       await reader.readUntil(11);
       expect(reader.changes).toEqual(['+MissingDuties', '-MissingDuties']);
@@ -129,7 +128,7 @@ describe('attestations', () => {
     const reader = new Reader({ watched: keys64, outages: [down(listKeys(100, 32), -9, 9)] });
     const { MissingDuties } = (await reader.readAt(epochSlot(0) + 9)).conditions;
     expect(MissingDuties?.severity).toBe('critical');
-    expect(MissingDuties?.message).toMatch(/^32 of 64 keys, 100 .* and 27 more, missed up to 3/);
+    expect(MissingDuties?.message).toEqual(snapshotted(32, 64, 100, 27));
   });
 
   test('that a failover costs raise nothing', async () => {
@@ -173,9 +172,7 @@ describe('a chain that does not finalize', () => {
   test('is degraded, and its misses are not the keys’ fault', async () => {
     const reader = new Reader({ watched: keys64, noFinality, syncMembers: [100] });
     const { conditions } = await reader.readUntil(6);
-    expect(conditions.ChainDegraded?.message).toContain(
-      `since epoch ${firstEpoch - 1}, 7 epochs ago`,
-    );
+    expect(conditions.ChainDegraded?.message).toEqual(snapshotted(firstEpoch - 1));
     await reader.readUntil(12);
     expect(reader.changes).toEqual(['+ChainDegraded', '-ChainDegraded']);
   });
@@ -201,7 +198,7 @@ describe('a proposal', () => {
     const reader = new Reader({ watched: keys64, proposers });
     const { gauges, summary } = await reader.readUntil(0);
     expect(gauges.nextProposalTimestampSeconds).toBe((genesisMs + slot * slotMs) / 1_000);
-    expect(summary).toBe(`64 of 64 keys active; proposes in slot ${slot}`);
+    expect(summary).toEqual(snapshotted('64', slot));
     await reader.readUntil(3);
     expect(reader.count('proposal')).toEqual({ done: 1, missed: 0 });
     expect(reader.changes).toEqual([]);
@@ -215,9 +212,7 @@ describe('a proposal', () => {
     expect(reader.changes).toEqual([]);
     reader.node.refuse = () => false;
     const { conditions } = await reader.readUntil(6);
-    expect(conditions.MissedProposal?.message).toBe(
-      `Key 140 (0xa000008c…) missed its proposal in slot ${slot}.`,
-    );
+    expect(conditions.MissedProposal?.message).toEqual(snapshotted('140', '0xa000008c', slot));
     await reader.readUntil(8);
     expect(reader.changes).toEqual(['+MissedProposal', '-MissedProposal']);
     expect(reader.count('proposal')).toEqual({ done: 0, missed: 1 });
@@ -240,7 +235,7 @@ describe('sync duties', () => {
     const reader = new Reader({ watched: keys64, syncMembers: [120, 150], outages });
     const { conditions, gauges } = await reader.readUntil(2);
     expect(gauges.syncCommitteeKeys).toBe(2);
-    expect(conditions.MissingSyncDuties?.message).toMatch(/^Key 150 .* is in the sync committee/);
+    expect(conditions.MissingSyncDuties?.message).toEqual(snapshotted('150'));
     await reader.readUntil(4);
     expect(reader.changes).toEqual(['+MissingSyncDuties', '-MissingSyncDuties']);
   });
@@ -262,7 +257,7 @@ describe('statuses', () => {
     ]);
     const reader = new Reader({ watched: [...keys64, 2_000_000], lives });
     const { summary } = await reader.readUntil(0);
-    expect(summary).toBe('60 of 65 keys active; 2 slashed; 1 exited; 1 pending; 1 unknown');
+    expect(summary).toEqual(snapshotted('60', '65'));
     await reader.readUntil(6);
     expect(reader.changes).toEqual([]);
   });
@@ -275,7 +270,7 @@ describe('statuses', () => {
     const reader = new Reader({ watched: keys64, lives });
     expect((await reader.readAt(epochSlot(0))).conditions.Slashed).toMatchObject({
       severity: 'critical',
-      message: 'Key 100 (0xa0000064…) has been slashed.',
+      message: snapshotted('100', '0xa0000064'),
     });
     for (const epochs of [214, 216, 301, 299, 520, 530]) await reader.readAt(epochSlot(epochs) + 9);
     expect(reader.changes).toEqual(['+Slashed', '-Slashed', '+Slashed', '-Slashed']);
@@ -296,12 +291,12 @@ describe('statuses', () => {
 });
 
 test.each([
-  [{ genesisValidatorsRoot: `0x${'00'.repeat(32)}` }, 'it is on the chain of'],
-  [{ slotsPerEpoch: 16 }, 'its epochs have 32 slots, but chain.slotsPerEpoch is 16'],
-])('a vantage of another network is unusable: %o', async (change, message) => {
+  [{ genesisValidatorsRoot: `0x${'00'.repeat(32)}` }, []],
+  [{ slotsPerEpoch: 16 }, ['32', 'chain.slotsPerEpoch', '16']],
+])('a vantage of another network is unusable: %o', async (change, data) => {
   const reader = new Reader({ watched: [100] });
   reader.config = makeConfig({ chain: { ...reader.config.chain, ...change } });
-  await expect(reader.readUntil(0)).rejects.toThrow(message);
+  await expect(reader.readUntil(0)).rejects.toThrow(snapshotted(...data));
 });
 
 describe('findValidator', () => {
@@ -323,18 +318,18 @@ describe('findValidator', () => {
   });
 
   test.each([
-    ['', 'no validator is named'],
-    ['lido', '"lido" is neither'],
-    [key.slice(0, -1), 'is neither'],
-    [`0x${'ab'.repeat(20)}`, 'is an execution address'],
-    ['9-7', 'ends before it begins'],
-    ['0-1000', 'that is 1001 keys'],
-    ['0-999,1000', 'that is 1001 keys'],
-    ['7,2000000', 'this network has no validator 2000000'],
-  ])('refuses %j', async (query, message) => {
+    ['', []],
+    ['lido', []],
+    [key.slice(0, -1), []],
+    [`0x${'ab'.repeat(20)}`, []],
+    ['9-7', []],
+    ['0-1000', ['1001']],
+    ['0-999,1000', ['1001']],
+    ['7,2000000', ['2000000']],
+  ])('refuses %j', async (query, data) => {
     await expect(find(query)).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: expect.stringContaining(message) as string,
+      message: snapshotted(...data),
     });
   });
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
 import { epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { BeaconChain, slotMs } from '../../test/system/watch/ethereum-chain.ts';
 
 const signal = new AbortController().signal;
@@ -67,29 +68,21 @@ describe('a planned move starts', () => {
     const node = makeNode({ proposals: [9] });
     node.refuse = (path) => path.includes('proposer') && 403;
     expect(await readWaitSlots(node)).toBe(null);
-    expect(await describeMove(node)).toBe('No vantage shows which duties the move may miss.');
+    expect(await describeMove(node)).toEqual(snapshotted());
   });
 });
 
 describe('the plan says', () => {
-  test.each([
-    [{ now: 5 }, 'The move may miss 1 attestation of each key, no proposal and no sync duty.'],
-    [{ now: 30 }, 'The move may miss 2 attestations of each key, no proposal and no sync duty.'],
-    [
-      { now: 5, proposals: [9] },
-      'The move may miss 1 attestation of each key, no proposal and no sync duty. It waits about 1 min to avoid a proposal.',
-    ],
-    [
-      { now: 5, inCommittee: true },
-      'The move may miss 1 attestation of each key, no proposal and 7 slots of sync committee duty. It waits about 4 min to miss fewer sync duties.',
-    ],
-  ])('for %j: %s', async (script, expected) => {
-    expect(await describeMove(makeNode(script))).toBe(expected);
-  });
+  test.each([{ now: 5 }, { now: 30 }, { now: 5, proposals: [9] }, { now: 5, inCommittee: true }])(
+    'for %j',
+    async (script) => {
+      expect(await describeMove(makeNode(script))).toMatchSnapshot();
+    },
+  );
 
   test('which proposal is lost if the move may not wait', async () => {
     const node = makeNode({ proposals: [9] });
     Object.assign(node.config.timing, { quietWaitMs: 0 });
-    expect(await describeMove(node)).toContain(`1 proposal (slot ${start + 9})`);
+    expect(await describeMove(node)).toEqual(snapshotted(start + 9));
   });
 });

@@ -8,6 +8,7 @@ import { chainRoot, publicKeys } from '../../test/support/chains/ethereum.ts';
 import { chains } from '../index.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import recorded from './fixtures/prysm.json' with { type: 'json' };
 
 /**
@@ -90,13 +91,13 @@ describe('votes', () => {
     world.voted.add(38);
     expect((await probeHeads(40, 43, 45)).result).toMatchObject({
       noDuty: 'not-due',
-      sentence: 'No attestation was included for slot 43, which can happen to a healthy validator.',
+      sentence: snapshotted('43'),
     });
     expect((await probeHeads(40, 45, 48)).result.noDuty).toBe('not-due');
     expect((await probeHeads(40, 45, 48, 53)).result).toMatchObject({
       observation: 'failing',
       lastSigned: 38,
-      sentence: 'No attestation was included for slots 43, 46, 51, head 53.',
+      sentence: snapshotted('43', '46', '51', '53'),
     });
   });
   test('that are included again end the failure', async () => {
@@ -130,7 +131,7 @@ describe('evidence against a failure', () => {
     world.finalized = 0;
     expect((await probeHeads(45)).result).toMatchObject({
       noDuty: 'not-due',
-      sentence: expect.stringContaining('the chain has not finalized since epoch 0.') as string,
+      sentence: snapshotted(),
     });
   });
   test('includes a stalled head, which is a halt after the timeout', async () => {
@@ -151,21 +152,21 @@ describe('evidence against a failure', () => {
 
 describe('an unreadable response is unobservable', () => {
   test.each([
-    ['a node that syncs', { syncing: true }, 'it is syncing'],
-    ['a node that does not know its chain is valid', { optimistic: true }, 'it is syncing'],
-    ['a node that is not well', { health: 503 }, 'returns HTTP 503'],
-    ['a node that syncs, by its health', { health: 206 }, 'returns HTTP 206'],
-    ['another chain', { chain: `0x${'0b'.repeat(32)}` }, 'it is on the chain of'],
-    ['nonsense for the validators', { broken: '/states/head/validators' }, 'unexpected response'],
-    ['nonsense for a block', { broken: 'blocks/' }, 'unexpected response'],
-    ['nonsense for the duties', { broken: '/duties/' }, 'unexpected response'],
-    ['nonsense for the genesis', { broken: '/genesis' }, 'unexpected response'],
-  ])('%s', async (_, change, message) => {
+    ['a node that syncs', { syncing: true }, []],
+    ['a node that does not know its chain is valid', { optimistic: true }, []],
+    ['a node that is not well', { health: 503 }, ['503']],
+    ['a node that syncs, by its health', { health: 206 }, ['206']],
+    ['another chain', { chain: `0x${'0b'.repeat(32)}` }, []],
+    ['nonsense for the validators', { broken: '/states/head/validators' }, []],
+    ['nonsense for a block', { broken: 'blocks/' }, []],
+    ['nonsense for the duties', { broken: '/duties/' }, []],
+    ['nonsense for the genesis', { broken: '/genesis' }, []],
+  ])('%s', async (_, change, data) => {
     world.voted.add(38);
     Object.assign(world, change);
     const { result } = await probeHeads(40);
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toContain(message);
+    expect(result.sentence).toEqual(snapshotted(...data));
   });
   test('an unreachable node', async () => {
     expect((await chains.probe(config, 'gone', null, signal)).result.observation).toBe(
@@ -190,7 +191,7 @@ test('a slashed key is reported with any observation', async () => {
   world.voted.add(38);
   expect((await probeHeads(40)).result).toMatchObject({
     observation: 'signing',
-    slashed: `Key 3 (${publicKeys[0]?.slice(0, 10)}…) is slashed.`,
+    slashed: snapshotted(publicKeys[0]?.slice(0, 10)),
   });
 });
 

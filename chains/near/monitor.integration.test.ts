@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { HealthReader } from '../../test/support/health-reader.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import {
   createNearChain,
   getEpochStartMs,
@@ -29,17 +30,15 @@ describe('work', () => {
     const reading = await reader.follow(epochStart(1) - 5, epochStart(1) + 15);
     expect(reader.changes).toEqual([]);
     expect(reading).toMatchObject({ status: 'active', gauges: { inNextSet: 1 } });
-    expect(reading.summary).toMatch(/^blocks \d+ %, chunks \d+ %, endorsements \d+ %$/);
+    expect(reading.summary).toMatchSnapshot();
     expect(JSON.stringify(reading.memory).length).toBeLessThan(300);
     expect(reader.calls.filter((method) => method.endsWith('protocol_config'))).toHaveLength(2);
   });
 
   test('half of the duties is a finding at the first reading', async () => {
     const { conditions } = await watch({ outages: miss(0.5, -60, 600) }).read(0);
-    expect(conditions.MissingDuties?.message).toMatch(
-      /^It has recently missed \d+ % of its blocks/,
-    );
-    expect(conditions.PenaltyAhead?.message).toMatch(/and needs 80 %.*unavoidable in 1 h/);
+    expect(conditions.MissingDuties?.message).toEqual(snapshotted());
+    expect(conditions.PenaltyAhead?.message).toEqual(snapshotted('80'));
   });
 
   test('endorsements do not hide missing chunks, and the forecast is within 10 %', async () => {
@@ -50,7 +49,7 @@ describe('work', () => {
     // A fifth of the epoch is 86 minutes.
     expect((gauges.penaltyInSeconds ?? 0) / (76 * 60)).toBeCloseTo(1, 1);
     expect((await reader.read(80)).gauges.penaltyInSeconds).toBeGreaterThan(0);
-    expect((await reader.read(92)).conditions.PenaltyAhead?.message).toContain('no longer reach');
+    expect((await reader.read(92)).conditions.PenaltyAhead?.message).toEqual(snapshotted());
   });
 
   test.each([
@@ -71,7 +70,7 @@ describe('work', () => {
       const reader = watch({ share, outages: miss(0.6, -60, 600, ['endorsement']) });
       const { conditions } = await reader.read(200);
       expect(conditions.PenaltyAhead !== null).toBe(isAhead);
-      expect(conditions.LowRewards?.message).toContain('lost about 100 %');
+      expect(conditions.LowRewards?.message).toEqual(snapshotted('100'));
     },
   );
 
@@ -127,31 +126,32 @@ describe('the seat', () => {
     const reader = watch({ outages: [{ ...during(0, hours(3)), share: 1, kinds: ['chunk'] }] });
     const leaving = await reader.read(epochStart(1) + 12);
     expect(leaving.gauges.inNextSet).toBe(0);
-    expect(leaving.conditions.LeavingSet?.message).toMatch(
-      /^It has no seat in the next epoch, which begins in 6 h 59 min.* NotEnoughChunks, \d+ of \d+\.$/,
-    );
+    expect(leaving.conditions.LeavingSet?.message).toEqual(snapshotted('59', 'NotEnoughChunks'));
     const out = await reader.read(epochStart(2) + 1);
     expect(out).toMatchObject({ status: 'pending', conditions: { LeavingSet: null } });
-    expect(out.conditions.NotInSet?.message).toContain('kicked out: NotEnoughChunks');
+    expect(out.conditions.NotInSet?.message).toEqual(snapshotted('NotEnoughChunks'));
     const back = await reader.read(epochStart(3) + 1);
     expect(back).toMatchObject({ status: 'active', conditions: { NotInSet: null } });
   });
 
-  test.each<[string, unknown, string]>([
-    ['Unstaked', null, 'Unstaked'],
+  test.each<[string, unknown, string[]]>([
+    ['Unstaked', null, ['Unstaked']],
     [
       'NotEnoughStake',
       { stake_u128: `9${'0'.repeat(27)}`, threshold_u128: `11${'0'.repeat(27)}` },
-      'NotEnoughStake, 9000 of 11000 NEAR',
+      ['NotEnoughStake', '9000', '11000'],
     ],
     [
       'ProtocolVersionTooOld',
       { version: 84, network_version: 85 },
-      'ProtocolVersionTooOld, 84 instead of 85',
+      ['ProtocolVersionTooOld', '84', '85'],
     ],
-    ['New\nReason', { unknown: 1 }, 'New Reason'],
-  ])('the reason %j is shown with its figures', (reason, details, expected) => {
-    expect(formatKickout({ account: 'amber.near', reason, details })).toBe(expected);
+    ['New\nReason', { unknown: 1 }, []],
+  ])('the reason %j is shown with its figures', (reason, details, data) => {
+    const text = formatKickout({ account: 'amber.near', reason, details });
+    for (const value of data) expect(text).toContain(value);
+    expect(text).not.toContain('\n');
+    expect(text).toMatchSnapshot();
   });
 });
 
@@ -170,13 +170,13 @@ describe('finding a pool', () => {
   });
 
   test.each([
-    ['amb', 'matches 2 pools of NEAR mainnet: amber.poolv1.near, amber-two.poolv1.near'],
-    ['berryl.poolv1.near', 'the closest are beryl.poolv1.near'],
-    ['', 'no current, next or proposed validator'],
-  ])('%j is refused', async (query, message) => {
+    ['amb', ['amber.poolv1.near', 'amber-two.poolv1.near']],
+    ['berryl.poolv1.near', ['beryl.poolv1.near']],
+    ['', []],
+  ])('%j is refused', async (query, data) => {
     await expect(find(query)).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: expect.stringContaining(message) as unknown,
+      message: snapshotted(...data),
     });
   });
 

@@ -9,6 +9,7 @@ import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { probeSigning } from '../still-signing.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
 import { fetchMaintenanceWindows } from './windows.ts';
@@ -70,7 +71,7 @@ describe('a probe', () => {
       observation: 'signing',
       head: top,
       lastSigned: top,
-      sentence: `It produced 9429 of 9441 blocks, chunks and endorsements, head ${top}.`,
+      sentence: snapshotted('9429', '9441', top),
     });
     expect(memory.counts).toMatchObject({
       epochStart: 187_443_633,
@@ -86,7 +87,7 @@ describe('a probe', () => {
     expect(second.result).toMatchObject({
       observation: 'failing',
       lastSigned: top,
-      sentence: `It produced 0 of 5 blocks, chunks and endorsements, head ${top + 5}.`,
+      sentence: snapshotted(top + 5),
     });
     step(4);
     ownValidator().num_expected_endorsements += 4;
@@ -109,7 +110,7 @@ describe('a probe', () => {
       observation: 'unobservable',
       noDuty: 'not-due',
       lastSigned: top,
-      sentence: `No duty was due up to block ${top + 1}.`,
+      sentence: snapshotted(top + 1),
     });
     step(1);
     ownValidator().num_expected_blocks += 1;
@@ -168,7 +169,7 @@ describe('a probe', () => {
     expect((await probe()).result).toMatchObject({
       noDuty: 'inactive',
       head: top,
-      sentence: `${account} is not a validator in this epoch.`,
+      sentence: snapshotted(account),
     });
   });
   test('handles counters that reset with the epoch', async () => {
@@ -185,7 +186,7 @@ describe('a probe', () => {
     });
     expect((await probe(after(first))).result).toMatchObject({
       observation: 'failing',
-      sentence: `It produced 0 of 3 blocks, chunks and endorsements, head ${top + 10}.`,
+      sentence: snapshotted(top + 10),
     });
   });
   test('reports a halt only after the timeout', async () => {
@@ -208,7 +209,7 @@ describe('a probe', () => {
     expect((await probe()).result).not.toHaveProperty('slashed');
     ownValidator().is_slashed = true;
     expect((await probe()).result).toMatchObject({
-      slashed: 'The validator is marked as slashed.',
+      slashed: snapshotted(),
       offences: ['epoch 3400'],
     });
   });
@@ -223,44 +224,40 @@ describe('a probe', () => {
     const { result } = await probe();
     expect(result).toMatchObject({
       noDuty: 'inactive',
-      sentence: `amber.poolv1.near was kicked out in the last epoch: ${name}.`,
+      sentence: snapshotted('amber.poolv1.near', name),
     });
     expect(result.slashed).toBe(slashed);
     expect(result.offences).toEqual(slashed && ['epoch 3399']);
   });
-  test.each<[string, () => void, string]>([
-    ['on another chain', () => (replies.status.chain_id = 'mainnet'), 'it is on chain mainnet'],
-    ['that syncs', () => (replies.status.sync_info.syncing = true), 'it is syncing'],
+  test.each<[string, () => void, string[]]>([
+    ['on another chain', () => (replies.status.chain_id = 'mainnet'), []],
+    ['that syncs', () => (replies.status.sync_info.syncing = true), []],
     [
       'with the account twice',
       () => replies.validators.current_validators.push(ownValidator()),
-      'is listed 2 times',
+      [],
     ],
     [
       'with more done than expected',
       () => (ownValidator().num_produced_blocks = 1_000),
-      'The vantage reports impossible counts: 10354 produced, 9441 expected.',
+      ['10354', '9441'],
     ],
-    [
-      'with an invalid count',
-      () => (ownValidator().num_produced_blocks = -1),
-      'unexpected response',
-    ],
+    ['with an invalid count', () => (ownValidator().num_produced_blocks = -1), []],
     [
       'with a height as text',
       () => Object.assign(replies.status.sync_info, { latest_block_height: '5' }),
-      'unexpected response',
+      [],
     ],
     [
       'that refuses',
       () => Object.assign(replies, { validators: rpcError(-32_000, 'Server error') }),
-      '-32000: Server error',
+      ['-32000'],
     ],
-  ])('a vantage %s is unobservable', async (_, change, message) => {
+  ])('a vantage %s is unobservable', async (_, change, data) => {
     change();
     const { result } = await probe();
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toContain(message);
+    expect(result.sentence).toEqual(snapshotted(...data));
   });
   test('ignores counters that fall within an epoch', async () => {
     const first = await probe();

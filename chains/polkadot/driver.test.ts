@@ -5,6 +5,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { NodeUnits } from '../../test/system/chains/fakes/units.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { PolkadotDriver } from './driver.ts';
 
 /**
@@ -106,9 +107,9 @@ test('a new term does not start it below the starting watermark', async () => {
 });
 
 test.each([
-  ['Full', 'the node was not started with --validator'],
-  ['Authority', 'must start the node with --keystore-path'],
-])('a standby with the role %s reports what an activation would refuse', async (role, message) => {
+  ['Full', ['--validator']],
+  ['Authority', ['--keystore-path']],
+])('a standby with the role %s reports what an activation would refuse', async (role, data) => {
   const replies = {
     system_health: { peers: 1, isSyncing: false, shouldHavePeers: true },
     system_nodeRoles: [role],
@@ -116,5 +117,5 @@ test.each([
     author_hasSessionKeys: false,
   };
   const { driver } = startGuard({ mode: 'insert-key', replies });
-  expect((await driver.health(false, never)).distress?.message).toContain(message);
+  expect((await driver.health(false, never)).distress?.message).toEqual(snapshotted(...data));
 });

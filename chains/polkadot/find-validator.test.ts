@@ -6,6 +6,7 @@ import {
   ScriptedRelay,
 } from '../../test/system/chains/fakes/polkadot/scripted-relay.ts';
 import type { Endpoint } from '../round-cache.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { findValidator } from './find-validator.ts';
 
 const stash = getStash(0);
@@ -31,22 +32,24 @@ test.each([
 });
 
 test.each([
-  ['a mistyped address', address.replace('T94', 'T95'), `session keys. Closest: ${address}`],
-  ['a shortened address', '12rZF…ZeZB', `Closest: ${address}`],
-  ['a mistyped public key', `${stash.slice(0, -1)}0`, `Closest: ${stash}`],
-  ['an account that is no validator', getStash(601), 'has no session keys'],
-  ['a name', 'Amber Staking', 'Amber Stakin… is neither a valid address'],
-])('refuses %s', async (_, query, message) => {
+  ['a mistyped address', address.replace('T94', 'T95'), [address]],
+  ['a shortened address', '12rZF…ZeZB', [address]],
+  ['a mistyped public key', `${stash.slice(0, -1)}0`, [stash]],
+  ['an account that is no validator', getStash(601), []],
+  ['a name', 'Amber Staking', []],
+])('refuses %s', async (_, query, data) => {
   await expect(findValidator(relay.open(), query)).rejects.toMatchObject({
     code: 'InputInvalid',
-    message: expect.stringContaining(message) as string,
+    message: snapshotted(...data),
   });
 });
 
 test('refuses the endpoint of a parachain', async () => {
   const assetHub = new ScriptedRelay();
   assetHub.getStorage = () => null;
-  await expect(findValidator(assetHub.open(), address)).rejects.toThrow('Asset Hub');
+  await expect(findValidator(assetHub.open(), address)).rejects.toThrow(
+    snapshotted('InputInvalid'),
+  );
 });
 
 test.each([

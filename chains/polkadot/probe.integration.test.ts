@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
 import { badResponses, FakeRpc } from '../../test/support/chains/fake-rpc.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { getStash, ScriptedRelay } from '../../test/system/chains/fakes/polkadot/scripted-relay.ts';
 import { serveRpc, type Endpoint } from '../../test/system/chains/fakes/rpc-server.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
@@ -65,7 +66,7 @@ test('finds the author of a recorded block', async () => {
   expect((await probe()).result).toMatchObject({
     observation: 'signing',
     lastSigned: head,
-    sentence: `It authored block ${head}, final head ${head}.`,
+    sentence: snapshotted(head),
   });
   expect(await polkadotProbe.getHead(validator, createEndpoint(endpoint.url, signal))).toBe(head);
 });
@@ -92,30 +93,18 @@ const breakParents = (): void => {
   replies.chain_getHeader.parentHash = toHash(head - 2);
 };
 
-test.each<[string, () => void, string]>([
-  [
-    'on another chain',
-    () => (replies.chain_getBlockHash = `0x${'ab'.repeat(32)}`),
-    'it is on the chain 0xabab',
-  ],
-  ['that syncs', () => (replies.system_health.isSyncing = true), 'it is syncing'],
-  ['without peers', () => (replies.system_health.peers = 0), 'it has no peers'],
-  ['with a broken line of parents', breakParents, 'the parent of'],
-  [
-    'with an invalid digest',
-    () => (replies.chain_getHeader.digest.logs = ['0x0642414245fe']),
-    'not a compact number',
-  ],
-  [
-    'with an invalid height',
-    () => (replies.chain_getHeader.number = '789629'),
-    'unexpected response',
-  ],
-])('a vantage %s is unobservable', async (_, change, message) => {
+test.each<[string, () => void]>([
+  ['on another chain', () => (replies.chain_getBlockHash = `0x${'ab'.repeat(32)}`)],
+  ['that syncs', () => (replies.system_health.isSyncing = true)],
+  ['without peers', () => (replies.system_health.peers = 0)],
+  ['with a broken line of parents', breakParents],
+  ['with an invalid digest', () => (replies.chain_getHeader.digest.logs = ['0x0642414245fe'])],
+  ['with an invalid height', () => (replies.chain_getHeader.number = '789629')],
+])('a vantage %s is unobservable', async (_, change) => {
   change();
   const { result } = await probe();
   expect(result).toMatchObject({ observation: 'unobservable', head: null });
-  expect(result.sentence).toContain(message);
+  expect(result.sentence).toEqual(snapshotted());
   expect(result.sentence.length).toBeLessThanOrEqual(300);
 });
 

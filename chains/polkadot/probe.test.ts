@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import {
   encodeList,
   encodeNumber,
@@ -51,7 +52,7 @@ describe('a parachain validator among 600', () => {
       observation: 'signing',
       head,
       lastSigned: head - 1,
-      sentence: `Its bitfield is in block ${head}, final head ${head}.`,
+      sentence: snapshotted(head),
       duties: [{ kind: 'bitfield', at: head, done: 1, missed: 0 }],
     });
     expect(countBlocksRead()).toBe(1);
@@ -241,18 +242,15 @@ test('a validator outside the active set is inactive', async () => {
 });
 
 test.each([
-  [109, 100_000, 'of severity 0.01 %.'],
+  [109, 100_000, snapshotted('0.01 %')],
   [109, 0, undefined],
   [110, 100_000, undefined],
-])(
-  'the offence of validator %i with severity %i is reported as %s',
-  async (index, severity, ending) => {
-    const list = `0x${encodeList([encodeNumber(index) + encodeNumber(severity)])}`;
-    relay.getStorage = (key) => (key === disabledValidators ? list : null);
-    const { slashed, observation } = (await probe()).result;
-    expect([observation, slashed?.slice(-19)]).toEqual(['signing', ending]);
-  },
-);
+])('the offence of validator %i with severity %i', async (index, severity, expected) => {
+  const list = `0x${encodeList([encodeNumber(index) + encodeNumber(severity)])}`;
+  relay.getStorage = (key) => (key === disabledValidators ? list : null);
+  const { slashed, observation } = (await probe()).result;
+  expect([observation, slashed]).toEqual(['signing', expected]);
+});
 
 test('an offence is reported even if no block can be read', async () => {
   relay.getStorage = (key) =>

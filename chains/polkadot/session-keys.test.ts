@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RpcCall } from '../rpc.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { parseNode } from './config.ts';
 import { requireOwnSessionKeys } from './session-keys.ts';
 import { babeAuthorities, babeKeyOwner, queuedKeys, sessionValidators } from './storage.ts';
@@ -42,7 +43,7 @@ test.each<[string, (owner?: string) => Record<string, string>]>([
   ],
 ])('keys that are %s are accepted only for their own stash', async (_, assignTo) => {
   await expect(validate(assignTo(stash))).resolves.toBeUndefined();
-  await expect(validate(assignTo(other))).rejects.toThrow(`belong to the stash 0x${other}`);
+  await expect(validate(assignTo(other))).rejects.toThrow(snapshotted('KeyInvalid', other));
 });
 
 test('keys that no stash has set yet are accepted', async () => {
@@ -50,7 +51,7 @@ test('keys that no stash has set yet are accepted', async () => {
 });
 
 test('a node that shows no validators confirms nothing', async () => {
-  await expect(validate({ [babeAuthorities]: null })).rejects.toThrow('does not report');
+  await expect(validate({ [babeAuthorities]: null })).rejects.toThrow(snapshotted());
 });
 
 test('the storage key of an owner ends in the key type, the length and the key', () => {

@@ -6,6 +6,7 @@ import { HealthMonitor } from '../../functions/watch/health-monitor.ts';
 import { emptyProbeHistory, probeAndEvaluate } from '../../functions/watch/probe-history.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { HealthReader } from '../../test/support/health-reader.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { during, minutes, toAddress } from '../../test/system/watch/rpc-network.ts';
 import {
   createSolanaChain,
@@ -43,7 +44,7 @@ describe('votes', () => {
     });
     const reading = await reader.follow(epochEnd + 3, epochEnd + 45, 5);
     expect(reader.changes).toEqual([]);
-    expect(reading.summary).toMatch(/^lag \d; credits 9[\d.]+ %; skips [\d.]+ % \(cluster/);
+    expect(reading.summary).toMatchSnapshot();
     expect(JSON.stringify(reading.memory).length).toBeLessThan(300);
   });
 
@@ -115,9 +116,7 @@ describe('beside the cluster', () => {
     expect((await reader.read(epochEnd + 60)).conditions.LowRewards).toBeNull();
     const { conditions, gauges } = await reader.read(epochEnd + 80);
     expect(gauges.rewardsRatio).toBeCloseTo(0.8, 1);
-    expect(conditions.LowRewards?.message).toContain(
-      "of the cluster's median credits in epoch 901",
-    );
+    expect(conditions.LowRewards?.message).toEqual(snapshotted('901'));
   });
 
   test('under Alpenglow credits are weighed by stake, and alert only once that is known', async () => {
@@ -254,12 +253,12 @@ describe('finding a validator', () => {
   });
 
   test.each([
-    [`${vote.slice(0, 20)}${vote.slice(21)}`, `the closest are ${vote}`],
-    ['Amber Staking', 'is not a vote account or identity'],
-  ])('refuses %j', async (query, message) => {
+    [`${vote.slice(0, 20)}${vote.slice(21)}`, [vote]],
+    ['Amber Staking', []],
+  ])('refuses %j', async (query, data) => {
     await expect(find(query)).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: expect.stringContaining(message) as unknown,
+      message: snapshotted(...data),
     });
   });
 

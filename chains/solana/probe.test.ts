@@ -8,6 +8,7 @@ import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { callRpc } from '../rpc.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { config } from './config.ts';
 import { fetchIdentity } from './node-rpc.ts';
 import { solanaProbe } from './probe.ts';
@@ -69,7 +70,7 @@ describe('a probe', () => {
       observation: 'signing',
       head: 148,
       lastSigned: 147,
-      sentence: 'Voted on slot 147, head 148, 192 credits.',
+      sentence: snapshotted('147', '148', '192'),
       duties: [{ kind: 'vote', at: 144, done: 1, missed: 0 }],
     });
     expect(memory.counts).toEqual({ credits: 192 });
@@ -92,14 +93,14 @@ describe('a probe', () => {
     expect(second.result).toMatchObject({
       observation: 'unobservable',
       noDuty: 'not-due',
-      sentence: 'Too few slots have passed since slot 148 to expect a new vote.',
+      sentence: snapshotted('148'),
     });
     replies.getSlot = 156;
     const third = await probe(after(second));
     expect(third.result).toMatchObject({
       observation: 'failing',
       lastSigned: 147,
-      sentence: 'No vote since slot 147, head 156 (current).',
+      sentence: snapshotted('147', '156'),
       duties: [{ kind: 'vote', at: 144, done: 0, missed: 1 }],
     });
     Object.assign(account(), { lastVote: 170 });
@@ -113,7 +114,7 @@ describe('a probe', () => {
     const first = await probe();
     expect(first.result).toMatchObject({
       observation: 'failing',
-      sentence: 'No vote since slot 147, head 400 (delinquent).',
+      sentence: snapshotted('147', '400'),
     });
     Object.assign(account(), { lastVote: 200 });
     replies.getSlot = 450;
@@ -129,7 +130,7 @@ describe('a probe', () => {
     expect((await probe()).result).toMatchObject({
       observation: 'unobservable',
       noDuty: 'inactive',
-      sentence: `LowBalance: ${identity} has 4999 lamports left to pay for votes. Send SOL to it; a failover would not help.`,
+      sentence: snapshotted('LowBalance', identity, '4999'),
     });
     expect(world.asked.at(-2)?.params).toEqual([identity, { commitment: 'confirmed' }]);
     replies.getBalance.value = 20_000_000;
@@ -157,35 +158,23 @@ describe('a probe', () => {
     replies.getVoteAccounts.delinquent.push(other);
     expect((await probe(after(first, 60_000))).result.waitsFor).toBe(waitsFor);
   });
-  test.each<[string, () => void, string]>([
-    [
-      'without the account',
-      () => (replies.getVoteAccounts.current = []),
-      'is not a vote account on this cluster',
-    ],
-    [
-      'with an account of another node',
-      () => (account().nodePubkey = vote),
-      `belongs to the identity ${vote}, not ${identity}`,
-    ],
-    ['with an account without stake', () => (account().activatedStake = 0), 'has no stake'],
-  ])('a cluster %s is a known state, and no loss of sight', async (_, change, message) => {
+  test.each<[string, () => void, string[]]>([
+    ['without the account', () => (replies.getVoteAccounts.current = []), []],
+    ['with an account of another node', () => (account().nodePubkey = vote), [vote, identity]],
+    ['with an account without stake', () => (account().activatedStake = 0), []],
+  ])('a cluster %s is a known state, and no loss of sight', async (_, change, data) => {
     change();
     const { result } = await probe();
     expect(result).toMatchObject({ observation: 'unobservable', noDuty: 'inactive', head: 148 });
-    expect(result.sentence).toContain(message);
+    expect(result.sentence).toEqual(snapshotted(...data));
   });
-  test.each<[string, () => void, string]>([
-    [
-      'with the account twice',
-      () => replies.getVoteAccounts.delinquent.push(account()),
-      'is listed 2 times',
-    ],
+  test.each<[string, () => void, string[]]>([
+    ['with the account twice', () => replies.getVoteAccounts.delinquent.push(account()), []],
     [
       'on another cluster',
       () =>
         Object.assign(replies, { getGenesisHash: 'EtWTRABZaYq6iMfeYKouRu166VU2xqa1wcaWoxPkrZBG' }),
-      'it is on the cluster EtWTRABZ',
+      ['EtWTRABZ'],
     ],
     [
       'that is behind',
@@ -193,25 +182,17 @@ describe('a probe', () => {
         Object.assign(replies, {
           getHealth: rpcError(replies.behind.code, replies.behind.message),
         }),
-      '-32005: Node is behind by 42 slots',
+      ['-32005', '42'],
     ],
-    [
-      'with an unexpected health response',
-      () => Object.assign(replies, { getHealth: 'fine' }),
-      'unexpected response',
-    ],
-    ['with an invalid slot', () => (replies.getSlot = -1), 'unexpected response'],
-    [
-      'with a slot as text',
-      () => Object.assign(replies, { getSlot: '148' }),
-      'unexpected response',
-    ],
-    ['with an invalid vote', () => (account().lastVote = 1.5), 'unexpected response'],
-  ])('a vantage %s is unobservable', async (_, change, message) => {
+    ['with an unexpected health response', () => Object.assign(replies, { getHealth: 'fine' }), []],
+    ['with an invalid slot', () => (replies.getSlot = -1), []],
+    ['with a slot as text', () => Object.assign(replies, { getSlot: '148' }), []],
+    ['with an invalid vote', () => (account().lastVote = 1.5), []],
+  ])('a vantage %s is unobservable', async (_, change, data) => {
     change();
     const { result } = await probe();
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toContain(message);
+    expect(result.sentence).toEqual(snapshotted(...data));
     expect(result.sentence.length).toBeLessThanOrEqual(300);
   });
   test.each(badResponses)('a vantage that is %s is unobservable', async (_, way) => {

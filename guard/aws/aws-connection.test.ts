@@ -12,6 +12,7 @@ import { durationMs, monotonicMs } from '../../core/safety/time.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { TlsServer } from '../../test/support/tls-server.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { connectToAws } from './aws-connection.ts';
 import type { GuardConfig } from '../config.ts';
 
@@ -108,7 +109,7 @@ describe('behind a proxy', () => {
     const { logs, read } = startGuard({ role });
     expect([await read(), await read(), await read()]).toEqual([true, true, true]);
     expect(proxy.tunnels).toBe(2);
-    expect(logs).toEqual([`Connecting to AWS through the proxy ${proxy.host}.`]);
+    expect(logs).toEqual([snapshotted(proxy.host)]);
   });
 
   test('no_proxy bypasses it', async () => {
@@ -122,7 +123,7 @@ describe('behind a proxy', () => {
     const { logs, read } = startGuard();
     expect([await read(), await read()]).toEqual([false, false]);
     expect(logs.slice(1)).toEqual([
-      'Cannot reach DynamoDB in us-east-1: ERR_PROXY_TUNNEL 407. The proxy rejects the user name or password in https_proxy.',
+      snapshotted('us-east-1', 'ERR_PROXY_TUNNEL', '407', 'https_proxy'),
     ]);
     expect(logs.join()).not.toContain('wrong-secret');
   });
@@ -142,9 +143,9 @@ describe('behind a proxy', () => {
       expect(logs.at(-1)).toContain('ECONNREFUSED');
     }, 10_000);
     expect(logs.slice(1, 4)).toEqual([
-      expect.stringContaining('ERR_PROXY_TUNNEL 403. The proxy refuses to open a tunnel.'),
-      expect.stringContaining('TimeoutError. There is no response.'),
-      'DynamoDB responds again.',
+      snapshotted('ERR_PROXY_TUNNEL', '403'),
+      snapshotted('TimeoutError'),
+      snapshotted(),
     ]);
   });
 
@@ -152,7 +153,7 @@ describe('behind a proxy', () => {
     await startProxy((await startAws({ trusted: false })).port);
     const { logs, read } = startGuard();
     expect(await read()).toBe(false);
-    expect(logs.at(-1)).toContain('The TLS certificate is not trusted.');
+    expect(logs.at(-1)).toEqual(snapshotted('TLS'));
   });
 
   test('an unusable setting is logged, and the guard connects directly', async () => {
@@ -160,22 +161,21 @@ describe('behind a proxy', () => {
     vi.stubEnv('https_proxy', 'socks5://127.0.0.1:1');
     const { logs, read } = startGuard();
     expect(await read()).toBe(true);
-    expect(logs).toEqual([expect.stringContaining('Ignoring https_proxy')]);
+    expect(logs).toEqual([snapshotted('https_proxy')]);
   });
 });
 
 test.each([
-  ['its own role', {}, 'Cannot reach DynamoDB in us-east-1: ExpiredTokenException.'],
-  ['an assumed role', { role }, `Cannot get credentials for ${role}: ExpiredToken`],
+  ['its own role', {}, ['us-east-1', 'ExpiredTokenException']],
+  ['an assumed role', { role }, [role, 'ExpiredToken']],
 ])(
   'a node with %s that boots with expired credentials reads as soon as they are replaced',
-  async (_, overrides, message) => {
+  async (_, overrides, data) => {
     const { writeKey } = await startAws();
     writeKey('expired');
     const { logs, read } = startGuard(overrides);
     expect(await read()).toBe(false);
-    expect(logs[0]).toContain(message);
-    expect(logs[0]).toContain('AWS rejects the credentials.');
+    expect(logs[0]).toEqual(snapshotted(...data));
     writeKey('valid');
     expect(await read()).toBe(true);
   },

@@ -2,22 +2,25 @@ import { expect, test } from 'vitest';
 import { FakeSystemd } from '../../test/support/guard/fake-companions.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { SkippingClock } from '../../test/support/skipping-clock.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { validateGuardConfig } from '../config.ts';
 import { checkCompanionUnits } from './check.ts';
 import { CompanionUnits } from './units.ts';
 
 test.each([
-  [['x.service'], "companions names x.service, which is the validator's own unit"],
-  [['baton-guard@hub-2.service'], "which is one of Baton's units"],
-  [['baton-companions@hub-1.service'], "which is one of Baton's units"],
-  [['a.service', 'a.service'], 'companions names a.service twice'],
-  [['feeder'], 'expected NAME.service'],
-  [['feeder@.service'], 'expected NAME.service'],
-  [['--all.service'], 'expected NAME.service'],
-  [['a b.service'], 'expected NAME.service'],
-  ['feeder.service', 'companions is "feeder.service"'],
-])("the guard's file cannot name %j", (companions, message) => {
-  expect(() => validateGuardConfig({ ...makeGuardConfig(), companions }, 'f')).toThrow(message);
+  [['x.service'], ['x.service']],
+  [['baton-guard@hub-2.service'], []],
+  [['baton-companions@hub-1.service'], []],
+  [['a.service', 'a.service'], ['a.service']],
+  [['feeder'], ['NAME.service']],
+  [['feeder@.service'], ['NAME.service']],
+  [['--all.service'], ['NAME.service']],
+  [['a b.service'], ['NAME.service']],
+  ['feeder.service', ['feeder.service']],
+])("the guard's file cannot name %j", (companions, data) => {
+  expect(() => validateGuardConfig({ ...makeGuardConfig(), companions }, 'f')).toThrow(
+    snapshotted('ConfigInvalid', ...data),
+  );
 });
 
 const check = (properties: Record<string, string>): Promise<string[]> => {
@@ -29,18 +32,16 @@ const check = (properties: Record<string, string>): Promise<string[]> => {
 
 test('a unit that cannot start yet is only a warning', async () => {
   expect(await check({})).toEqual([]);
-  expect(await check({ LoadState: 'masked' })).toEqual([
-    'Companion service feeder@hub-1.service is masked.',
-  ]);
+  expect(await check({ LoadState: 'masked' })).toEqual([snapshotted('feeder@hub-1.service')]);
 });
 
 test.each([
-  [{ Id: 'x.service' }, "another unit's alias"],
-  [{ After: 'x.service' }, 'could delay a fence'],
-  [{ WantedBy: 'multi-user.target x.service' }, 'could delay a fence'],
-])('a unit with %j is refused', async (properties, message) => {
+  [{ Id: 'x.service' }],
+  [{ After: 'x.service' }],
+  [{ WantedBy: 'multi-user.target x.service' }],
+])('a unit with %j is refused', async (properties) => {
   await expect(check(properties)).rejects.toMatchObject({
     code: 'ConfigInvalid',
-    message: expect.stringContaining(message) as string,
+    message: snapshotted(),
   });
 });

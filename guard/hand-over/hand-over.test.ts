@@ -12,6 +12,7 @@ import { endClaim } from '../../core/safety/lease.ts';
 import { at, hubKey, makeKeyFromSeed, makeLease } from '../../test/support/core.ts';
 import { createFakeMachine } from '../../test/support/guard/fake-machine.ts';
 import { makeInvocation } from '../../test/support/guard/launch.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { persistTerm } from '../state/term-file.ts';
 import { handBack } from './hand-back.ts';
 import { handOver } from './hand-over.ts';
@@ -98,7 +99,7 @@ test('an enrolment during the hand-back wins, and the guard goes back into servi
   state.onGuardStart = () => {
     state.lease = makeLease();
   };
-  await expect(handBack(machine, noOptions)).rejects.toThrow('can still give the key to a node');
+  await expect(handBack(machine, noOptions)).rejects.toThrow(snapshotted('GuardRefused'));
   expect([signsAlone(), readMarker(config.paths.stateDir)]).toEqual([false, null]);
 });
 
@@ -115,12 +116,16 @@ test('a node that used tmkms hands over that state, and goes back to tmkms, not 
 });
 
 test.each([
-  ['config/config.toml', `${settings}double_sign_check_height = 10\n`, 'double_sign_check_height'],
-  ['data/priv_validator_state.json', '', 'cannot be read'],
-])('a bad %s is refused before anything stops', async (name, text, message) => {
+  [
+    'config/config.toml',
+    `${settings}double_sign_check_height = 10\n`,
+    ['double_sign_check_height'],
+  ],
+  ['data/priv_validator_state.json', '', []],
+])('a bad %s is refused before anything stops', async (name, text, data) => {
   const { machine, state, write } = createNode();
   write(`.gaia/${name}`, text);
-  await expect(handOver(machine, noOptions)).rejects.toThrow(message);
+  await expect(handOver(machine, noOptions)).rejects.toThrow(snapshotted('GuardRefused', ...data));
   expect(state.running).not.toBeNull();
 });
 
@@ -186,7 +191,7 @@ describe('the hand-back', () => {
     write('.gaia/config/config.toml', settings.replace('""', address));
     removeMarker(config.paths.stateDir);
     await handOver(machine, noOptions);
-    await expect(handBack(machine, noOptions)).rejects.toThrow('did not sign with');
+    await expect(handBack(machine, noOptions)).rejects.toThrow(snapshotted('GuardRefused'));
     expect(signsAlone()).toBe(false);
   });
 
@@ -194,7 +199,7 @@ describe('the hand-back', () => {
     const { machine, config, signsAlone } = createNode();
     await handOver(machine, noOptions);
     persistTerm(config.paths.stateDir, 1 as Term);
-    await expect(handBack(machine, noOptions)).rejects.toThrow('the table has no lease');
+    await expect(handBack(machine, noOptions)).rejects.toThrow(snapshotted('GuardRefused'));
     expect(signsAlone()).toBe(false);
   });
 
@@ -210,7 +215,7 @@ describe('the hand-back', () => {
         `priv_validator_${kind}_file = "${file}"\n${readFiles()[0]}`,
       );
       const asAnotherUser = { ...machine, findUid: async () => 4_321 };
-      await expect(handBack(asAnotherUser, noOptions)).rejects.toThrow("outside the node's home");
+      await expect(handBack(asAnotherUser, noOptions)).rejects.toThrow(snapshotted('GuardRefused'));
       expect(existsSync(file)).toBe(false);
     },
   );

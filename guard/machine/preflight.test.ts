@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import type { GuardConfig } from '../config.ts';
 import {
   findMount,
@@ -104,18 +105,16 @@ test('a machine as the installer leaves it is accepted, before and after install
     [],
   );
 });
-
-const expectedMode = 'expected no write access for group and others';
 test.each<[string, Changes, string[]]>([
   [
     'folder above the keys',
     { files: { '/run/baton': folder(0o775) } },
-    [`PathUnsafe paths.keyDir: /run/baton is mode 0775: ${expectedMode}`],
+    [snapshotted('PathUnsafe paths.keyDir', '/run/baton', '0775')],
   ],
   [
     'folder above the watermark',
     { files: { '/var/lib': folder(0o777) } },
-    [`PathUnsafe paths.stateDir: /var/lib is mode 0777: ${expectedMode}`],
+    [snapshotted('PathUnsafe paths.stateDir', '/var/lib', '0777')],
   ],
   [
     'folder that a link above the keys leads to',
@@ -123,48 +122,42 @@ test.each<[string, Changes, string[]]>([
       files: { '/run/baton': { kind: 'link', mode: 0o777, uid: 0 }, '/run/d': folder(0o722) },
       real: { '/run/baton/hub-1': '/run/d/hub-1' },
     },
-    [`PathUnsafe paths.keyDir: /run/d is mode 0722: ${expectedMode}`],
+    [snapshotted('PathUnsafe paths.keyDir', '/run/d', '0722')],
   ],
   [
     'folder of another user',
     { files: { '/etc/baton': folder(0o755, 1_000) } },
-    ['PathUnsafe config: /etc/baton is owned by uid 1000: expected root'],
+    [snapshotted('PathUnsafe config', '/etc/baton', '1000')],
   ],
   [
     'configuration',
     { files: { '/etc/baton/hub-1.json': file(0o620) } },
-    [`PathUnsafe config: /etc/baton/hub-1.json is mode 0620: ${expectedMode}`],
+    [snapshotted('PathUnsafe config', '/etc/baton/hub-1.json', '0620')],
   ],
   [
     'configuration of another user',
     { files: { '/etc/baton/hub-1.json': file(0o600, 1_000) } },
-    ['PathUnsafe config: /etc/baton/hub-1.json is owned by uid 1000: expected root'],
+    [snapshotted('PathUnsafe config', '/etc/baton/hub-1.json', '1000')],
   ],
   [
     'key folder that others may list',
     { files: { '/run/baton/hub-1': folder(0o750) } },
-    [
-      'PathUnsafe paths.keyDir: /run/baton/hub-1 is mode 0750: expected no access for group and others',
-    ],
+    [snapshotted('PathUnsafe paths.keyDir', '/run/baton/hub-1', '0750')],
   ],
   [
     'key folder that is a link',
     { files: { '/run/baton/hub-1': { kind: 'link', mode: 0o777, uid: 0 } } },
-    ['PathUnsafe paths.keyDir: /run/baton/hub-1 is a link: expected a folder'],
+    [snapshotted('PathUnsafe paths.keyDir', '/run/baton/hub-1')],
   ],
   [
     'key that others could read',
     { list: ['key'], files: { '/run/baton/hub-1/key': file(0o440) } },
-    [
-      'PathUnsafe key file: /run/baton/hub-1/key is mode 0440: expected no access for group and others',
-    ],
+    [snapshotted('PathUnsafe key file', '/run/baton/hub-1/key', '0440')],
   ],
   [
     'watermark',
     { files: { '/var/lib/baton/hub-1/watermark.json': file(0o606) } },
-    [
-      `PathUnsafe paths.stateDir: /var/lib/baton/hub-1/watermark.json is mode 0606: ${expectedMode}`,
-    ],
+    [snapshotted('PathUnsafe paths.stateDir', '/var/lib/baton/hub-1/watermark.json', '0606')],
   ],
 ])('%s that others could change', async (_, changes, expected) => {
   expect(await refusals(changes)).toEqual(expected);
@@ -182,7 +175,7 @@ test('a sticky folder protects its files from being replaced', async () => {
   };
   expect(
     await refusals({ files: linked, real: { '/etc/baton/hub-1.json': '/srv/hub-1.json' } }),
-  ).toEqual([`PathUnsafe config: /srv is mode 0777: ${expectedMode}`]);
+  ).toEqual([snapshotted('PathUnsafe config', '/srv', '0777')]);
 });
 
 test.each<[string, Changes, string[]]>([
@@ -212,11 +205,11 @@ test.each<[string, Changes, string[]]>([
 });
 
 test.each<[string, Changes, string | null]>([
-  ['a tmpfs', { kernel: { ...swapOn, ...ownLimit } }, '/run/baton/hub-1 could be written to it'],
+  ['a tmpfs', { kernel: { ...swapOn, ...ownLimit } }, snapshotted('/run/baton/hub-1')],
   [
     'a tmpfs with noswap, but a guard that is swapped',
     { kernel: { ...swapOn, ...noswap } },
-    'nothing keeps the memory of the guard out of it',
+    snapshotted(),
   ],
   [
     'a tmpfs with noswap and a guard that stays in memory',
@@ -231,7 +224,7 @@ test.each<[string, Changes, string | null]>([
   [
     'cgroups of version 1',
     { kernel: { ...swapOn, ...noswap, '/proc/self/cgroup': '1:name=systemd:/x\n' } },
-    'nothing keeps the memory',
+    snapshotted(),
   ],
   [
     'a kernel that cannot',
@@ -240,7 +233,7 @@ test.each<[string, Changes, string | null]>([
       release: '6.3.9',
       kernel: { ...swapOn, '/sys/fs/cgroup/cgroup.controllers': 'cpu memory' },
     },
-    'could be written',
+    snapshotted('/run/baton/hub-1'),
   ],
   [
     'a kernel that can',
@@ -251,11 +244,11 @@ test.each<[string, Changes, string | null]>([
     },
     null,
   ],
-  ['no list of swaps', { kernel: { '/proc/swaps': null } }, '/proc/swaps does not exist'],
+  ['no list of swaps', { kernel: { '/proc/swaps': null } }, snapshotted('/proc/swaps')],
 ])('swap on a disk, and %s', async (_, changes, reason) => {
   const found = await refusals(changes);
   expect(found.map((item) => item.split(' ')[0])).toEqual(reason === null ? [] : ['SwapUnsafe']);
-  if (reason !== null) expect(found[0]).toContain(reason);
+  if (reason !== null) expect(found[0]).toEqual(reason);
 });
 
 const canHibernate = {
@@ -272,11 +265,11 @@ const login = {
 };
 const safeSwap = { ...swapOn, ...noswap, ...ownLimit };
 
-test.each<[string, Changes, string]>([
+test.each<[string, Changes, string[]]>([
   [
     'by the agent of EC2',
     { kernel: canHibernate, files: { '/var/lib/hibinit-agent/hibernation-enabled': file() } },
-    '/var/lib/hibinit-agent/hibernation-enabled',
+    ['/var/lib/hibinit-agent/hibernation-enabled'],
   ],
   [
     'by that agent with a folder of its own',
@@ -284,22 +277,22 @@ test.each<[string, Changes, string]>([
       kernel: { ...canHibernate, '/etc/hibinit-config.cfg': '[core]\nstate-dir = /srv/hib/\n' },
       files: { '/srv/hib/hibernation-enabled': file() },
     },
-    '/srv/hib/hibernation-enabled',
+    ['/srv/hib/hibernation-enabled'],
   ],
   [
     'into a swap file, since it booted',
     { kernel: { ...canHibernate, ...offset } },
-    "resume_offset=38912 on the kernel's command line",
+    ['resume_offset', '38912'],
   ],
   [
     'into a swap file, from now on',
     { kernel: { ...canHibernate, '/sys/power/resume_offset': '38912\n' } },
-    '/sys/power/resume_offset',
+    ['/sys/power/resume_offset'],
   ],
   [
     'when a key is pressed',
     { kernel: { ...canHibernate, ...safeSwap, ...login } },
-    'HandlePowerKey=hybrid-sleep in /etc/systemd/logind.conf',
+    ['HandlePowerKey', '/etc/systemd/logind.conf'],
   ],
   [
     'when it is idle',
@@ -312,13 +305,13 @@ test.each<[string, Changes, string]>([
       files: { '/etc/systemd/logind.conf.d': folder() },
       list: ['9.conf'],
     },
-    'IdleAction=hibernate in /etc/systemd/logind.conf.d/9.conf',
+    ['IdleAction', '/etc/systemd/logind.conf.d/9.conf'],
   ],
-])('a machine that is set up to hibernate %s is refused', async (_, changes, setup) => {
+])('a machine that is set up to hibernate %s is refused', async (_, changes, data) => {
   for (const as of ['guard', 'check'] as const) {
     const kernelFiles = { ...changes.kernel, '/sys/fs/cgroup/cgroup.controllers': 'memory' };
     expect(await refusals({ ...changes, as, kernel: kernelFiles })).toEqual([
-      `HibernationUnsafe hibernation: is set up (${setup}): expected it to be off, because it writes the keys in memory to a disk, and a machine that wakes up keeps signing`,
+      snapshotted('HibernationUnsafe', ...data),
     ]);
   }
 });
@@ -387,33 +380,29 @@ test('compressed memory does not count as disk swap, unless it has a backing dev
 });
 
 test.each([
-  [
-    'no clock that counts a suspend',
-    [{ fineMs: 0, bootMs: null }],
-    'unable to count suspended time',
-  ],
+  ['no clock that counts a suspend', [{ fineMs: 0, bootMs: null }], []],
   [
     'a fine clock that goes back',
     [0, 50, 40].map((at, item) => ({ fineMs: at, bootMs: item * 50 })),
-    'going backwards',
+    [],
   ],
   [
     'a coarse clock that goes back',
     [0, 50, 40].map((at, item) => ({ fineMs: item * 50, bootMs: at })),
-    'going backwards',
+    [],
   ],
-  ['clocks that stand still', [0, 0].map(() => ({ fineMs: 7, bootMs: 7 })), 'standing still'],
+  ['clocks that stand still', [0, 0].map(() => ({ fineMs: 7, bootMs: 7 })), []],
   [
     'a coarse clock that does not count',
     [0, 200].map((at) => ({ fineMs: at, bootMs: 7 })),
-    'too slow in /proc/uptime',
+    ['/proc/uptime'],
   ],
-  ['no number', [{ fineMs: 0, bootMs: Number.NaN }], 'returning an invalid time'],
-  ['nothing', [], 'missing'],
-])('%s', async (_, clocks, reason) => {
+  ['no number', [{ fineMs: 0, bootMs: Number.NaN }], []],
+  ['nothing', [], []],
+])('%s', async (_, clocks, data) => {
   const found = await refusals({ clocks });
   expect(found).toHaveLength(1);
-  expect(found[0]).toContain(`ClockUnsafe clock: is ${reason}`);
+  expect(found[0]).toEqual(snapshotted('ClockUnsafe', ...data));
 });
 
 test('a suspend between clock samples is not a fault', async () => {
@@ -427,10 +416,8 @@ test('all faults are reported together, each with its fix', async () => {
   const refused = requireSafeMachine(buildInput(changes));
   await expect(refused).rejects.toMatchObject({
     code: 'SwapUnsafe',
-    message: expect.stringMatching(
-      /^swap: is on \(\/dev\/dm-1\), .*; paths\.keyDir: \/run\/baton is mode 0777/,
-    ) as string,
-    fix: expect.stringMatching(/^swapoff -a.*; then chmod go-w '\/run\/baton'$/) as string,
+    message: snapshotted('/dev/dm-1', 'paths.keyDir', '/run/baton', '0777'),
+    fix: snapshotted('swapoff -a', 'chmod go-w', '/run/baton'),
   });
   await expect(requireSafeMachine(buildInput())).resolves.toBeUndefined();
 });
@@ -490,8 +477,8 @@ test('the checks run on the real machine', async () => {
     as: 'guard',
     machine: thisMachine,
   });
-  expect(found.map(({ message }) => message)).toContain(
-    `config: ${join(dir, 'open')} is mode 0777: ${expectedMode}`,
+  expect(found.map(({ message }) => message)).toContainEqual(
+    snapshotted('config', join(dir, 'open'), '0777'),
   );
   expect(found.filter(({ code }) => code === 'ClockUnsafe')).toEqual([]);
 });
@@ -507,9 +494,7 @@ test.each<[string, Changes]>([
   ],
   ['chain.healthCommand', { files: { '/usr/bin/h': file(0o775) } }],
 ])('only root may be able to change what root runs: %s', async (field, changes) => {
-  expect(await refusals(changes)).toEqual([
-    expect.stringMatching(`^PathUnsafe ${field}: .* is run by root`),
-  ]);
+  expect(await refusals(changes)).toEqual([snapshotted(`PathUnsafe ${field}`)]);
 });
 
 const agave = '/home/sol/.local/share/solana/install/active_release/bin/agave-validator';
@@ -536,7 +521,7 @@ test.each([
   ["root's group can write", file(0o775)],
 ])('a program in a home that %s is refused', async (_, program) => {
   expect(await refusals({ chain: solana, files: { ...solHome, [agave]: program } })).toEqual([
-    `PathUnsafe chain.command: ${agave} is run by uid 1001, and another user may change ${agave}: expected uid 1001 alone`,
+    snapshotted('PathUnsafe', 'chain.command', agave, '1001'),
   ]);
 });
 
@@ -562,7 +547,7 @@ test.each(['/dev/shm/p.sock', '/dev/shm/not-yet/p.sock'])(
       rpc: 'http://127.0.0.1:1',
     };
     expect(await refusals({ chain, files: { '/dev/shm': folder(0o1777) } })).toEqual([
-      'PathUnsafe chain.socket: /dev/shm is mode 01777: expected no write access for others',
+      snapshotted('PathUnsafe', 'chain.socket', '/dev/shm', '01777'),
     ]);
   },
 );

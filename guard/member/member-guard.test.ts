@@ -10,6 +10,7 @@ import { timing } from '../../core/safety/timing.ts';
 import { amber, t, v } from '../../test/support/core.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { runDuring } from '../../test/support/guard/guard-harness.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { MemberGuard } from './member-guard.ts';
 import type { GateState } from '../companions/supervisor.ts';
 import type { GuardStatus } from '../reporting/metrics.ts';
@@ -184,7 +185,7 @@ describe('a member', () => {
       harness.reachable = false;
       await harness.during(600_000);
       expect(signs(harness)).toBe(true);
-      expect(harness.logs.at(-1)).toBe('The membership of this node cannot be read (TypeError).');
+      expect(harness.logs.at(-1)).toEqual(snapshotted('TypeError'));
     });
   });
   test('whose membership is void drops its key, and reports why until it is valid again', async () => {
@@ -312,7 +313,7 @@ test('a node that is not a member opens no key', async () => {
     harness.member = undefined;
     await harness.during(5_000);
     expect(harness.opens).toBe(0);
-    expect(harness.logs).toContain('This node is not a member: it signs nothing.');
+    expect(harness.logs).toEqual([snapshotted()]);
     harness.member = buildMember();
     await harness.during(2_000);
     expect(signs(harness)).toBe(true);

@@ -23,6 +23,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { requestPromise } from './client.ts';
 import { checkPeers, parseAddress, peers as peersShape, type PeersConfig } from './config.ts';
 import { Peers, type GuardView } from './peers.ts';
@@ -121,7 +122,7 @@ describe('a request', () => {
     const { port, asked: requests } = await serve();
     await expect(
       requestPromise(peerAt(port), makePromiseRequest(), strangerKey.privateKey, soon()),
-    ).rejects.toThrow('the connection ended');
+    ).rejects.toThrow(snapshotted());
     await expect(
       requestPromise(
         peerAt(port),
@@ -129,7 +130,7 @@ describe('a request', () => {
         amberKey.privateKey,
         soon(),
       ),
-    ).rejects.toThrow('the connection ended');
+    ).rejects.toThrow(snapshotted());
     expect(requests).toEqual([]);
   });
   test('from an earlier connection gets no response', async () => {
@@ -178,7 +179,7 @@ describe('a request', () => {
     await systemClock.sleep(durationMs(100));
     await expect(
       requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
-    ).rejects.toThrow('the connection ended');
+    ).rejects.toThrow(snapshotted());
     await Promise.all(flood);
     expect(
       await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
@@ -235,7 +236,7 @@ describe('a response', () => {
     const port = await fake(respond);
     await expect(
       requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
-    ).rejects.toThrow('the response is not signed by the expected peer');
+    ).rejects.toThrow(snapshotted());
   });
   test('that never arrives or never ends is abandoned', async () => {
     const short = (): AbortSignal => systemClock.timeout(durationMs(100));
@@ -246,7 +247,7 @@ describe('a response', () => {
         amberKey.privateKey,
         short(),
       ),
-    ).rejects.toThrow('the connection ended');
+    ).rejects.toThrow(snapshotted());
     await expect(
       requestPromise(
         peerAt(await fake(() => 'x'.repeat(5_000))),
@@ -254,10 +255,10 @@ describe('a response', () => {
         amberKey.privateKey,
         soon(),
       ),
-    ).rejects.toThrow('the message is too long');
+    ).rejects.toThrow(snapshotted());
     await expect(
       requestPromise(peerAt(1), makePromiseRequest(), amberKey.privateKey, soon()),
-    ).rejects.toThrow('the connection ended');
+    ).rejects.toThrow(snapshotted());
   });
 });
 
@@ -340,9 +341,7 @@ describe('two guards', () => {
   test('a guard that is not idle promises nothing', async () => {
     const { rounds, logs } = await pair({ birchIdle: false });
     expect(rounds).toEqual([]);
-    expect(logs).toContain(
-      `Not every peer has promised to wait: ${birch} refuses: this guard is not idle.`,
-    );
+    expect(logs).toEqual(snapshotted(birch));
   });
   test('a guard whose last report names a later term than it has read promises nothing', async () => {
     const { rounds, logs } = await pair({ reportedTerm: 2 });
@@ -352,9 +351,7 @@ describe('two guards', () => {
   test('a declared peer that cannot be reached fails the round', async () => {
     const { rounds, logs } = await pair({ asks: [birch, cedar] });
     expect(rounds).toEqual([]);
-    expect(logs).toContain(
-      `Not every peer has promised to wait: ${cedar} gives no answer that counts.`,
-    );
+    expect(logs).toEqual(snapshotted(cedar));
   });
 });
 

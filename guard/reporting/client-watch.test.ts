@@ -8,6 +8,7 @@ import { checkClients } from '../../cli/operations/checks/check-client.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
 import { amber, makeConfig } from '../../test/support/core.ts';
 import { tempDirForFile } from '../../test/support/temp-dir.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 
 const folder = tempDirForFile('baton-client-');
@@ -126,5 +127,5 @@ test('doctor fails with the fix when the node cannot prove a stop, and passes on
     stop.signal,
   );
   expect(findings).toMatchObject([[{ check: 'stop-proof', node: 'amber', state: 'fail' }], []]);
-  expect(JSON.stringify(findings)).toMatch(/runs tmux.*On that machine, set launches/);
+  expect(JSON.stringify(findings)).toEqual(snapshotted());
 });

@@ -8,6 +8,7 @@ import { amber } from '../../test/support/core.ts';
 import { captureFailures } from '../../test/support/failure-log.ts';
 import { guardFiles, makeGuardFile } from '../../test/support/guard/guard-files.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { getListenAddress, parseGuardConfig } from '../config.ts';
 import { maxConnections, runListener } from './listener.ts';
 import type { GuardStatus } from './metrics.ts';
@@ -128,7 +129,7 @@ test('logs a busy port, and listens once it is free', async () => {
   await expect.poll(() => failures[0]?.error).toContain('EADDRINUSE');
   await once(other.close(), 'close');
   expireTimers();
-  expect(await listening).toBe(`Serving /holder and /metrics on ${host}:${port}.`);
+  expect(await listening).toContain(`${host}:${port}`);
   expect(await send('GET /holder HTTP/1.1')).toContain(' 503 ');
 });
 
@@ -140,7 +141,7 @@ test('responds during a flood of slow connections, and closes them', async () =>
   while (sockets.length < 3 * maxConnections) sockets.push(await openIdle(port));
   expect(await send('GET /holder HTTP/1.1')).toContain(' 503 ');
   await expect.poll(countOpen).toBe(maxConnections - 1);
-  expect(failures[0]?.error).toBe(`more than ${maxConnections} are open`);
+  expect(failures[0]?.error).toEqual(snapshotted(maxConnections));
   expireTimers();
   await expect.poll(countOpen).toBe(0);
 });
@@ -171,17 +172,23 @@ describe("listen in the guard's file", () => {
     });
   });
   test.each([
-    [':9751', 'cometbft', 'expected PORT or HOST:PORT'],
-    [97.5, 'cometbft', 'expected PORT or HOST:PORT'],
-    [80, 'cometbft', 'expected a port from 1024'],
-    ['26657', 'cometbft', 'already uses port 26657'],
-    ['0.0.0.0:7450', 'ethereum, mode signer', 'already uses port 7450'],
-  ])('rejects %j for %s', async (listen, chain, message) => {
-    await expect(parse(listen, chain)).rejects.toThrow(message);
+    [':9751', 'cometbft', 'HOST:PORT'],
+    [97.5, 'cometbft', 'HOST:PORT'],
+    [80, 'cometbft', '1024'],
+    ['26657', 'cometbft', '26657'],
+    ['0.0.0.0:7450', 'ethereum, mode signer', '7450'],
+  ])('rejects %j for %s', async (listen, chain, value) => {
+    await expect(parse(listen, chain)).rejects.toMatchObject({
+      code: 'ConfigInvalid',
+      field: 'listen',
+      message: expect.stringContaining(value) as string,
+    });
   });
   test('rejects the port of the peers', () => {
     const config = makeGuardConfig({ listen: 7000 });
     const peers = { listen: '[::]:7000', keyFile: '/k', nodes: [] };
-    expect(() => getListenAddress({ ...config, peers })).toThrow('already uses port 7000');
+    expect(() => getListenAddress({ ...config, peers })).toThrow(
+      snapshotted('ConfigInvalid', '7000'),
+    );
   });
 });

@@ -6,6 +6,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { amber, birch, fencing, t, v } from '../../test/support/core.ts';
+import { snapshotted } from '../../test/support/snapshotted.ts';
 import { localEc2, type Launched } from './ec2.ts';
 import { startAwsServer, type AwsServer } from './server.ts';
 
@@ -93,8 +94,7 @@ describe('a stop order', () => {
     expect(await power.state(amber)).toBe('stopped');
     expect(await fence(power)).toEqual({
       outcome: 'none',
-      reason:
-        'EC2 shows the instance as stopped, but its response to the stop request was stopping',
+      reason: snapshotted(),
     });
   });
   test('leaves the memory of a hibernated instance intact', async () => {
@@ -104,7 +104,7 @@ describe('a stop order', () => {
     );
     expect((await fence(power)).outcome).toBe('none');
     await expect(ec2Switch(power, systemClock).off(request, signal)).rejects.toThrow(
-      'it is set up to hibernate',
+      snapshotted('PowerFailed'),
     );
   });
   test('for a terminated instance is refused, and that state is proof', async () => {
@@ -124,52 +124,46 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toEqual({
       works: true,
       code: 'works',
-      how: 'EC2 allows Baton to stop the instance, which is running.',
+      how: snapshotted(),
     });
     expect(await power.test(birch)).toMatchObject({ works: false, code: 'PowerUnreachable' });
     expect(log).toEqual([]);
   });
-  test.each<[string, Launched, string, string]>([
+  test.each<[string, Launched, string, string[]]>([
     [
       'stop protection',
       { protected: true },
       'OperationNotPermitted',
-      'has stop protection. Turn it off: aws ec2 modify-instance-attribute',
+      ['aws ec2 modify-instance-attribute'],
     ],
-    [
-      'a root on an instance store',
-      { instanceStore: true },
-      'UnsupportedOperation',
-      'is an instance store, so EC2 cannot stop it',
-    ],
+    ['a root on an instance store', { instanceStore: true }, 'UnsupportedOperation', []],
     [
       'a Spot request for one time',
       { spot: { type: 'one-time', interruption: 'terminate' } },
       'UnsupportedOperation',
-      'is a Spot instance of a one-time request, so EC2 cannot stop it',
+      [],
     ],
-  ])('refuses %s, as a real order would', async (_, launched, refusal, message) => {
+  ])('refuses %s, as a real order would', async (_, launched, refusal, data) => {
     const { power } = await setUp(launched);
     await expect(power.off(amber)).rejects.toThrow(refusal);
     expect(await power.test(amber)).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: expect.stringContaining(message) as string,
+      how: snapshotted(...data),
     });
   });
-  test.each<[string, Launched, string]>([
-    ['hibernation', { hibernates: true }, 'is set up to hibernate'],
+  test.each<[string, Launched]>([
+    ['hibernation', { hibernates: true }],
     [
       'a Spot instance that EC2 hibernates',
       { spot: { type: 'persistent', interruption: 'hibernate' } },
-      'EC2 hibernates the Spot instance',
     ],
-  ])('refuses %s, whose stop proves nothing', async (_, launched, message) => {
+  ])('refuses %s, whose stop proves nothing', async (_, launched) => {
     const { power } = await setUp(launched);
     expect(await power.test(amber)).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: expect.stringContaining(message) as string,
+      how: snapshotted(),
     });
   });
   test('refuses a terminated instance', async () => {
@@ -177,7 +171,7 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toMatchObject({
       works: false,
       code: 'PowerUnusable',
-      how: expect.stringContaining('Enter the id of its replacement') as string,
+      how: snapshotted(),
     });
   });
   test('accepts a stoppable Spot instance, and warns about an Auto Scaling group', async () => {
@@ -187,7 +181,7 @@ describe('the fence test', () => {
     });
     expect(await power.test(amber)).toMatchObject({
       works: true,
-      how: expect.stringContaining('Its Auto Scaling group validators would terminate') as string,
+      how: snapshotted(),
     });
   });
 });

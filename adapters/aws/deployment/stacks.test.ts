@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { captureFailures } from '../../../test/support/failure-log.ts';
 import { SkippingClock } from '../../../test/support/skipping-clock.ts';
 import { createWire } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { Stacks } from './stacks.ts';
 
 const awsError = (name: string, message = '') => Object.assign(new Error(message), { name });
@@ -45,9 +46,9 @@ const update = (input: object) =>
     ...input,
     Capabilities: ['CAPABILITY_NAMED_IAM', 'CAPABILITY_AUTO_EXPAND'],
   });
-const setupFailed = (message: string) => ({
+const setupFailed = (...data: string[]) => ({
   code: 'SetupFailed',
-  message,
+  message: snapshotted('prod', ...data),
   fix: expect.stringContaining(
     'describe-stack-events --stack-name prod --region us-east-1',
   ) as unknown,
@@ -89,9 +90,7 @@ describe('reading a stack', () => {
   });
   test('gives up on an operation after half an hour', async () => {
     const { clock, stacks } = stacksWith(...repeat(1_000, updating));
-    await expect(stacks.read('prod')).rejects.toMatchObject(
-      setupFailed('stack prod is still in progress after half an hour'),
-    );
+    await expect(stacks.read('prod')).rejects.toMatchObject(setupFailed());
     expect(clock.monotonicMs()).toBe(1_800_000);
   });
 });
@@ -177,7 +176,7 @@ describe('a failed operation', () => {
       StackEvents,
     });
     await expect(deploy(stacks)).rejects.toMatchObject(
-      setupFailed('stack prod is ROLLBACK_COMPLETE; Table: baton already exists'),
+      setupFailed('ROLLBACK_COMPLETE', 'Table: baton already exists'),
     );
     expect(sent).toEqual([read, create, read, ...repeat(2, request('DescribeStackEvents'))]);
   });
@@ -185,7 +184,7 @@ describe('a failed operation', () => {
     const events = { StackEvents: [event('Table', 'UPDATE_FAILED')] };
     const { stacks } = stacksWith(created, {}, inStatus('UPDATE_ROLLBACK_COMPLETE'), events);
     await expect(deploy(stacks)).rejects.toMatchObject(
-      setupFailed('stack prod is UPDATE_ROLLBACK_COMPLETE; Table: UPDATE_FAILED'),
+      setupFailed('UPDATE_ROLLBACK_COMPLETE', 'Table: UPDATE_FAILED'),
     );
   });
   test.each(['CREATE', 'UPDATE', 'DELETE'])(
@@ -196,9 +195,7 @@ describe('a failed operation', () => {
         event('Table', 'UPDATE_FAILED', 'an old reason'),
       ];
       const { stacks } = stacksWith(created, {}, inStatus(`${operation}_FAILED`), { StackEvents });
-      await expect(deploy(stacks)).rejects.toMatchObject(
-        setupFailed(`stack prod is ${operation}_FAILED`),
-      );
+      await expect(deploy(stacks)).rejects.toMatchObject(setupFailed(`${operation}_FAILED`));
     },
   );
   test('names the first failure, on a later page than those of the rollback', async () => {
@@ -214,30 +211,24 @@ describe('a failed operation', () => {
     const pages = [{ StackEvents: rollback, NextToken: 'next' }, { StackEvents: creation }];
     const { sent, stacks } = stacksWith(missing, {}, inStatus('ROLLBACK_FAILED'), ...pages);
     await expect(deploy(stacks)).rejects.toMatchObject(
-      setupFailed('stack prod is ROLLBACK_FAILED; Table: baton already exists'),
+      setupFailed('ROLLBACK_FAILED', 'Table: baton already exists'),
     );
     expect(sent.at(-1)).toEqual(request('DescribeStackEvents', { NextToken: 'next' }));
   });
   test('reads at most 15 pages of events', async () => {
     const pages = repeat(20, { NextToken: 'next' });
     const { sent, stacks } = stacksWith(missing, {}, inStatus('ROLLBACK_FAILED'), ...pages);
-    await expect(deploy(stacks)).rejects.toMatchObject(
-      setupFailed('stack prod is ROLLBACK_FAILED'),
-    );
+    await expect(deploy(stacks)).rejects.toMatchObject(setupFailed('ROLLBACK_FAILED'));
     expect(sent.slice(3)).toHaveLength(15);
   });
   test('says so if the stack was deleted in the meantime', async () => {
     const { stacks } = stacksWith(missing, {}, missing, missing);
-    await expect(deploy(stacks)).rejects.toMatchObject(setupFailed('stack prod is deleted'));
+    await expect(deploy(stacks)).rejects.toMatchObject(setupFailed());
   });
   test('reports only the status if the events cannot be read', async () => {
     const failures = captureFailures();
     const { stacks } = stacksWith(created, {}, inStatus('DELETE_FAILED'), awsError('AccessDenied'));
-    await expect(stacks.delete('prod')).rejects.toMatchObject(
-      setupFailed('stack prod is DELETE_FAILED'),
-    );
-    expect(failures).toEqual([
-      { action: 'Reading the events of stack prod', error: 'AccessDenied' },
-    ]);
+    await expect(stacks.delete('prod')).rejects.toMatchObject(setupFailed('DELETE_FAILED'));
+    expect(failures).toEqual([{ action: snapshotted(), error: 'AccessDenied' }]);
   });
 });

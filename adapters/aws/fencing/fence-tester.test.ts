@@ -1,5 +1,6 @@
 import type { LambdaClient } from '@aws-sdk/client-lambda';
 import { expect, test } from 'vitest';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { FenceTester } from './fence-tester.ts';
 
 const testerWith = (answer: unknown) => {
@@ -32,22 +33,18 @@ test.each([
   [
     'a function that fails is told by its own words',
     { FunctionError: 'Unhandled', Payload: payload({ errorMessage: 'no fence could be tried' }) },
-    'baton-fence-test failed: no fence could be tried',
+    [],
   ],
-  [
-    'one that was cut off',
-    { FunctionError: 'Unhandled', Payload: Buffer.from('{') },
-    'baton-fence-test failed: the function returned no reason',
-  ],
+  ['one that was cut off', { FunctionError: 'Unhandled', Payload: Buffer.from('{') }, []],
   [
     'one that may not be asked',
     Object.assign(new Error('secret'), { name: 'AccessDeniedException' }),
-    'baton-fence-test could not be invoked: AccessDeniedException',
+    ['AccessDeniedException'],
   ],
-])('%s', async (_, answer, message) => {
+])('%s', async (_, answer, data) => {
   await expect(testerWith(answer).tester.run(request)).rejects.toMatchObject({
     code: 'CommandFailed',
-    message,
+    message: snapshotted(...data),
     fix: 'baton doctor',
   });
 });

@@ -8,6 +8,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { Power } from './power.ts';
 
 const powerWith = (answer: FakeResponse) => {
@@ -65,7 +66,7 @@ describe('off', () => {
       powerWith(new Refusal('IncorrectInstanceState')).power.off(amber),
     ).rejects.toMatchObject({
       code: 'PowerFailed',
-      message: `EC2 did not accept the request to stop ${amber}: IncorrectInstanceState`,
+      message: snapshotted(amber, 'IncorrectInstanceState'),
       fix: `aws ec2 stop-instances --force --instance-ids ${amber}`,
       cause: { name: 'IncorrectInstanceState' },
     });
@@ -155,7 +156,7 @@ describe('the test', () => {
     expect(await tested).toEqual({
       works: true,
       code: 'works',
-      how: 'EC2 allows Baton to stop the instance, which is running.',
+      how: snapshotted(),
     });
     expect(sent.map(({ action, input }) => [action, input])).toEqual([
       [
@@ -174,17 +175,13 @@ describe('the test', () => {
   ])('%s is a failure', async (_, code, dry) => {
     expect(await testWith(dry).tested).toMatchObject({ works: false, code });
   });
-  test.each<[string, FakeResponse, string]>([
-    [
-      'a missing permission',
-      new Refusal('UnauthorizedOperation'),
-      `not allow Baton to stop ${amber}.`,
-    ],
-    ['an accepted dry run', '<StopInstancesResponse/>', `${amber} failed in EC2: no refusal.`],
-    ['a long error briefly', new Refusal('E'.repeat(101)), `EC2: ${'E'.repeat(100)}.`],
-    ['a missing instance', new Refusal('DryRunOperation'), `no state for ${amber}.`],
-  ])('explains %s', async (_, dry, how) => {
-    expect((await testWith(dry, describeResponse()).tested).how).toContain(how);
+  test.each<[string, FakeResponse, string[]]>([
+    ['a missing permission', new Refusal('UnauthorizedOperation'), [amber]],
+    ['an accepted dry run', '<StopInstancesResponse/>', [amber]],
+    ['a long error briefly', new Refusal('E'.repeat(101)), ['E'.repeat(100)]],
+    ['a missing instance', new Refusal('DryRunOperation'), [amber]],
+  ])('explains %s', async (_, dry, data) => {
+    expect((await testWith(dry, describeResponse()).tested).how).toEqual(snapshotted(...data));
   });
   test('does not warn of other tags', async () => {
     const response = describeResponse([{ id: amber, state: 'running' }]).replace(
@@ -192,7 +189,7 @@ describe('the test', () => {
       '<tagSet><item><key>baton</key><value>baton</value></item></tagSet></item>',
     );
     const { how } = await testWith(new Refusal('DryRunOperation'), response).tested;
-    expect(how).toBe('EC2 allows Baton to stop the instance, which is running.');
+    expect(how).toEqual(snapshotted());
   });
   test('warns of an Auto Scaling group', async () => {
     const tags =
@@ -204,9 +201,7 @@ describe('the test', () => {
     expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toEqual({
       works: true,
       code: 'works',
-      how:
-        'EC2 allows Baton to stop the instance, which is running. ' +
-        'Its Auto Scaling group nodes would terminate the stopped instance and its disk. Detach the instance from that group.',
+      how: snapshotted(),
     });
   });
   test('an instance that EC2 would not stop is a failure', async () => {
@@ -238,20 +233,20 @@ describe('on', () => {
     expect(sent).toEqual([{ action: 'StartInstances', input: { 'InstanceId.1': amber }, signal }]);
   });
   test.each([
-    ['IncorrectInstanceState', undefined, `^${command}$`],
-    ['UnauthorizedOperation', undefined, `has the tag baton.* Meanwhile: ${command}$`],
+    ['IncorrectInstanceState', undefined, [command]],
+    ['UnauthorizedOperation', undefined, [command]],
     [
       'UnauthorizedOperation',
       { region: 'eu-west-1' },
-      `Deploy reach.yaml.* Meanwhile: ${command} --region eu-west-1$`,
+      ['reach.yaml', `${command} --region eu-west-1`],
     ],
-  ])('that gets %s at the site %j is reported with the next step', async (name, site, fix) => {
+  ])('that gets %s at the site %j is reported with the next step', async (name, site, data) => {
     await expect(
       powerWith(new Refusal(name)).power.on(amber, undefined, site),
     ).rejects.toMatchObject({
       code: 'PowerFailed',
-      message: `EC2 did not start ${amber}: ${name}`,
-      fix: expect.stringMatching(new RegExp(fix)) as string,
+      message: snapshotted(amber, name),
+      fix: snapshotted(...data),
       cause: { name },
     });
   });

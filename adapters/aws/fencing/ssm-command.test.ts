@@ -9,7 +9,8 @@ import {
   type FakeResponse,
   type Sent,
 } from '../../../test/support/chains/wire.ts';
-import { Command, explainCommand } from './ssm-command.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { Command } from './ssm-command.ts';
 
 const nonce = 'a'.repeat(32);
 const comment = `baton ${nonce}`;
@@ -107,21 +108,20 @@ describe('sending', () => {
       { name: 'InvalidInstanceId' },
     ],
     ['an order without an answer', {}, lost, 'Error', { message: 'socket hang up' }],
-    ['an answer without a command', {}, {}, 'Error', { message: 'SSM returned no command id' }],
-    [
-      'an answer without a command id',
-      {},
-      { Command: {} },
-      'Error',
-      { message: 'SSM returned no command id' },
-    ],
+    ['an answer without a command', {}, {}, 'Error', { message: snapshotted() }],
+    ['an answer without a command id', {}, { Command: {} }, 'Error', { message: snapshotted() }],
   ])(
     '%s is reported with the node and a command to check it',
     async (_, listed, ordered, name, cause) => {
       await expect(serving(() => listed, ordered).command.sendOnce(send)).rejects.toMatchObject({
         code: 'CommandFailed',
-        message: `baton-fence could not be sent to ${amber}: ${name}`,
-        fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${amber}`,
+        message: snapshotted(amber, name),
+        fix: snapshotted(
+          'aws ssm describe-instance-information',
+          '--filters',
+          'InstanceIds',
+          amber,
+        ),
         cause,
       });
     },
@@ -131,7 +131,7 @@ describe('sending', () => {
     async (failure) => {
       const logged = captureFailures();
       expect(await serving(() => failure).command.sendOnce(send)).toBe(id);
-      expect(logged).toMatchObject([{ action: 'Searching for an earlier command' }]);
+      expect(logged).toMatchObject([{ action: snapshotted() }]);
     },
   );
   test('a document may take other parameters and no term', async () => {
@@ -223,31 +223,26 @@ describe('the result', () => {
   ])('a failure reports %s', async (_, content, reason) => {
     expect(await getResult(invocation('Failed', content))).toEqual({ outcome: 'failed', reason });
   });
-  test.each<[string, FakeResponse, string]>([
+  test.each<[string, FakeResponse, string[]]>([
     [
       'SSM’s time-out',
       invocation('TimedOut', { StandardOutputContent: '{"ok":true}' }),
-      'SSM reports TimedOut',
+      ['TimedOut'],
     ],
     [
       'a command that was cancelled',
       invocation('Cancelled', { StandardOutputContent: '{"ok":true}' }),
-      'SSM reports Cancelled',
+      [],
     ],
-    [
-      'an answer without a status',
-      { ...ours, StandardOutputContent: '{"ok":true}' },
-      'SSM reports unknown',
-    ],
-    [
-      'success in words',
-      invocation('Success', { StandardOutputContent: 'all fine' }),
-      'the last line of its output is not JSON',
-    ],
-    ['success without output', invocation('Success'), 'the last line of its output is not JSON'],
-    ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
-  ])('%s is unknown', async (_, answer, reason) => {
-    expect(await getResult(answer)).toEqual({ outcome: 'unknown', reason });
+    ['an answer without a status', { ...ours, StandardOutputContent: '{"ok":true}' }, []],
+    ['success in words', invocation('Success', { StandardOutputContent: 'all fine' }), []],
+    ['success without output', invocation('Success'), []],
+  ])('%s is unknown', async (_, answer, data) => {
+    expect(await getResult(answer)).toEqual({ outcome: 'unknown', reason: snapshotted(...data) });
+  });
+  test('a refusal is unknown', async () => {
+    const reason = 'AccessDeniedException';
+    expect(await getResult(new Refusal(reason))).toEqual({ outcome: 'unknown', reason });
   });
   test.each([
     ['another node', { ...ours, InstanceId: birch }],
@@ -258,15 +253,7 @@ describe('the result', () => {
     const answer = { ...target, Status: 'Success', StandardOutputContent: '{"ok":true}' };
     expect(await getResult(answer)).toEqual({
       outcome: 'unknown',
-      reason: 'SSM returned the result of another command or node',
+      reason: snapshotted(),
     });
   });
-});
-
-test.each([
-  [{ outcome: 'failed', reason: 'no unit' }, 'no unit'],
-  [{ outcome: 'pending' }, 'the node did not respond in time'],
-  [{ outcome: 'pending', failure: 'EPIPE' }, 'its status could not be read from SSM (EPIPE)'],
-] as const)('%j is explained as %j', (result, message) => {
-  expect(explainCommand(result)).toBe(message);
 });

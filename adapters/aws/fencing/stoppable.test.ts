@@ -2,6 +2,7 @@ import { EC2Client } from '@aws-sdk/client-ec2';
 import { expect, test } from 'vitest';
 import { amber } from '../../../test/support/core.ts';
 import { Refusal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import type { DescribedInstance } from './ec2-instance.ts';
 import { findStopObstacle } from './stoppable.ts';
 
@@ -23,19 +24,14 @@ const check = (params: DescribedInstance, answers: Record<string, FakeResponse>)
   return findStopObstacle(new EC2Client(options), params, undefined);
 };
 
-test.each<[string, FakeResponse, string, string]>([
-  [
-    'a right that is missing',
-    new Refusal('UnauthorizedOperation'),
-    'PowerNotAllowed',
-    'EC2 does not allow Baton to read whether',
-  ],
-  ['a service that is away', new Refusal('InternalError'), 'PowerUnreachable', 'InternalError'],
-  ['an answer without the attribute', '<R/>', 'PowerUnusable', 'EC2 did not report whether'],
-])('%s leaves stop protection unknown', async (_, answer, code, message) => {
+test.each<[string, FakeResponse, string, string[]]>([
+  ['a right that is missing', new Refusal('UnauthorizedOperation'), 'PowerNotAllowed', []],
+  ['a service that is away', new Refusal('InternalError'), 'PowerUnreachable', ['InternalError']],
+  ['an answer without the attribute', '<R/>', 'PowerUnusable', []],
+])('%s leaves stop protection unknown', async (_, answer, code, data) => {
   expect(await check(running, { DescribeInstanceAttribute: answer })).toEqual({
     code,
-    how: expect.stringContaining(message) as string,
+    how: snapshotted(...data),
   });
 });
 
@@ -63,49 +59,30 @@ const spotRequest = (type: string, interruption: string): string =>
   `<R><spotInstanceRequestSet><item><spotInstanceRequestId>sir-1</spotInstanceRequestId><type>${type}</type>` +
   `<instanceInterruptionBehavior>${interruption}</instanceInterruptionBehavior></item></spotInstanceRequestSet></R>`;
 
-test.each<[string, DescribedInstance, string]>([
-  [
-    'is terminated',
-    { ...running, State: { Name: 'terminated' } },
-    `EC2 shows ${amber} as terminated. Enter the id of its replacement in validators.yaml.`,
-  ],
-  [
-    'is about to be',
-    { ...running, State: { Name: 'shutting-down' } },
-    `EC2 shows ${amber} as shutting-down. Enter the id of its replacement in validators.yaml.`,
-  ],
-  [
-    'has no disk of its own',
-    { ...running, RootDeviceType: 'instance-store' },
-    `The root of ${amber} is an instance store, so EC2 cannot stop it. Launch one with an EBS root.`,
-  ],
-  [
-    'may keep its memory',
-    { ...running, HibernationOptions: { Configured: true } },
-    `${amber} is set up to hibernate, so stopped does not prove that its memory is gone. Launch one without hibernation.`,
-  ],
-])('an instance that %s is refused without further queries', async (_, options, how) => {
-  expect(await check(options, {})).toEqual({ code: 'PowerUnusable', how });
+test.each<[string, DescribedInstance, string[]]>([
+  ['is terminated', { ...running, State: { Name: 'terminated' } }, [amber, 'validators.yaml']],
+  ['is about to be', { ...running, State: { Name: 'shutting-down' } }, [amber, 'validators.yaml']],
+  ['has no disk of its own', { ...running, RootDeviceType: 'instance-store' }, [amber]],
+  ['may keep its memory', { ...running, HibernationOptions: { Configured: true } }, [amber]],
+])('an instance that %s is refused without further queries', async (_, options, data) => {
+  expect(await check(options, {})).toEqual({ code: 'PowerUnusable', how: snapshotted(...data) });
 });
 
 test('stop protection is refused, with the command that turns it off', async () => {
   expect(await check(running, { DescribeInstanceAttribute: protects(true) })).toEqual({
     code: 'PowerUnusable',
-    how: `${amber} has stop protection. Turn it off: aws ec2 modify-instance-attribute --instance-id ${amber} --no-disable-api-stop`,
+    how: snapshotted(
+      amber,
+      'aws ec2 modify-instance-attribute',
+      '--instance-id',
+      '--no-disable-api-stop',
+    ),
   });
 });
 
 test.each<[string, string, string | null]>([
-  [
-    'one-time',
-    'terminate',
-    `${amber} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch an on-demand instance.`,
-  ],
-  [
-    'persistent',
-    'hibernate',
-    `EC2 hibernates the Spot instance ${amber} when it interrupts it, so stopped does not prove that its memory is gone.`,
-  ],
+  ['one-time', 'terminate', snapshotted(amber)],
+  ['persistent', 'hibernate', snapshotted(amber)],
   ['persistent', 'stop', null],
 ])('a Spot request that is %s, with %s', async (type, interruption, how) => {
   const answers = {

@@ -10,6 +10,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { KmsKey, KmsKeys, readKmsKey } from './kms-key.ts';
 
 const arn = kmsKeyArn.parse(
@@ -30,8 +31,7 @@ const keyResponse = {
   KeySpec: 'ECC_NIST_EDWARDS25519',
   KeyUsage: 'SIGN_VERIFY',
 };
-const serviceFix =
-  'Check that the key is enabled, and that its policy and the role allow it: docs/advanced/active-active.md.';
+const serviceFix = snapshotted('docs/advanced/active-active.md');
 
 const keyWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);
@@ -45,7 +45,7 @@ const signed = (hex: string): FakeResponse => ({
 });
 const invalid = {
   code: 'KeyInvalid',
-  message: 'the signature from KMS does not match the public key of this validator',
+  message: snapshotted(),
 };
 
 describe('a signature', () => {
@@ -91,7 +91,7 @@ describe('a signature', () => {
   ])('that KMS does not return is reported: %s', async (name, answer) => {
     await expect(keyWith(answer).key.sign(rfc.message)).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: `KMS did not sign: ${name}`,
+      message: snapshotted(name),
       fix: serviceFix,
     });
   });
@@ -103,9 +103,7 @@ describe('a signature', () => {
   ])('over %d bytes is requested: %s', async (length, isSent) => {
     const { sent, key } = keyWith(new Refusal('DisabledException'));
     await expect(key.sign(Buffer.alloc(length))).rejects.toThrow(
-      isSent
-        ? 'KMS did not sign: DisabledException'
-        : `KMS signs messages of 1 to 4096 bytes, and this one has ${length}`,
+      isSent ? snapshotted('KeyServiceFailed', 'DisabledException') : snapshotted('4096', length),
     );
     expect(sent.length).toBe(isSent ? 1 : 0);
   });
@@ -145,40 +143,36 @@ describe('the key itself', () => {
   const p256 = createPublicKey(
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey,
   ).export({ format: 'der', type: 'spki' });
-  test.each<[string, FakeResponse, string]>([
+  test.each<[string, FakeResponse, string[]]>([
     [
       'another curve',
       { ...keyResponse, PublicKey: p256.toString('base64'), KeySpec: 'ECC_NIST_P256' },
-      'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519',
+      ['KeySpec', 'ECC_NIST_P256', 'ECC_NIST_EDWARDS25519'],
     ],
     [
       'a P-256 key that is called Ed25519',
       { ...keyResponse, PublicKey: p256.toString('base64') },
-      `its public key is null, the validator’s is ${rfc.publicKey}`,
+      [rfc.publicKey],
     ],
-    [
-      'no key',
-      { ...keyResponse, PublicKey: 'AAAA' },
-      `its public key is null, the validator’s is ${rfc.publicKey}`,
-    ],
-    ['nothing', {}, 'its KeySpec is none, expected ECC_NIST_EDWARDS25519'],
+    ['no key', { ...keyResponse, PublicKey: 'AAAA' }, [rfc.publicKey]],
+    ['nothing', {}, ['KeySpec', 'ECC_NIST_EDWARDS25519']],
     [
       'another key',
       { ...keyResponse, PublicKey: spki.replace('PUAX', 'QUAX') },
-      `its public key is ${rfc.publicKey.replace('PUAX', 'QUAX')}, the validator’s is ${rfc.publicKey}`,
+      [rfc.publicKey.replace('PUAX', 'QUAX'), rfc.publicKey],
     ],
-  ])('that is %s is refused', async (_, answer, reason) => {
+  ])('that is %s is refused', async (_, answer, data) => {
     await expect(keyWith(answer).key.check()).rejects.toMatchObject({
       code: 'KeyInvalid',
       field: 'kmsKey',
-      fix: expect.stringContaining('Name the KMS key') as string,
-      message: `${arn} cannot sign for this validator: ${reason}`,
+      fix: snapshotted(),
+      message: snapshotted(arn, ...data),
     });
   });
   test('that KMS does not return is an error', async () => {
     await expect(keyWith(new Refusal('DisabledException')).key.check()).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: 'KMS did not return the public key: DisabledException',
+      message: snapshotted('DisabledException'),
       fix: serviceFix,
     });
   });
@@ -187,7 +181,7 @@ describe('the key itself', () => {
 test('a message that is too long for KMS needs a sealed key', async () => {
   await expect(keyWith({}).key.sign(Buffer.alloc(4_097))).rejects.toMatchObject({
     code: 'KeyServiceFailed',
-    fix: expect.stringContaining('Use a sealed key') as string,
+    fix: snapshotted(),
   });
 });
 
@@ -213,7 +207,7 @@ describe('inspecting a key', () => {
   ])('reports an unreadable policy: %s', async (name, response) => {
     await expect(keysWith(response).keys.policy(arn)).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: `KMS did not return the key policy: ${name}`,
+      message: snapshotted(name),
       fix: serviceFix,
       cause: { name },
     });

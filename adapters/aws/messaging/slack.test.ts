@@ -12,6 +12,7 @@ import {
   team,
 } from '../../../test/support/alerts/slack.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { Slack } from './slack.ts';
 import type { SlackSettings } from '../secrets/slack-settings.ts';
 
@@ -147,8 +148,8 @@ describe('when Slack fails', () => {
     await slack.post(message, newSignal());
     await slack.post(message, newSignal());
     expect(failures).toEqual([
-      { action: 'A request to Slack', error: 'Error: status 404' },
-      { action: "Calling Slack's chat.postMessage", error: 'invalid_auth' },
+      { action: snapshotted(), error: 'Error: status 404' },
+      { action: snapshotted('chat.postMessage'), error: 'invalid_auth' },
     ]);
   });
   test.each([429, 500, 503])('%i is retried twice', async (status) => {

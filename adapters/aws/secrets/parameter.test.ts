@@ -9,10 +9,11 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { SecretParameter } from './parameter.ts';
 
 const name = '/baton/relay';
-const fix = 'Store the SSM parameter again as described in docs/guides/alerts.md.';
+const fix = snapshotted('docs/guides/alerts.md');
 const schema = z.strictObject({ all: z.array(z.strictObject({ key: z.string().length(8) })) });
 const good = { all: [{ key: 'SECRET00' }] };
 const holding = (value: unknown): FakeResponse => ({
@@ -55,7 +56,7 @@ describe('the parameter', () => {
     const { sent, parameter } = parameterWith((index) => (index === 0 ? answer : holding(good)));
     await expect(parameter.read()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `parameter /baton/relay could not be read: ${kind}`,
+      message: snapshotted('/baton/relay', kind),
       field: name,
       fix,
       cause: expect.objectContaining({ name: kind }) as Error,
@@ -65,26 +66,27 @@ describe('the parameter', () => {
 });
 
 describe('an invalid value', () => {
-  test.each<[string, FakeResponse, string]>([
-    ['does not exist', new Refusal('ParameterNotFound'), 'parameter /baton/relay does not exist'],
-    ['no JSON', holding('SECRET00'), 'parameter /baton/relay is not JSON'],
-    ['nothing', {}, 'parameter /baton/relay is not JSON'],
-    ['a text', holding('"SECRET00"'), 'parameter /baton/relay: the value is missing or invalid'],
-    [
-      'one field more',
-      holding({ ...good, SECRET00: 1 }),
-      'parameter /baton/relay: the value is missing or invalid',
-    ],
+  test.each<[string, FakeResponse, string[]]>([
+    ['does not exist', new Refusal('ParameterNotFound'), ['/baton/relay']],
+    ['no JSON', holding('SECRET00'), ['/baton/relay']],
+    ['nothing', {}, ['/baton/relay']],
+    ['a text', holding('"SECRET00"'), ['/baton/relay']],
+    ['one field more', holding({ ...good, SECRET00: 1 }), ['/baton/relay']],
     [
       'a wrong field',
       holding({ all: [{ key: 'SECRET00' }, { key: 'SECRET000' }] }),
-      'parameter /baton/relay: all.1.key is missing or invalid',
+      ['/baton/relay', 'all.1.key'],
     ],
-  ])('is reported by field name only: %s', async (_, answer, message) => {
+  ])('is reported by field name only: %s', async (_, answer, data) => {
     const failure: unknown = await parameterWith(() => answer)
       .parameter.read()
       .catch((error: unknown) => error);
-    expect(failure).toMatchObject({ code: 'ConfigInvalid', message, field: name, fix });
+    expect(failure).toMatchObject({
+      code: 'ConfigInvalid',
+      message: snapshotted(...data),
+      field: name,
+      fix,
+    });
     expect(failure).not.toHaveProperty('cause');
     expect(JSON.stringify(failure) + String((failure as Error).stack)).not.toContain('SECRET00');
   });

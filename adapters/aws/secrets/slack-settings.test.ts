@@ -13,6 +13,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { SlackParameter } from './slack-settings.ts';
 
 const name = '/baton/slack';
@@ -73,8 +74,8 @@ describe('the parameter', () => {
     );
     await expect(parameter.read()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `parameter /baton/slack could not be read: ${kind}`,
-      fix: 'Press the button again, or use baton approve or baton deny.',
+      message: snapshotted('/baton/slack', kind),
+      fix: snapshotted('baton approve', 'baton deny'),
       cause: expect.objectContaining({ name: kind }) as Error,
     });
     expect([await parameter.read(), sent.length]).toEqual([settings, 2]);
@@ -82,15 +83,14 @@ describe('the parameter', () => {
 });
 
 describe('its value', () => {
-  const fix = 'Store the parameter again, as described in docs/guides/slack.md.';
+  const fix = snapshotted('docs/guides/slack.md');
   const withSecret = (secret: string) => ({ ...settings, signingSecrets: [secret] });
-  const invalid = (field: string): string =>
-    `parameter /baton/slack: ${field} is missing or invalid`;
+  const invalid = (field: string): string => snapshotted(name, field);
   test.each<[string, unknown, string]>([
-    ['no JSON', `xoxb-${'s'.repeat(30)}`, 'parameter /baton/slack is not JSON'],
-    ['nothing', '', 'parameter /baton/slack is not JSON'],
-    ['a text', JSON.stringify(`xoxb-${'s'.repeat(30)}`), invalid('the value')],
-    ['one field more', { ...settings, xoxb: 1 }, invalid('the value')],
+    ['no JSON', `xoxb-${'s'.repeat(30)}`, snapshotted('/baton/slack')],
+    ['nothing', '', snapshotted('/baton/slack')],
+    ['a text', JSON.stringify(`xoxb-${'s'.repeat(30)}`), snapshotted(name)],
+    ['one field more', { ...settings, xoxb: 1 }, snapshotted(name)],
     ['no secret', { ...settings, signingSecrets: [] }, invalid('signingSecrets')],
     [
       'three secrets',
@@ -117,6 +117,8 @@ describe('its value', () => {
     const { parameter } = parameterWith(() => holding(value));
     const error: unknown = await parameter.read().catch((failure: unknown) => failure);
     expect(error).toMatchObject({ code: 'ConfigInvalid', message, field: name, fix });
+    expect((error as Error).message).not.toMatch(/xox[bp]|s{15}/);
+    expect((error as Error).message).not.toContain(signingSecret);
     expect((error as Error).cause).toBeUndefined();
   });
   test('may be at its limits', async () => {
@@ -131,7 +133,7 @@ describe('its value', () => {
   });
   test('is refused when the response has no parameter', async () => {
     await expect(parameterWith(() => ({})).parameter.read()).rejects.toMatchObject({
-      message: 'parameter /baton/slack is not JSON',
+      message: snapshotted('/baton/slack'),
     });
   });
 });

@@ -8,6 +8,7 @@ import {
   type Sent,
 } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 
@@ -129,7 +130,7 @@ describe('the newest record', () => {
       Item: stored(makeApproval({ id: 'b'.repeat(32) })),
     }));
     await expect(approvals.read(id)).rejects.toMatchObject({
-      message: `approval#${id}: id is not ${id}, which its key requires`,
+      message: snapshotted(id),
     });
   });
 });
@@ -182,16 +183,12 @@ describe("the operators' view of the newest record", () => {
     expect(await approvalsWith(() => ({})).approvals.waiting(v)).toBeUndefined();
     expect(await seeing(undefined).approvals.waiting(v)).toBeUndefined();
   });
-  test.each<[string, Record<string, unknown>, string]>([
-    [
-      'of another id',
-      { ...shown, id },
-      `approval#${open}: id is not ${open}, which its key requires`,
-    ],
-  ])('%s is rejected', async (_, item, message) => {
+  test.each<[string, Record<string, unknown>, string[]]>([
+    ['of another id', { ...shown, id }, [open]],
+  ])('%s is rejected', async (_, item, data) => {
     await expect(seeing(item).approvals.waiting(v)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: expect.stringContaining(message) as string,
+      message: snapshotted(...data),
     });
   });
   test.each(['A'.repeat(32), 'b'.repeat(31)])(
@@ -241,37 +238,29 @@ describe('a decision', () => {
       approvalsWith(() => ({})).approvals.decide(id, approve(alex)),
     ).rejects.toMatchObject({
       code: 'ApprovalUnknown',
-      message: 'there is no such approval',
+      message: snapshotted(),
       fix: 'baton status',
     });
   });
-  test.each<[string, ApprovalRecord, Decision, string, string]>([
+  test.each<[string, ApprovalRecord, Decision, string]>([
     [
       'of the requester',
       makeApproval({ approvers: ['role/requester'] }),
       approve(robin),
       'ApproverNotAllowed',
-      'the requester may not approve their own request',
     ],
-    [
-      'that comes too late',
-      makeApproval({ expiresAtMs: 1 }),
-      approve(alex),
-      'ApprovalExpired',
-      'the time to answer has passed',
-    ],
+    ['that comes too late', makeApproval({ expiresAtMs: 1 }), approve(alex), 'ApprovalExpired'],
     [
       'that was given before',
       makeApproval({ quorum: 2, decisions: [approve(alex)] }),
       approve(alex),
       'ApprovalInvalid',
-      'alex has answered already',
     ],
-  ])('%s is refused, and nothing is written', async (_, record, given, code, message) => {
+  ])('%s is refused, and nothing is written', async (_, record, given, code) => {
     const { sent, approvals } = approvalsWith(() => ({ Item: stored(record) }));
     await expect(approvals.decide(id, given)).rejects.toMatchObject({
       code,
-      message,
+      message: snapshotted(),
       fix: 'baton status hub-1',
     });
     expect(getKeys(sent)).toEqual([`GetItem approval#${id}`]);
@@ -298,8 +287,8 @@ describe('a decision', () => {
     );
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the write conflicted with other decisions 11 times',
-      fix: 'Submit your decision again.',
+      message: snapshotted('11'),
+      fix: snapshotted(),
     });
     expect(sent.filter(({ action }) => action === 'PutItem').length).toBe(11);
   });

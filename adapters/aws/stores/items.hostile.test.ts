@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { lease } from '../../../core/safety/lease.ts';
 import { nodeReport } from '../../../core/safety/report.ts';
 import { makeLease, makeReport } from '../../../test/support/core.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { fromItem, toItem } from './items.ts';
 
 /**
@@ -36,7 +37,7 @@ describe('an item that cannot be trusted', () => {
       expect.objectContaining({ code: 'LeaseInvalid' }),
     );
     expect(() => fromItem({ ...item, list: { L: [{ M: hidden }] } }, nodeReport, 'node')).toThrow(
-      'the item contains a value that cannot be read',
+      snapshotted('LeaseInvalid'),
     );
   });
   test('integers and fractions that fit in a double are read unchanged', () => {
@@ -57,12 +58,10 @@ test("the reason why an item cannot be read is the error's cause", () => {
       return (error as Error).cause;
     }
   };
-  expect(getCause('term', { N: '9007199254740993' })).toEqual(
-    new Error('a number is out of range'),
-  );
+  expect(getCause('term', { N: '9007199254740993' })).toEqual(snapshotted());
   expect(
     getCause('evidence', {
       M: JSON.parse('{"__proto__":{"N":"1"}}') as Record<string, AttributeValue>,
     }),
-  ).toEqual(new Error('a field is called __proto__'));
+  ).toEqual(snapshotted('__proto__'));
 });

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import {
   fromItem,
   invalid,
@@ -17,12 +18,8 @@ import {
 
 const schema = z.strictObject({ validator: z.string(), term: z.number() });
 const stored = { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } };
-const malformedItemFix = [
-  'This item was written by a newer version of Baton, or edited by hand. Upgrade this program, or pause the validator and repair the item.',
-  'Do not restore an older copy: see docs/runbooks/TableUnsafe.md.',
-].join(' ');
-const checkTable =
-  'Check DynamoDB in this Region and the role of the caller, then run the command again. Repeating a write is safe.';
+const malformedItemFix = snapshotted('docs/runbooks/TableUnsafe.md');
+const checkTable = snapshotted();
 const failures: [string, FakeResponse, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['a throttle', new Refusal('ThrottlingException'), 'ThrottlingException'],
@@ -85,7 +82,7 @@ test('unreachable and invalid are distinct errors, each with a cause and a fix',
   });
   expect(unreachable('read fleet', cause)).toMatchObject({
     code: 'LeaseUnreachable',
-    message: 'the table did not respond (read fleet)',
+    message: snapshotted(),
     fix: checkTable,
     cause,
   });
@@ -99,43 +96,31 @@ describe('an item', () => {
     });
   });
   test.each<
-    [string, Record<string, AttributeValue>, Record<string, unknown>, string, string | undefined]
+    [string, Record<string, AttributeValue>, Record<string, unknown>, string[], string | undefined]
   >([
-    [
-      'speaks for another',
-      stored,
-      { term: 2, validator: 'hub-2' },
-      'x#1: validator is not hub-2, which its key requires',
-      undefined,
-    ],
+    ['speaks for another', stored, { term: 2, validator: 'hub-2' }, ['x#1', 'hub-2'], undefined],
     [
       'speaks for nobody',
       { term: { N: '2' } },
       { validator: 'hub-1' },
-      'x#1: validator is not hub-1, which its key requires',
+      ['x#1', 'hub-1'],
       undefined,
     ],
-    [
-      'does not fit',
-      { ...stored, term: { S: 'two' } },
-      {},
-      'x#1: term is "two": Invalid input: expected number, received string',
-      'term',
-    ],
+    ['does not fit', { ...stored, term: { S: 'two' } }, {}, ['x#1'], 'term'],
     [
       'holds a number that cannot be read',
       { ...stored, term: { N: '9007199254740993.5' } },
       {},
-      'x#1: the item contains a value that cannot be read',
+      ['x#1'],
       undefined,
     ],
-  ])('that %s is not trusted', (_, item, own, message, field) => {
+  ])('that %s is not trusted', (_, item, own, data, field) => {
     const read = (): unknown => fromItem(item, schema, 'x#1', own);
     expect(read).toThrow(BatonError);
     expect(read).toThrow(
       expect.objectContaining({
         code: 'LeaseInvalid',
-        message,
+        message: snapshotted(...data),
         fix: malformedItemFix,
         field,
       }) as Error,
@@ -163,7 +148,7 @@ describe('a read', () => {
   test.each(failures)('%s is not mistaken for a missing item', async (_, answer, name) => {
     await expect(readItem(tableWith(answer).table, 'x#1')).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the table did not respond (read x#1)',
+      message: snapshotted('x#1'),
       cause: { name },
     });
   });
@@ -210,13 +195,13 @@ describe('a write', () => {
     const unreadable = { ...stored, term: { N: '9007199254740993.5' } };
     await expect(putItem(refusedWith(unreadable), 'x#1', value, condition)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: 'x#1: the item contains a value that cannot be read',
+      message: snapshotted('x#1'),
     });
   });
   test.each(failures)('%s is neither done nor refused', async (_, answer, name) => {
     await expect(putItem(tableWith(answer).table, 'x#1', value, condition)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the table did not respond (write x#1)',
+      message: snapshotted('x#1'),
       cause: { name },
     });
   });

@@ -4,6 +4,7 @@ import { v } from '../../../test/support/core.ts';
 import { get, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { Refusal, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { toItem } from './items.ts';
 import { KeyClaims } from './key-claims.ts';
 
@@ -67,13 +68,13 @@ describe('listing the validators', () => {
     expect(await setUp(response).records.listValidators()).toEqual([]);
   });
   test.each([
-    ['AccessDeniedException', 'AccessDenied', 'dynamodb:Scan', 'custodian role'],
-    ['ThrottlingException', undefined, 'did not respond (list the validators)', 'Check DynamoDB'],
-  ])('explains %s', async (name, reason, message, fix) => {
+    ['AccessDeniedException', 'AccessDenied', 'custodian role'],
+    ['ThrottlingException', undefined, 'Check DynamoDB'],
+  ])('explains %s', async (name, reason, fix) => {
     await expect(setUp(new Refusal(name)).records.listValidators()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       reason,
-      message: containing(message),
+      message: snapshotted(),
       fix: containing(fix),
       cause: { name },
     });

@@ -3,6 +3,7 @@ import { amber, birch, robin, v } from '../../../test/support/core.ts';
 import { get, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { MemberStore } from './members.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -32,7 +33,7 @@ test.each([
   const { records } = setUp(stored(pk, { ...member, [field]: value }));
   await expect(records.read(v, amber)).rejects.toMatchObject({
     code: 'LeaseInvalid',
-    message: containing(`${pk}: ${field} is not`),
+    message: snapshotted(pk, field),
   });
 });
 
@@ -43,7 +44,7 @@ test('a malformed member never reaches the table', async () => {
     reason: 'OutputInvalid',
     field: 'version',
     message: containing('member: version'),
-    fix: containing('bug in Baton'),
+    fix: snapshotted(),
   });
   expect(sent).toEqual([]);
 });

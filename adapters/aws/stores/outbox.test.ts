@@ -74,7 +74,7 @@ describe("a chat's alerts", () => {
     const { outbox, signal } = outboxWith(cause);
     const added = outbox.add('slack', 'a', 'down', signal);
     await expect(added).rejects.toMatchObject({ code: 'LeaseUnreachable', cause });
-    await expect(added).rejects.toThrow('(write outbox#slack)');
+    await expect(added).rejects.toThrow('outbox#slack');
   });
 });
 

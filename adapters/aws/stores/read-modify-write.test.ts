@@ -1,5 +1,6 @@
 import { ConditionalCheckFailedException, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect, test, vi } from 'vitest';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const conflict = new ConditionalCheckFailedException({ message: 'conflict', $metadata: {} });
@@ -36,7 +37,7 @@ test('reports contention under the code that the workflow retries, with its own 
   await expect(run()).rejects.toMatchObject({
     name: 'LeaseUnreachable',
     reason: 'WriteContention',
-    message: 'the write to item conflicted with other writes 3 times',
+    message: snapshotted(),
   });
   expect(send).toHaveBeenCalledTimes(3);
 });

@@ -8,6 +8,7 @@ import type { Quarantine } from '../../../core/failover/fencing/quarantine.ts';
 import { amber, t, v } from '../../../test/support/core.ts';
 import type { FakeResponse, Sent } from '../../../test/support/chains/wire.ts';
 import { conditionFailed, getPuts, recordsWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { toItem } from './items.ts';
 
 /**
@@ -117,8 +118,8 @@ describe('the circuit breaker', () => {
     await expect(records.suspect(suspicion)).rejects.toThrow(
       expect.objectContaining({
         name: 'LeaseUnreachable',
-        message: 'the write to the breaker conflicted with other writes 8 times',
-        fix: 'Run it again.',
+        message: snapshotted(),
+        fix: snapshotted(),
       }) as Error,
     );
     expect(getPuts(sent)).toHaveLength(8);

@@ -14,6 +14,7 @@ import {
 } from '../../../test/support/core.ts';
 import { someSignal } from '../../../test/support/chains/wire.ts';
 import { conditionFailed, recordsWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { toItem } from './items.ts';
 import type { Records } from './records.ts';
 import type { WatchRecord } from './watch-records.ts';
@@ -195,7 +196,7 @@ describe('reads', () => {
     ['another validator', { validator: validatorId.parse('hub-2') }, 'validator', 'hub-1'],
   ])('a report of %s is not trusted', async (_, other, field, expected) => {
     await expect(holding(makeReport(other)).readReport(v, amber)).rejects.toMatchObject({
-      message: `node#hub-1#${amber}: ${field} is not ${expected}, which its key requires`,
+      message: snapshotted('node#hub-1#', amber, field, expected),
     });
   });
 });
@@ -210,36 +211,24 @@ describe('the configuration', () => {
       hash: hashJson(older),
     });
   });
-  test.each<[string, Record<string, unknown>, string]>([
-    [
-      'with the hash of another',
-      { config: older, hash: hashJson(config) },
-      'the configuration does not match its stored hash',
-    ],
+  test.each<[string, Record<string, unknown>, string[]]>([
+    ['with the hash of another', { config: older, hash: hashJson(config) }, []],
     [
       'of another validator',
       { config: { ...config, id: 'hub-2' }, hash: hashJson({ ...config, id: 'hub-2' }) },
-      'it is the configuration of hub-2',
+      ['hub-2'],
     ],
-    [
-      'without a hash',
-      { config },
-      'hash is nothing: Invalid input: expected string, received undefined',
-    ],
-    [
-      'that is no object',
-      { config: 'c', hash: hashJson('c') },
-      'config is "c": Invalid input: expected record, received string',
-    ],
+    ['without a hash', { config }, []],
+    ['that is no object', { config: 'c', hash: hashJson('c') }, []],
     [
       'with a wrong field',
       { config: { ...config, nodes: [] }, hash: hashJson({ ...config, nodes: [] }) },
-      'config.nodes is a list of 0: Too small: expected array to have >=1 items',
+      ['config.nodes'],
     ],
-  ])('%s is not trusted', async (_, stored, reason) => {
+  ])('%s is not trusted', async (_, stored, data) => {
     await expect(holding(stored).readConfig(v)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: `config#hub-1: ${reason}`,
+      message: snapshotted('config#hub-1', ...data),
     });
   });
   test('whose read fails is not mistaken for a missing one', async () => {
@@ -259,7 +248,7 @@ describe('writes', () => {
   ])('no response to "%s" is reported', async (what, write) => {
     await expect(write(recordsWith(() => lost).records)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: `the table did not respond (${what})`,
+      message: snapshotted(what),
       cause: { message: 'socket hang up' },
     });
   });
@@ -305,7 +294,7 @@ describe('an intent to fence', () => {
     const { records } = recordsWith(() => conditionFailed(found));
     await expect(records.writeFenceIntent(v, t(2), intent)).rejects.toMatchObject({
       code: 'StaleTerm',
-      message: 'fence#hub-1#2 was written by another execution',
+      message: snapshotted('fence#hub-1#2'),
       fix: 'baton status hub-1',
     });
   });

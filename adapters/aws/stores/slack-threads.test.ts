@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { toItem } from './items.ts';
 import { SlackThreads } from './slack-threads.ts';
 
@@ -211,8 +212,8 @@ describe('a dedupe key', () => {
     const { sent, threads } = threadsWith((action) => (action === 'PutItem' ? refused() : {}));
     await expect(threads.claim(execution, 'sns/1')).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the write conflicted with other writes 6 times',
-      fix: 'Baton will retry.',
+      message: snapshotted(),
+      fix: snapshotted(),
     });
     expect(sent.length).toBe(12);
   });

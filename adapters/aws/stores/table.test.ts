@@ -11,6 +11,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { toItem } from './items.ts';
 import { TableCheck, describeRestore } from './table.ts';
 
@@ -28,7 +29,7 @@ test('the table itself is described, and the request is abortable', async () => 
   const signal = someSignal();
   expect(await check.safety(signal)).toEqual({
     state: 'safe',
-    sentence: 'The table is in one Region.',
+    sentence: snapshotted(),
   });
   expect(sent).toEqual([{ action: 'DescribeTable', input: { TableName: 'baton' }, signal }]);
 });
@@ -40,7 +41,7 @@ test.each<[string, Record<string, unknown>]>([
 ])('with %s it is safe', async (_, options) => {
   expect(await checkWith(described(options)).check.safety()).toEqual({
     state: 'safe',
-    sentence: 'The table is in one Region.',
+    sentence: snapshotted(),
   });
 });
 
@@ -58,32 +59,28 @@ test.each<[string, Record<string, unknown>]>([
     await checkWith(described({ ...options, MultiRegionConsistency: 'STRONG' })).check.safety(),
   ).toEqual({
     state: 'safe',
-    sentence: 'The table is strongly consistent across its Regions.',
+    sentence: snapshotted(),
   });
 });
 
-test.each<[string, Record<string, unknown>, string]>([
-  ['replicas', replicas, 'eu-west-1, us-west-2'],
+test.each<[string, Record<string, unknown>, string[]]>([
+  ['replicas', replicas, ['eu-west-1', 'us-west-2']],
   [
     'replicas where the last writer wins',
     { ...replicas, MultiRegionConsistency: 'EVENTUAL' },
-    'eu-west-1, us-west-2',
+    ['eu-west-1', 'us-west-2'],
   ],
   [
     'replicas of a consistency that is not known yet',
     { ...replicas, MultiRegionConsistency: 'NEW' },
-    'eu-west-1, us-west-2',
+    ['eu-west-1', 'us-west-2'],
   ],
-  ['a replica without a name', { Replicas: [{}] }, 'an unnamed Region'],
-  [
-    'replicas of the legacy kind, which are not shown',
-    { GlobalTableVersion: '2017.11.29' },
-    'other Regions',
-  ],
-])('with %s it is not a safe lock', async (_, options, where) => {
+  ['a replica without a name', { Replicas: [{}] }, []],
+  ['replicas of the legacy kind, which are not shown', { GlobalTableVersion: '2017.11.29' }, []],
+])('with %s it is not a safe lock', async (_, options, data) => {
   expect(await checkWith(described(options)).check.safety()).toEqual({
     state: 'unsafe',
-    sentence: `The table has eventually consistent replicas in ${where}, so it cannot serve as a lock.`,
+    sentence: snapshotted(...data),
   });
 });
 
@@ -95,7 +92,7 @@ test.each<[string, FakeResponse, string]>([
 ])('a response that is %s gives an unknown state', async (_, answer, name) => {
   expect(await checkWith(answer).check.safety()).toEqual({
     state: 'unknown',
-    sentence: `Baton cannot check whether the table is safe to use as a lock: DescribeTable failed with ${name}.`,
+    sentence: snapshotted('DescribeTable', name),
   });
 });
 
@@ -152,15 +149,14 @@ describe("the table's identity", () => {
     const adopted = { table: 'id-2', validators: ['hub-1'], without: [], by: 'me', atMs: 1 };
     const unsafe = {
       state: 'unsafe',
-      sentence:
-        'The table was restored from old as it was at 1970-01-01 00:00:01 UTC. Baton releases no key until an operator adopts the table.',
+      sentence: snapshotted('old', '1970-01-01 00:00:01'),
       next: 'baton adopt-table validators.yaml',
     };
     expect(await safety(undefined)).toEqual(unsafe);
     expect(await safety({ ...adopted, table: 'id-1' })).toEqual(unsafe);
     expect(await safety(adopted)).toEqual({
       state: 'safe',
-      sentence: 'The table is in one Region.',
+      sentence: snapshotted(),
     });
   });
 });
@@ -186,11 +182,11 @@ test('a restore may name neither its source nor its time', async () => {
   const { check } = checkWith(described({ TableId: 'id', RestoreSummary: {} }));
   const restored = { from: null, atMs: 0 };
   expect(await check.identity()).toEqual({ id: 'id', restored });
-  expect(describeRestore(restored)).toContain('restored from a copy as');
+  expect(describeRestore(restored)).toEqual(snapshotted());
 });
 
 test('a source that is not an ARN is shown whole', () => {
-  expect(describeRestore({ from: 'old', atMs: 0 })).toContain('restored from old as');
+  expect(describeRestore({ from: 'old', atMs: 0 })).toEqual(snapshotted(' old '));
 });
 
 test('adoption is not offered for a restored table that cannot serve as a lock', async () => {
@@ -198,14 +194,14 @@ test('adoption is not offered for a restored table that cannot serve as a lock',
   const { check } = checkWith(described({ TableId: 'id', RestoreSummary, ...replicas }));
   expect(await check.safety()).toEqual({
     state: 'unsafe',
-    sentence: expect.stringContaining('eventually consistent replicas') as string,
+    sentence: snapshotted(),
   });
 });
 
 test.each(['safety', 'identity'] as const)('a failed query of its %s is logged', async (query) => {
   const failures = captureFailures();
   await checkWith(new Error('socket hang up')).check[query]();
-  expect(failures).toEqual([{ action: 'Describing the table', error: 'Error: socket hang up' }]);
+  expect(failures).toEqual([{ action: snapshotted(), error: 'Error: socket hang up' }]);
 });
 
 test.each([

@@ -3,6 +3,7 @@ import type { OperatorRequest } from '../../../core/failover/requests/request.ts
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { amber, robin, v } from '../../../test/support/core.ts';
 import { someSignal } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { ApprovalsEndpoint } from './approvals-endpoint.ts';
 
 const url = 'https://approvals.invalid';
@@ -53,7 +54,7 @@ test.each<[OperatorRequest, string]>([
   await expect(endpointWith([403]).endpoint.request(request)).rejects.toMatchObject({
     code,
     reason: 'AccessDenied',
-    fix: expect.stringContaining('the requester’s policy') as string,
+    fix: snapshotted(),
   });
 });
 
@@ -62,7 +63,7 @@ test('a request without a response may have taken effect', async () => {
   await expect(endpointWith(repeat(3, cause)).endpoint.request(undo)).rejects.toMatchObject({
     code: 'WorkflowFailed',
     reason: 'ServiceUnreachable',
-    fix: expect.stringContaining('whether the request took effect') as string,
+    fix: snapshotted(),
     cause,
   });
 });

@@ -4,6 +4,7 @@ import type { DecisionResponse, DecisionRequest } from '../../../core/approvals/
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { run, v } from '../../../test/support/core.ts';
 import { computeAuthorization } from '../../../test/support/aws/sigv4.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { ApprovalsEndpoint, type EndpointOptions } from './approvals-endpoint.ts';
 
 const url = 'https://abc123.execute-api.eu-central-1.amazonaws.com';
@@ -31,7 +32,7 @@ const failure = {
   fix: 'Read the plan.',
   field: 'plan',
 };
-const retryFix = 'Run the command again. Each approver’s decision counts only once.';
+const retryFix = snapshotted();
 
 interface Sent {
   readonly url: string;
@@ -133,7 +134,7 @@ describe('a request', () => {
     const cause = Object.assign(new Error('no credentials'), { name: 'CredentialsProviderError' });
     await expect(submit({ credentials: () => Promise.reject(cause) })).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: 'AWS could not authenticate you: CredentialsProviderError: no credentials',
+      message: snapshotted('CredentialsProviderError'),
       fix: expect.stringContaining('aws sts get-caller-identity') as string,
       cause,
     });
@@ -142,23 +143,23 @@ describe('a request', () => {
 });
 
 describe('the endpoint', () => {
-  test.each<[string, string]>([
-    ['', 'is not a URL'],
-    ['abc123', 'is not a URL'],
-    ['ftp://a.execute-api.x-1.amazonaws.com', 'does not begin with https://'],
-    ['http://a.execute-api.x-1.amazonaws.com', 'does not begin with https://'],
-    ['ftp://127.0.0.1', 'does not begin with https://'],
-    [`${url}/prod`, 'must contain only https:// and a host'],
-    [`${url}/?a=1`, 'must contain only https:// and a host'],
-    [`${url}/#a`, 'must contain only https:// and a host'],
-    ['https://me:secret@a.execute-api.x-1.amazonaws.com', 'must contain only https:// and a host'],
-  ])('%s is refused', (text, reason) => {
+  test.each<[string]>([
+    [''],
+    ['abc123'],
+    ['ftp://a.execute-api.x-1.amazonaws.com'],
+    ['http://a.execute-api.x-1.amazonaws.com'],
+    ['ftp://127.0.0.1'],
+    [`${url}/prod`],
+    [`${url}/?a=1`],
+    [`${url}/#a`],
+    ['https://me:secret@a.execute-api.x-1.amazonaws.com'],
+  ])('%s is refused', (text) => {
     expect(() => new ApprovalsEndpoint({ url: text, region: 'x-1', clock })).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
-        message: `BATON_APPROVALS_URL ${reason}`,
+        message: snapshotted('BATON_APPROVALS_URL'),
         field: 'BATON_APPROVALS_URL',
-        fix: 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)',
+        fix: snapshotted('BATON_APPROVALS_URL', 'ApprovalsUrl'),
       }) as Error,
     );
   });
@@ -198,9 +199,9 @@ describe('the endpoint', () => {
     ).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
-        message: 'approvals.example.com does not name its Region',
+        message: snapshotted('approvals.example.com'),
         field: 'AWS_REGION',
-        fix: 'export AWS_REGION=… (where the stack is deployed)',
+        fix: snapshotted('AWS_REGION'),
       }) as Error,
     );
   });
@@ -239,7 +240,7 @@ describe('a retry', () => {
     respondWith(() => lost);
     await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the approvals endpoint did not respond: TypeError: fetch failed',
+      message: snapshotted('TypeError'),
       fix: retryFix,
       cause: lost,
     });
@@ -279,91 +280,42 @@ describe('a refusal', () => {
       fix: 'Read the plan.',
     });
   });
-  const allowed =
-    'Use a role that has the approver’s policy (aws sts get-caller-identity shows yours), and check the clock of this machine.';
-  const urlFix = 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)';
+  const allowed = snapshotted('aws sts get-caller-identity');
+  const urlFix = snapshotted('BATON_APPROVALS_URL', 'ApprovalsUrl');
   test.each<[number, unknown, string, string, string]>([
-    [
-      401,
-      { message: 'Unauthorized' },
-      'ApproverNotAllowed',
-      'the approvals endpoint returned HTTP 401 "Unauthorized"',
-      allowed,
-    ],
-    [
-      403,
-      { message: 'Forbidden' },
-      'ApproverNotAllowed',
-      'the approvals endpoint returned HTTP 403 "Forbidden"',
-      allowed,
-    ],
-    [
-      403,
-      { message: 7 },
-      'ApproverNotAllowed',
-      'the approvals endpoint returned HTTP 403',
-      allowed,
-    ],
+    [401, { message: 'Unauthorized' }, 'ApproverNotAllowed', snapshotted('401'), allowed],
+    [403, { message: 'Forbidden' }, 'ApproverNotAllowed', snapshotted('403'), allowed],
+    [403, { message: 7 }, 'ApproverNotAllowed', snapshotted('403'), allowed],
     [
       404,
       { message: 'Not Found' },
       'InputInvalid',
-      'BATON_APPROVALS_URL is not the approvals endpoint: the approvals endpoint returned HTTP 404 "Not Found"',
+      snapshotted('BATON_APPROVALS_URL', '404'),
       urlFix,
     ],
-    [
-      500,
-      { message: 'Internal Server Error' },
-      'WorkflowFailed',
-      'the approvals endpoint returned HTTP 500 "Internal Server Error"',
-      retryFix,
-    ],
-    [502, '<html>', 'WorkflowFailed', 'the approvals endpoint returned HTTP 502', retryFix],
-    [302, '', 'WorkflowFailed', 'the approvals endpoint returned HTTP 302', retryFix],
+    [500, { message: 'Internal Server Error' }, 'WorkflowFailed', snapshotted('500'), retryFix],
+    [502, '<html>', 'WorkflowFailed', snapshotted('502'), retryFix],
+    [302, '', 'WorkflowFailed', snapshotted('302'), retryFix],
     [
       500,
       { message: '\u001b[2J' },
       'WorkflowFailed',
-      String.raw`the approvals endpoint returned HTTP 500 "\u001b[2J"`,
+      snapshotted('500', String.raw`"\u001b[2J"`),
       retryFix,
     ],
     [
       500,
       { message: 'x'.repeat(301) },
       'WorkflowFailed',
-      `the approvals endpoint returned HTTP 500 "${'x'.repeat(300)}"`,
+      snapshotted('500', `"${'x'.repeat(300)}"`),
       retryFix,
     ],
-    [
-      500,
-      { ...failure, message: '' },
-      'WorkflowFailed',
-      'the approvals endpoint returned HTTP 500 ""',
-      retryFix,
-    ],
-    [201, reply, 'WorkflowFailed', 'the approvals endpoint returned HTTP 201', retryFix],
-    [200, '', 'WorkflowFailed', 'the approvals endpoint returned HTTP 200', retryFix],
-    [
-      200,
-      { ...reply, state: 'parked' },
-      'WorkflowFailed',
-      'the approvals endpoint returned HTTP 200',
-      retryFix,
-    ],
-    [
-      200,
-      { ...reply, validator: 'hub-2' },
-      'WorkflowFailed',
-      'the approvals endpoint returned HTTP 200',
-      retryFix,
-    ],
-    [
-      200,
-      failure,
-      'WorkflowFailed',
-      'the approvals endpoint returned HTTP 200 "not that one"',
-      retryFix,
-    ],
+    [500, { ...failure, message: '' }, 'WorkflowFailed', snapshotted('500'), retryFix],
+    [201, reply, 'WorkflowFailed', snapshotted('201'), retryFix],
+    [200, '', 'WorkflowFailed', snapshotted('200'), retryFix],
+    [200, { ...reply, state: 'parked' }, 'WorkflowFailed', snapshotted('200'), retryFix],
+    [200, { ...reply, validator: 'hub-2' }, 'WorkflowFailed', snapshotted('200'), retryFix],
+    [200, failure, 'WorkflowFailed', snapshotted('200'), retryFix],
   ])('%i %j from another server is reported briefly', async (status, body, code, message, fix) => {
     respondWith(() => json(status, body));
     await expect(submit()).rejects.toMatchObject({ code, message, fix });
@@ -373,7 +325,7 @@ describe('a refusal', () => {
     respondWith(() => new Response(null, { status: 500 }));
     await expect(submit()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: 'the approvals endpoint returned HTTP 500',
+      message: snapshotted('500'),
     });
   });
 });
@@ -406,8 +358,7 @@ describe('the response size is limited', () => {
     respondWith(() => toStream(30_000, 2_769));
     await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message:
-        'the approvals endpoint did not respond: Error: the response is larger than 32768 bytes',
+      message: snapshotted('32768'),
     });
   });
 });

@@ -3,6 +3,7 @@ import { createOperatorStop, frozenEffectMessage } from '../../../core/failover/
 import { alex, birch, robin, run, v } from '../../../test/support/core.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { someSignal } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { executeRequest, type RequestDeps } from './execute-request.ts';
 
 const setUp = (frozenBy: readonly string[] = []) => {
@@ -60,8 +61,8 @@ describe('announcing a stop', () => {
     const { deps, send, readBreaker, signal } = setUp(['survey', robin]);
     expect(await executeRequest(robin, request, deps, signal)).toEqual({ by: robin });
     expect(readBreaker.mock.calls).toEqual([[signal]]);
-    const subject = 'Baton: an operator stopped all failovers';
-    const message = `robin stopped all failovers. ${frozenEffectMessage}\nReason: Upgrade 2.\nNext: baton breaker`;
+    const subject = snapshotted();
+    const message = snapshotted(frozenEffectMessage, 'baton breaker');
     expect(send.mock.calls).toEqual([[{ kind: 'trouble', subject, message }, signal]]);
   });
   test.each([
@@ -72,7 +73,7 @@ describe('announcing a stop', () => {
     const { deps, send } = setUp(frozenBy);
     await expect(executeRequest(by, request, deps)).rejects.toMatchObject({
       code: 'BreakerChanged',
-      message: `${by} has not stopped failovers`,
+      message: snapshotted(by),
       fix: 'baton breaker',
     });
     expect(send).not.toHaveBeenCalled();
@@ -83,8 +84,8 @@ describe('announcing a stop', () => {
     const result = executeRequest(robin, request, deps);
     await expect(result).rejects.toMatchObject({
       code: 'AlertFailed',
-      fix: 'Notify the on-call operators yourself.',
+      fix: snapshotted(),
     });
-    await expect(result).rejects.toThrow('could not be published');
+    await expect(result).rejects.toThrow(snapshotted('AlertFailed'));
   });
 });

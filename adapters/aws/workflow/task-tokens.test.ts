@@ -8,6 +8,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { DecisionSender, TaskCanceller } from './task-tokens.ts';
 
 const tasksWith = (answer: FakeResponse) => {
@@ -44,7 +45,7 @@ describe('a decision', () => {
         tasksWith(new Refusal(code)).tasks.sendAnswer('token-1', {}),
       ).rejects.toMatchObject({
         code: 'ApprovalExpired',
-        message: 'the execution no longer waits for this decision',
+        message: snapshotted(),
         fix: 'baton status',
         cause: { name: code },
       });
@@ -55,8 +56,8 @@ describe('a decision', () => {
     async (_, answer, cause) => {
       await expect(tasksWith(answer).tasks.sendAnswer('token-1', {})).rejects.toMatchObject({
         code: 'WorkflowFailed',
-        message: `the decision could not be delivered to the execution: ${cause}`,
-        fix: 'Submit your decision again.',
+        message: snapshotted(cause),
+        fix: snapshotted(),
         cause: { name: cause },
       });
     },
@@ -113,6 +114,6 @@ describe.each<[string, string, Cancel]>([
   test('only logs a refusal', async () => {
     const logged = captureFailures();
     await cancelWith(new Refusal('TaskTimedOut'), 'token-1');
-    expect(logged).toMatchObject([{ action: `Ending the ${error.toLowerCase()} task` }]);
+    expect(logged).toMatchObject([{ action: snapshotted(error.toLowerCase()) }]);
   });
 });

@@ -7,6 +7,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { Workflow } from './workflow.ts';
 
 const stateMachine = 'arn:aws:states:us-east-1:123456789012:stateMachine:baton';
@@ -34,8 +35,8 @@ describe('starting', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.start({ name, input: {} })).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `hub-1.t2.e1 could not be started: ${cause}`,
-      fix: 'Run the command again. An execution of the same name starts only once.',
+      message: snapshotted('hub-1.t2.e1', cause),
+      fix: snapshotted(),
       cause: { name: cause },
     });
   });
@@ -92,8 +93,8 @@ describe('describing', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.describe(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `hub-1.t2.e1 could not be read: ${cause}`,
-      fix: 'Check the name: baton history lists the executions.',
+      message: snapshotted('hub-1.t2.e1', cause),
+      fix: snapshotted('baton history'),
       cause: { name: cause },
     });
   });
@@ -190,8 +191,8 @@ describe('the history', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.history(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `the history of hub-1.t2.e1 could not be read: ${cause}`,
-      fix: 'Run it again.',
+      message: snapshotted('hub-1.t2.e1', cause),
+      fix: snapshotted(),
       cause: { name: cause },
     });
   });
@@ -219,8 +220,8 @@ describe('the running executions', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.running()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `the running executions could not be listed: ${cause}`,
-      fix: 'Run it again.',
+      message: snapshotted(cause),
+      fix: snapshotted(),
     });
   });
 });
@@ -260,7 +261,7 @@ describe('the whole history', () => {
   test('reports a failure', async () => {
     await expect(workflowWith(lost).workflow.fullHistory(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      fix: 'Run it again.',
+      fix: snapshotted(),
     });
   });
 });
@@ -316,8 +317,8 @@ describe('the list of executions', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.list({ running: true })).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `the executions could not be listed: ${cause}`,
-      fix: 'Run it again.',
+      message: snapshotted(cause),
+      fix: snapshotted(),
     });
   });
 });

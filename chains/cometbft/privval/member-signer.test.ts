@@ -21,6 +21,7 @@ import {
 } from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { ArbiterHarness } from '../../../test/support/chains/arbiter-harness.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import type { MemberSigner, MemberSignerOptions } from './member-signer.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
@@ -96,7 +97,7 @@ describe('the released signature', () => {
     const other = signerOn(table, { node: birch });
     expect(await refused(other, vote({ blockId: block(2) }))).toEqual([
       2,
-      'the arbiter refuses height 5, round 0, step 3: i-0a11ce0000000001 claimed height 5, round 0, step 3',
+      snapshotted('i-0a11ce0000000001'),
     ]);
     const third = signerOn(table, { node: 'mi-0ceda00000000003' as NodeId });
     expect((await refused(third, vote({ height: 4n })))?.[0]).toBe(2);
@@ -105,25 +106,22 @@ describe('the released signature', () => {
     const table = await new ArbiterHarness().open(floor);
     expect(await refused(signerOn(table), vote({ height: 3n }))).toEqual([
       2,
-      'the arbiter refuses height 3, round 0, step 3: it was opened with height 3, round 2147483647, step 3',
+      snapshotted('2147483647'),
     ]);
     const signer = signerOn(table);
     requireSigned(await signer.sign(vote(), 'c'));
     expect(signer.fault).toBe(null);
     await table.close();
-    expect(await refused(signer, vote())).toEqual([5, 'the arbiter of this validator is closed']);
+    expect(await refused(signer, vote())).toEqual([5, snapshotted()]);
     expect(signer.fault).toEqual({
       code: 'ArbiterClosed',
-      message: 'the arbiter of this validator is closed.',
+      message: snapshotted(),
     });
     table.item().set(undefined);
-    expect(await refused(signer, vote({ height: 6n }))).toEqual([
-      5,
-      'this validator has no arbiter',
-    ]);
+    expect(await refused(signer, vote({ height: 6n }))).toEqual([5, snapshotted()]);
     expect(signer.fault).toEqual({
       code: 'ArbiterClosed',
-      message: 'this validator has no arbiter.',
+      message: snapshotted(),
     });
   });
   test.each<[string, (outcome: ClaimOutcome) => ClaimOutcome]>([
@@ -182,12 +180,11 @@ describe('without a response from the arbiter', () => {
         sleep: async () => undefined,
       },
     });
-    expect(await refused(signer, vote())).toEqual([5, 'the arbiter does not answer']);
+    expect(await refused(signer, vote())).toEqual([5, snapshotted()]);
     expect(signals).toEqual([400, 400]);
     expect(signer.fault).toEqual({
       code: 'ArbiterSilent',
-      message:
-        'no response to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
+      message: snapshotted('TypeError'),
     });
     table.tamper = (outcome) => outcome;
     requireSigned(await signer.sign(vote({ height: 6n }), 'c'));
@@ -225,10 +222,7 @@ describe('without a response from the arbiter', () => {
     table.tamper = () => unknown;
     const signer = signerOn(table);
     await signer.sign(vote(), 'c');
-    expect(await refused(signer, vote({ blockId: block(2) }))).toEqual([
-      2,
-      'a duty at or above height 5, round 0, step 3 may have been signed',
-    ]);
+    expect(await refused(signer, vote({ blockId: block(2) }))).toEqual([2, snapshotted()]);
     expect((await refused(signer, vote({ height: 4n })))?.[0]).toBe(2);
     expect(table.asked.length).toBe(2);
   });
@@ -236,15 +230,9 @@ describe('without a response from the arbiter', () => {
 
 describe('requests that never reach the arbiter', () => {
   test.each<[string, Vote, string, () => boolean, [number, string]]>([
-    ['closed', vote(), 'c', () => false, [1, 'this node is not a member of the validator']],
-    ['another chain', vote(), 'd', () => true, [3, 'this signer is for chain c']],
-    [
-      'no such type',
-      vote({ type: 7 }),
-      'c',
-      () => true,
-      [3, 'the request is not a valid vote or proposal'],
-    ],
+    ['closed', vote(), 'c', () => false, [1, snapshotted()]],
+    ['another chain', vote(), 'd', () => true, [3, snapshotted()]],
+    ['no such type', vote({ type: 7 }), 'c', () => true, [3, snapshotted()]],
   ])('%s', async (_, duty, chainId, isOpen, expected) => {
     const table = await new ArbiterHarness().open(floor);
     expect(await refused(signerOn(table, { isOpen }), duty, chainId)).toEqual(expected);
@@ -259,7 +247,7 @@ describe('requests that never reach the arbiter', () => {
     expect((await refused(signer, vote()))?.[0]).toBe(1);
     expect(() => {
       signer.load(Buffer.alloc(31));
-    }).toThrow('the key has 31 bytes, expected 32');
+    }).toThrow(snapshotted('31', '32'));
   });
 });
 
@@ -279,10 +267,7 @@ describe('during a claim', () => {
       meanwhile(signer, open);
       return outcome;
     };
-    expect(await refused(signer, vote())).toEqual([
-      1,
-      'this node ceased to be a member while the arbiter was asked',
-    ]);
+    expect(await refused(signer, vote())).toEqual([1, snapshotted()]);
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
   test('the next duty waits', async () => {
@@ -313,10 +298,7 @@ describe('during a claim', () => {
     state.save = () => {
       throw new Error('ENOSPC');
     };
-    expect(await refused(signer, vote({ height: 6n }))).toEqual([
-      4,
-      'the watermark could not be written',
-    ]);
+    expect(await refused(signer, vote({ height: 6n }))).toEqual([4, snapshotted()]);
     expect(table.asked.length).toBe(1);
     expect(signer.loaded).toBe(false);
   });

@@ -15,6 +15,7 @@ import {
 } from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { ArbiterHarness } from '../../../test/support/chains/arbiter-harness.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { extensionBytes, signBytes } from './write.ts';
 
 /**
@@ -101,11 +102,11 @@ describe('a failing key', () => {
     expect(await signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 6,
-      reason: 'signing with the key failed',
+      reason: snapshotted(),
     });
     expect(signer.fault).toEqual({
       code: 'KeyServiceFailed',
-      message: 'height 5, round 0, step 3 is not signed: KMS did not sign: TimeoutError.',
+      message: snapshotted('TimeoutError'),
     });
     expect(claims).toEqual([]);
     expect(existsSync(file)).toBe(false);
@@ -120,7 +121,7 @@ describe('a failing key', () => {
     expect(await signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 6 });
     expect(signer.fault).toEqual({
       code: 'KeyServiceFailed',
-      message: 'height 5, round 0, step 3 is not signed: TypeError.',
+      message: snapshotted('TypeError'),
     });
     expect(claims).toEqual([]);
   });
@@ -137,7 +138,7 @@ describe('while KMS is signing', () => {
     expect(await fixture.signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 1,
-      reason: 'this node ceased to be a member while it signed',
+      reason: snapshotted(),
     });
     expect(fixture.claims).toEqual([]);
     expect(existsSync(fixture.file)).toBe(false);

@@ -140,7 +140,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     const unit = { uid: ownUid + 1 };
     const { sign, distress } = await opened({}, unit);
     expect([await sign(makeVoteRequest(4, 5)), await sign(registration(ours))]).toEqual([403, 403]);
-    expect(await distress()).toMatch(/^CallerRefused: .* set chain.clientUid/);
+    expect(await distress()).toMatch(/^CallerRefused: .*chain\.clientUid/);
     unit.uid = ownUid;
     expect([await sign(makeVoteRequest(4, 5)), await distress()]).toEqual([200, null]);
   });
@@ -153,7 +153,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
   test("a container's user that cannot be found makes the node not ready, unless clientUid is set", async () => {
     const unit = { uid: ownUid + 1, container: null };
     const { distress } = await opened({}, unit);
-    await expect.poll(distress).toMatch(/^ClientUnknown: .* set chain.clientUid/);
+    await expect.poll(distress).toMatch(/^ClientUnknown: .*chain\.clientUid/);
     const configured = await opened({ clientUid: ownUid }, unit);
     expect([await configured.distress(), await configured.sign(makeVoteRequest(4, 5))]).toEqual([
       null,

@@ -21,6 +21,7 @@ import {
   makeVoteRequest,
   type TestVote,
 } from '../../../test/support/chains/ethereum.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { findBundledBlst, loadBlstFile, loadBls } from './bls.ts';
 import type { EthereumSigner, BlsOutcome } from './signer.ts';
 
@@ -156,7 +157,7 @@ describe('the signer', () => {
     expect(signer.sign(first, makeVoteRequest(1, 3))).toEqual({
       ok: false,
       status: 412,
-      reason: 'the lease ran out while signing',
+      reason: snapshotted(),
     });
     expect(trySign(signer, makeVoteRequest(1, 3, '09'))).toBe(412);
     expect(signer.watermark()).toEqual({ kind: 'eip3076', slot: 10, source: 1, target: 3 });
@@ -203,17 +204,17 @@ describe('the signer', () => {
 
 describe('the keys', () => {
   test.each([
-    ['one of two', secrets[0], 'is missing'],
-    ['one too many', `${secrets.join('\n')}\n${'01'.repeat(32)}`, 'not those of this validator'],
-    ['one twice', `${secrets.join('\n')}\n${secrets[0]}`, 'not those of this validator'],
-    ['none', '\n', 'no secret key'],
-    ['no hex', `${secrets[0]}\nzz`, 'in line 2'],
-  ])('%s: nothing is loaded', async (_, text, message) => {
+    ['one of two', secrets[0]],
+    ['one too many', `${secrets.join('\n')}\n${'01'.repeat(32)}`],
+    ['one twice', `${secrets.join('\n')}\n${secrets[0]}`],
+    ['none', '\n'],
+    ['no hex', `${secrets[0]}\nzz`],
+  ])('%s: nothing is loaded', async (_, text) => {
     const signer = createSigner();
     const bls = await loadBls();
     expect(() => {
       signer.load(Buffer.from(text), startingWatermark, bls);
-    }).toThrow(message);
+    }).toThrow(snapshotted());
     expect(signer.loaded).toBe(false);
   });
   test('may be written with 0x and blank lines', async () => {

@@ -28,6 +28,7 @@ import { stackPolls, throttlePolls } from '../../../local/aws/throttle.ts';
 import type { LocalMachine, Machines } from '../../../local/machines.ts';
 import { yaml } from '../../support/core.ts';
 import { SkippingClock } from '../../support/skipping-clock.ts';
+import { snapshotted } from '../../support/snapshotted.ts';
 import { CloudFormation } from './cloudformation.ts';
 import { Inventory } from './inventory.ts';
 
@@ -150,12 +151,13 @@ test('agents that sleep for 30 minutes are awaited together, after the restart c
   const { add, lines, getMinute } = await setUp();
   await add();
   expect([getMinute(amber), getMinute(birch)]).toEqual([30, 30]);
-  const beforeRoles = lines.slice(0, lines.indexOf("hub-1/amber: 2/4 creating the node's role"));
-  expect(beforeRoles.filter((line) => line.includes('restart amazon-ssm-agent'))).toHaveLength(2);
-  const progress = lines.filter((line) => line.startsWith('Waiting for the SSM agent'));
-  expect(progress[0]).toBe(
-    'Waiting for the SSM agent of hub-1/amber, hub-1/birch: up to 31 min more',
+  const beforeRoles = lines.slice(
+    0,
+    lines.findIndex((line) => line.startsWith('hub-1/amber: 2/4')),
   );
+  expect(beforeRoles.filter((line) => line.includes('restart amazon-ssm-agent'))).toHaveLength(2);
+  const progress = lines.filter((line) => line.includes('hub-1/amber, hub-1/birch'));
+  expect(progress[0]).toEqual(snapshotted('hub-1/amber', 'hub-1/birch', '31'));
   expect(progress).toHaveLength(30);
 });
 
@@ -165,7 +167,7 @@ test('a restarted agent gets its guard at once, although an earlier machine neve
   unreachable.add(amber);
   await expect(add()).rejects.toMatchObject({
     code: 'SetupFailed',
-    message: 'after 31 minutes, hub-1/amber: its SSM agent is not online',
+    message: snapshotted('31', 'hub-1/amber'),
     fix: expect.stringContaining('sudo systemctl restart amazon-ssm-agent') as string,
   });
   expect(getMinute(birch)).toBe(0);
@@ -183,7 +185,7 @@ test('a machine takes 16 validators, and a 17th only after one has left', async 
   const refusal = {
     code: 'SetupFailed',
     message: expect.stringMatching(/^amber would serve 17 validators .* at most 16 on/) as string,
-    fix: expect.stringContaining('Use another machine') as string,
+    fix: snapshotted(),
   };
   await expect(requireRoomInRoles(admin, [last])).rejects.toMatchObject(refusal);
   await expect(addToRole(admin, last)).rejects.toMatchObject(refusal);
@@ -196,7 +198,7 @@ test('a stack whose policies read four tags refuses a fifth validator, and names
   const older = { ...admin, stack: { ...admin.stack, outputs: {} } };
   await requireRoomInRoles(older, await listEntries(4));
   await expect(requireRoomInRoles(older, await listEntries(5))).rejects.toMatchObject({
-    message: expect.stringContaining('at most 4 on one machine') as string,
+    message: snapshotted(),
     fix: expect.stringContaining('baton upgrade') as string,
   });
 });
@@ -235,7 +237,9 @@ test('a wait whose polls keep failing ends at its deadline, and names the last f
       throw new ServiceError('ThrottlingException', 'Rate exceeded');
     }
   });
-  await expect(add()).rejects.toThrow(/after 31 minutes.*ThrottlingException: Rate exceeded/);
+  await expect(add()).rejects.toThrow(
+    snapshotted('SetupFailed', 31, 'ThrottlingException: Rate exceeded'),
+  );
 });
 
 test('a job whose status stays unreadable names the failure, and how to look at the job', async () => {
@@ -244,8 +248,8 @@ test('a job whose status stays unreadable names the failure, and how to look at 
   });
   inventory.restartsAgent.add(amber);
   await expect(add()).rejects.toMatchObject({
-    message: 'hub-1/amber: its status could not be read from SSM (ThrottlingException)',
-    fix: expect.stringMatching(/may still run.*aws ssm get-command-invocation/) as string,
+    message: snapshotted('hub-1/amber', 'ThrottlingException'),
+    fix: snapshotted('aws ssm get-command-invocation'),
   });
 });
 
@@ -258,7 +262,7 @@ test.each(['DescribeStacks', 'DescribeInstanceInformation'])(
     inventory.restartsAgent.add(amber).add(birch);
     await expect(add()).rejects.toMatchObject({
       message: expect.stringContaining('AccessDeniedException') as string,
-      fix: expect.stringContaining('Use an administrator') as string,
+      fix: snapshotted(),
     });
     expect(clock.monotonicMs()).toBeLessThan(minuteMs / 2);
   },

@@ -26,6 +26,7 @@ import type { LocalMachine } from '../../../local/machines.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { amber, birch, cedar, t, v } from '../../support/core.ts';
+import { snapshotted } from '../../support/snapshotted.ts';
 
 /** The adapters with real SDK clients, against fake services that enforce AWS's rules. */
 
@@ -240,12 +241,12 @@ describe('the command', () => {
     [
       'an output that is not JSON',
       { exitCode: 0, stdout: 'all fine\n', stderr: '' },
-      { outcome: 'unknown', reason: 'the last line of its output is not JSON' },
+      { outcome: 'unknown', reason: snapshotted() },
     ],
     [
       'no output',
       { exitCode: 0, stdout: '', stderr: '' },
-      { outcome: 'unknown', reason: 'the last line of its output is not JSON' },
+      { outcome: 'unknown', reason: snapshotted() },
     ],
   ])('%s proves nothing', async (_, result, expected) => {
     const machine = machines.get(birch) as TestMachine;

@@ -14,6 +14,7 @@ import {
 } from '../../support/alerts/slack.ts';
 import { SlackGateway, type RawRequest } from '../../support/alerts/slack-gateway.ts';
 import { makeBaselines } from '../../support/cli/stop-signing.ts';
+import { snapshotted } from '../../support/snapshotted.ts';
 
 /**
  * Anyone who knows the endpoint's URL can send anything to it. These tests check the response, and
@@ -145,8 +146,8 @@ describe('a request that the gateway rejects', () => {
 
 const unsigned = {
   code: 'ApproverNotAllowed',
-  message: 'the request is not signed by Slack',
-  fix: 'Check the signing secret in the parameter and the clock.',
+  message: snapshotted(),
+  fix: snapshotted(),
 };
 const now = (): string => String(Math.floor(systemClock.epochMs() / 1_000));
 
@@ -343,8 +344,7 @@ describe('a signed but unexpected request: 400', () => {
   });
 });
 
-const notApproverReply = (user: string): string =>
-  `Not counted: ${user} is not among the approvers. List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.`;
+const notApproverReply = (user: string): string => snapshotted(user);
 
 describe('a click that does not count: 200, with the reason for the user', () => {
   test.each<[string, RawRequest, string]>([
@@ -359,51 +359,31 @@ describe('a click that does not count: 200, with the reason for the user', () =>
       click({ more: { user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
       notApproverReply('T0BATON/U0ALEX'),
     ],
-    [
-      'the requester',
-      click({ user: 'U0ROBIN' }),
-      'Not counted: the requester may not approve their own request. baton status hub-1',
-    ],
+    ['the requester', click({ user: 'U0ROBIN' }), snapshotted('baton status hub-1')],
     [
       'one person in two identities',
       click({ value: value('1') }),
-      'Not counted: alex has answered already. baton status hub-5',
+      snapshotted('baton status hub-5'),
     ],
     [
       'another plan',
       click({ value: value('a', '0') }),
-      `Not counted: plan ${'0'.repeat(64)} is not the pending plan, which is ffffffffffff. `,
+      snapshotted('0'.repeat(64), 'f'.repeat(12)),
     ],
-    [
-      'an unknown approval',
-      click({ value: value('9') }),
-      'Not counted: there is no such approval. baton status',
-    ],
-    [
-      'an expired request',
-      click({ value: value('c') }),
-      'Not counted: the time to answer has passed. baton status hub-3',
-    ],
-    [
-      'an approved request',
-      click({ value: value('d') }),
-      'Not counted: it is approved already. baton status hub-4',
-    ],
+    ['an unknown approval', click({ value: value('9') }), snapshotted('baton status')],
+    ['an expired request', click({ value: value('c') }), snapshotted('baton status hub-3')],
+    ['an approved request', click({ value: value('d') }), snapshotted('baton status hub-4')],
     [
       'a denial of an approved request',
       click({ value: value('d'), action: 'baton_deny' }),
-      'Not counted: it is approved already. baton status hub-4',
+      snapshotted('baton status hub-4'),
     ],
     [
       'Approve on an attestation',
       click({ value: value('b', 'e') }),
-      'Not counted: hub-2 is not waiting for an approval. baton status hub-2',
+      snapshotted('baton status hub-2'),
     ],
-    [
-      'Attest on an approval',
-      click({ action: 'baton_attest' }),
-      'Not counted: hub-1 is not waiting for an attestation. baton status hub-1',
-    ],
+    ['Attest on an approval', click({ action: 'baton_attest' }), snapshotted('baton status hub-1')],
     [
       'Attest by a stranger',
       click({ action: 'baton_attest', value: value('b', 'e'), user: 'U0EVE' }),
@@ -412,16 +392,16 @@ describe('a click that does not count: 200, with the reason for the user', () =>
     [
       'Attest by the requester',
       click({ action: 'baton_attest', value: value('b', 'e'), user: 'U0ROBIN' }),
-      'Not counted: the requester may not approve their own request. baton status hub-2',
+      snapshotted('baton status hub-2'),
     ],
     [
       'Attest too late',
       click({ action: 'baton_attest', value: value('2') }),
-      'Not counted: the time to answer has passed. baton status hub-6',
+      snapshotted('baton status hub-6'),
     ],
   ])('%s', async (_, request, reply) => {
     expect(await sendExpectingNoChange(request)).toEqual({ status: 200, body: '' });
-    expect(gateway.fakeSlack.replies.map((text) => text.startsWith(reply) || text)).toEqual([true]);
+    expect(gateway.fakeSlack.replies).toEqual([reply]);
     expect(gateway.fakeSlack.views).toEqual([]);
   });
   test('Attest by an approver opens a dialog, and changes nothing', async () => {
@@ -436,10 +416,9 @@ describe('a click that does not count: 200, with the reason for the user', () =>
 });
 
 describe('a dialog that does not count: 200, with the reason in the dialog', () => {
-  const name = { validator: `This is about the node amber, ${amber}. Type exactly that name.` };
+  const name = { validator: snapshotted('amber', amber) };
   const example = {
-    statement:
-      'Not counted: the statement is only the example that Baton shows: describe in your own words what you did.',
+    statement: snapshotted(),
   };
   test.each<[string, RawRequest, Record<string, string>]>([
     ['another node', dialog({ node: 'birch' }), name],
@@ -450,8 +429,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
       'a statement that is too short',
       dialog({ statement: 'Off.' }),
       {
-        statement:
-          'Not counted: the statement has 8 letters, at least 10 are needed: describe what you did.',
+        statement: snapshotted(),
       },
     ],
     ['a statement of spaces', dialog({ statement: ' '.repeat(500) }), example],
@@ -459,7 +437,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
     [
       'a statement that is too long',
       dialog({ statement: 'x'.repeat(1_001) }),
-      { statement: 'Not counted: it has more than 1000 letters.' },
+      { statement: snapshotted() },
     ],
   ])('%s', async (_, request, errors) => {
     const { status, body } = await sendExpectingNoChange(request);
@@ -477,38 +455,24 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
       dialog({ more: { user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
       notApproverReply('T0BATON/U0ALEX'),
     ],
-    [
-      'the requester',
-      dialog({ user: 'U0ROBIN' }),
-      'Not counted: the requester may not approve their own request. baton status hub-2',
-    ],
-    [
-      'another approval',
-      dialog(metadata('a', 'e')),
-      'Not counted: hub-1 is not waiting for an attestation. baton status hub-1',
-    ],
-    [
-      'an unknown approval',
-      dialog(metadata('9', 'e')),
-      'Not counted: there is no such approval. baton status',
-    ],
-    [
-      'another plan',
-      dialog(metadata('b', 'f')),
-      `Not counted: plan ${'f'.repeat(64)} is not the pending plan, which is eeeeeeeeeeee.`,
-    ],
-    [
-      'an expired request',
-      dialog(metadata('2', 'f')),
-      'Not counted: the time to answer has passed. baton status hub-6',
-    ],
+    ['the requester', dialog({ user: 'U0ROBIN' }), snapshotted('baton status hub-2')],
+    ['another approval', dialog(metadata('a', 'e')), snapshotted('hub-1', 'baton status hub-1')],
+    ['an unknown approval', dialog(metadata('9', 'e')), snapshotted('baton status')],
+    ['another plan', dialog(metadata('b', 'f')), snapshotted('f'.repeat(64))],
+    ['an expired request', dialog(metadata('2', 'f')), snapshotted('baton status hub-6')],
   ])('%s', async (_, request, reason) => {
     const { status, body } = await sendExpectingNoChange(request);
     expect([status, JSON.parse(body)]).toMatchObject([
       200,
-      { response_action: 'update', view: { type: 'modal', title: { text: 'Not counted' } } },
+      {
+        response_action: 'update',
+        view: {
+          type: 'modal',
+          title: { text: snapshotted() },
+          blocks: [{ text: { text: reason } }],
+        },
+      },
     ]);
-    expect(body).toContain(reason);
   });
 });
 
@@ -549,9 +513,7 @@ describe('a decision is counted once', () => {
       response_action: 'clear',
     });
     const other = dialog({ statement: 'I did something else.', ...metadata('4', 'f') });
-    expect((await sendExpectingNoChange(other)).body).toContain(
-      'Not counted: alex has answered already. baton status hub-8',
-    );
+    expect((await sendExpectingNoChange(other)).body).toEqual(snapshotted('baton status hub-8'));
     expect(
       (await gateway.approvals.read('4'.repeat(32)))?.decisions.map(({ statement }) => statement),
     ).toEqual(['amber: I pulled the plug of rack 7.']);

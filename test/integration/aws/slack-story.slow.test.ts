@@ -18,6 +18,7 @@ import {
 } from '../../support/alerts/slack.ts';
 import { SlackGateway } from '../../support/alerts/slack-gateway.ts';
 import { makeBaselines } from '../../support/cli/stop-signing.ts';
+import { snapshotted } from '../../support/snapshotted.ts';
 
 /**
  * An approval in Slack from start to end: the request, decisions by button, dialog or command line,
@@ -94,6 +95,11 @@ const fakeSlack = () => gateway.fakeSlack;
 const getTs = (index: number): string => [...fakeSlack().messages.keys()][index] ?? '';
 const getMessageJson = (index = 0): string =>
   JSON.stringify([...fakeSlack().messages.values()][index]);
+/** The text above the footer, without the times of the decisions. */
+const getDecisions = (): string | undefined =>
+  ([...fakeSlack().messages.values()][0] as { text?: { text: string } }[])
+    .at(-2)
+    ?.text?.text.replace(/<!date.*?>/g, '<date>');
 const buttons = (index = 0): readonly Button[] =>
   ([...fakeSlack().messages.values()][index] as { type: string; elements?: Button[] }[]).flatMap(
     ({ type, elements = [] }) => (type === 'actions' ? elements : []),
@@ -124,8 +130,8 @@ const done = { status: 200, body: '' };
 const submit = async (user: string, statement: string, name: string) => {
   const opened = fakeSlack().views.at(-1) as View;
   const typed: Readonly<Record<string, string>> = {
-    'What did you do?': statement,
-    'Type the name of the node': name,
+    statement,
+    validator: name,
   };
   const values: Readonly<Record<string, unknown>> = Object.fromEntries(
     opened.blocks.flatMap((block): [string, unknown][] =>
@@ -136,7 +142,7 @@ const submit = async (user: string, statement: string, name: string) => {
               {
                 [block.element.action_id]: {
                   type: 'plain_text_input',
-                  value: typed[block.label.text] ?? null,
+                  value: typed[block.block_id ?? ''] ?? null,
                 },
               },
             ],
@@ -175,7 +181,7 @@ describe('an attestation', () => {
     expect(gateway.world.sentDecisions.map(({ token }) => token)).toEqual([
       'task-token-attestation',
     ]);
-    expect([buttons(), getMessageJson().includes('Attested by alex')]).toEqual([[], true]);
+    expect([buttons(), getDecisions()]).toEqual([[], snapshotted('alex')]);
     expect(await submit('U0SAM', 'I looked at the dark rack.', 'amber')).toMatchObject({
       response_action: 'update',
     });
@@ -186,14 +192,14 @@ describe('an execution has one thread', () => {
   test('its messages are edited every minute, on a decision and at the end, and updates are threaded under the first', async () => {
     const first = await requestDecision();
     gateway.world.executions = [execution];
-    expect(getMessageJson()).toContain('in about 15 min');
+    expect(getMessageJson()).toContain('15 min');
     expect(await sendToAnnounce({ refresh: true })).toMatchObject({ edited: 1 });
     // Decide at the command line, so that Slack sees no click.
     for (const by of ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']) {
       await gateway.approvals.decide(first, { by, answer: 'approve', atMs: systemClock.epochMs() });
     }
     expect(await notice('answered', 'm-1')).toMatchObject({ edited: 1, posted: 0 });
-    expect([buttons(), getMessageJson().includes('Approved by sam')]).toEqual([[], true]);
+    expect([buttons(), getDecisions()]).toEqual([[], snapshotted('sam')]);
     await requestDecision('attestation');
     expect(await notice('ended', 'm-2')).toMatchObject({ posted: 1 });
     expect(await notice('ended', 'm-2')).toMatchObject({ posted: 0 });
@@ -256,10 +262,10 @@ describe('when Slack', () => {
     const [button] = buttons();
     fakeSlack().script = [{ status: 429, headers: { 'retry-after': '1' } }];
     expect(await click('U0ALEX', button)).toEqual(done);
-    expect([
-      (await record(id))?.decisions.length,
-      getMessageJson().includes('1 of 2 have approved'),
-    ]).toEqual([1, true]);
+    expect([(await record(id))?.decisions.length, getDecisions()]).toEqual([
+      1,
+      snapshotted(1, 2, 'alex'),
+    ]);
     fakeSlack().script = [{ status: 429, headers: { 'retry-after': '600' } }];
     expect(await click('U0SAM', button)).toEqual(done);
     expect([(await record(id))?.state, buttons().length]).toEqual(['approved', 2]);
@@ -289,8 +295,9 @@ test('gets two simultaneous decisions, the message shows the final state', async
   expect([responses, (await record(id))?.state]).toEqual([[done, done], 'approved']);
   expect([
     buttons(),
-    getMessageJson().includes('Approved by alex'),
-    getMessageJson().includes('Approved by sam'),
-  ]).toEqual([[], true, true]);
+    getDecisions()
+      ?.match(/alex|sam/g)
+      ?.sort(),
+  ]).toEqual([[], ['alex', 'sam']]);
   expect(gateway.world.sentDecisions.length).toBe(1);
 });

@@ -21,6 +21,7 @@ import {
   FakeSlack,
   team,
 } from '../../support/alerts/slack.ts';
+import { snapshotted } from '../../support/snapshotted.ts';
 
 /**
  * A fake Slack, the gateway, the real functions and the real client: from the approval request to
@@ -122,6 +123,11 @@ interface Button {
   readonly value: string;
 }
 const getMessagesJson = (): string => JSON.stringify([...fakeSlack.messages.values()]);
+/** The text above the footer, without the times of the decisions. */
+const getDecisions = (): string | undefined =>
+  ([...fakeSlack.messages.values()][0] as { text?: { text: string } }[])
+    .at(-2)
+    ?.text?.text.replace(/<!date.*?>/g, '<date>');
 /** The buttons that are currently visible. */
 const buttons = (): readonly Button[] =>
   ([...fakeSlack.messages.values()][0] as { type: string; elements?: Button[] }[]).flatMap(
@@ -163,21 +169,19 @@ test("two approvers approve with the buttons; the requester's click and a double
   const [approve] = buttons();
   expect(await click('U0ROBIN', approve)).toBe(200);
   expect(await click('U0ALEX', approve)).toBe(200);
-  expect(getMessagesJson()).toContain('1 of 2 have approved');
+  expect(getDecisions()).toEqual(snapshotted(1, 2, 'alex'));
   expect(await click('U0ALEX', approve)).toBe(200);
   expect(world.sentDecisions).toEqual([]);
   expect(await click('U0SAM', buttons()[0])).toBe(200);
   expect(
     world.sentDecisions.map(({ token, answer }) => [token, answer['answer'], answer['by']]),
   ).toEqual([['task-token', 'approved', ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']]]);
-  expect([
-    buttons(),
-    getMessagesJson().includes('Approved by alex'),
-    getMessagesJson().includes('task-token'),
-  ]).toEqual([[], true, false]);
-  expect(fakeSlack.replies.map((text) => text.slice(0, 60))).toEqual([
-    'Not counted: the requester may not approve their own request',
+  expect([buttons(), getDecisions(), getMessagesJson().includes('task-token')]).toEqual([
+    [],
+    snapshotted('alex', 'sam'),
+    false,
   ]);
+  expect(fakeSlack.replies).toEqual([snapshotted()]);
   expect(await click('U0SAM', approve)).toBe(200);
   expect(fakeSlack.messages.size).toBe(1);
 });
@@ -185,11 +189,11 @@ test("two approvers approve with the buttons; the requester's click and a double
 test('one approver denies', async () => {
   const deny = buttons().find((button) => button.action_id === 'baton_deny');
   expect(await click('U0SAM', deny)).toBe(200);
-  expect([
-    world.sentDecisions[0]?.answer['answer'],
-    buttons(),
-    getMessagesJson().includes('Denied by sam'),
-  ]).toEqual(['denied', [], true]);
+  expect([world.sentDecisions[0]?.answer['answer'], buttons(), getDecisions()]).toEqual([
+    'denied',
+    [],
+    snapshotted('sam'),
+  ]);
 });
 
 test('deceptive markup is shown as plain text', () => {

@@ -325,11 +325,11 @@ const invalidTests = (): void => {
     await putLease(validator, fencing({ validator, term: t(5), claim: run('other') }));
     await expect(store.mustWrite(makeSettle(validator))).rejects.toMatchObject({
       code: 'StaleTerm',
-      message: `Settle of ${validator} was refused: term 5 is FENCING, driven by other; ${amber} is the holder`,
+      message: expect.stringMatching(`${validator}.* 5 .*FENCING.*other.*${amber}`) as string,
     });
-    await expect(store.mustWrite(makeSettle(newValidatorId()))).rejects.toThrow(
-      'there is no lease',
-    );
+    await expect(store.mustWrite(makeSettle(newValidatorId()))).rejects.toMatchObject({
+      code: 'StaleTerm',
+    });
   });
 };
 

@@ -311,11 +311,13 @@ const approvalTests = (): void => {
         result.status === 'fulfilled' ? [result.value] : [],
       );
       const reasons = results.flatMap((result) =>
-        result.status === 'rejected' ? [(result.reason as Error).message] : [],
+        result.status === 'rejected' ? [result.reason as Error] : [],
       );
       expect(counted.length).toBe(quorum);
       expect(counted.filter(({ state }) => state === 'approved').length).toBe(1);
-      expect(reasons).toEqual(Array.from({ length: 14 - quorum }, () => 'it is approved already'));
+      expect(reasons).toMatchObject(
+        Array.from({ length: 14 - quorum }, () => ({ code: 'ApprovalInvalid' })),
+      );
       const stored = await approvals.read(id);
       expect(stored).toMatchObject({ state: 'approved', version: quorum + 1 });
       expect(new Set(stored?.decisions.map(({ by }) => by)).size).toBe(quorum);

@@ -8,6 +8,7 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
+import { snapshotted } from '../../support/snapshotted.ts';
 import { NodeUnits } from '../../system/chains/fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
@@ -99,6 +100,6 @@ test('starts nothing if the gate closes during the wait', async () => {
   starting.catch(() => undefined);
   await systemClock.sleep(durationMs(100));
   driver.closeGate();
-  await expect(starting).rejects.toThrow('the gate closed before the activation finished');
+  await expect(starting).rejects.toThrow(snapshotted());
   expect(units.starts).toBe(0);
 });

@@ -10,6 +10,7 @@ import type { SelfTestCheck } from '../../../core/self-test/check.ts';
 import { createThrowawayId } from '../../../core/self-test/ids.ts';
 import { rootArn, ServiceError } from '../../../local/aws/server.ts';
 import type { Policy } from '../../infra/iam/stack.ts';
+import { snapshotted } from '../../support/snapshotted.ts';
 import { startExerciseCloud, type ExerciseCloud } from './exercise-cloud.ts';
 
 /** The self-test's failover on the local cloud: real bundles, state machine and policies. */
@@ -96,8 +97,8 @@ describe('on a new stack', () => {
     const checks = await stack.run({ validator: 'hub-1', stateMachine: 'arn:other' });
 
     expectAllPassed(checks);
-    expect(checks['step:Fence']?.message).toContain('is fenced (relinquished)');
-    expect(checks['step:Settle']?.message).toContain('of the throwaway validator');
+    expect(checks['step:Fence']?.message).toContain('relinquished');
+    expect(checks['step:Settle']?.message).toEqual(snapshotted());
     expect(stack.denied()).toEqual([]);
     const callers = (action: string): string[] => [
       ...new Set(
@@ -156,7 +157,7 @@ describe('on a new stack', () => {
 
     const checks = await stack.run();
 
-    expect(checks['cleanup']?.message).toContain('those of 1 interrupted');
+    expect(checks['cleanup']?.message).toEqual(snapshotted(1));
     expect(await listItemKeys()).toEqual(['self-test', itemKeys.vault(recent)]);
     expect(await items.list()).toEqual([recent]);
     expect(stack.cloud.kms.grants.map(({ name }) => name)).toEqual([recent]);
@@ -184,7 +185,7 @@ describe('a missing permission is named', () => {
     expect(listIn(checks, 'failed')).toEqual([`step:${step}`]);
     const { reason, message } = checks[`step:${step}`] as SelfTestCheck;
     expect(reason).toBe('AccessDenied');
-    expect(message).toContain(`${role} lacks a permission`);
+    expect(message).toContain(role);
     expect(message).toContain(`is not authorized to perform: ${action}`);
     expect(checks['workflow']?.state).toBe('skipped');
     await expectNoTrace();

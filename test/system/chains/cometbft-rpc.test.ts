@@ -19,6 +19,7 @@ import {
 import { makeConfig, v } from '../../support/core.ts';
 import { never, FakeWorld } from '../../support/deps.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { snapshotted } from '../../support/snapshotted.ts';
 
 /**
  * Watch and Assess against realistic public endpoints: load balancers, lagging vantages, slow
@@ -137,8 +138,8 @@ test.each(['ByzantineValidators', 'byzantine_validators'])(
       [{ evidence: { [field]: [{ address: own }] } }, {}],
       () => true,
     );
-    expect((await chains.probe(config, 'v0', null, never)).result.slashed).toContain(
-      `${own} signed twice`,
+    expect((await chains.probe(config, 'v0', null, never)).result.slashed).toEqual(
+      snapshotted(own),
     );
   },
 );
@@ -168,9 +169,9 @@ test('a wrong port and a wrong scheme give different errors', async () => {
     urls: [url = ''],
   } = await startChain(6_000, [{}, {}], () => true);
   await expect(getJson(`http://127.0.0.1:${await freePort()}`, '/status', never)).rejects.toThrow(
-    'nothing listens on its port',
+    snapshotted(),
   );
   await expect(getJson(url.replace('http', 'https'), '/status', never)).rejects.toThrow(
-    'the TLS handshake failed',
+    snapshotted(),
   );
 });
