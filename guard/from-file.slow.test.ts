@@ -15,8 +15,12 @@ import { makeGuardFile, guardFiles } from '../test/support/guard/guard-files.ts'
 let root = '';
 let url = '';
 let server: Server;
+let onReportRead = (): void => undefined;
 beforeAll(async () => {
-  server = createServer((_, response) => {
+  server = createServer((request, response) => {
+    request.on('data', (body: Buffer) => {
+      if (/"Key":.*"node#[^#"]+#[^#"]+"/.test(String(body))) onReportRead();
+    });
     response.writeHead(500).end('{}');
   });
   url = await listen(server);
@@ -29,8 +33,8 @@ beforeEach(() => {
   };
 });
 
-/** Runs the guard until it logs this text or exits. */
-const run = (file: string, until: string): Promise<string> =>
+/** Runs the guard until it retries the read of its report, or exits. */
+const run = (file: string): Promise<{ reads: number; output: string }> =>
   new Promise((resolve) => {
     const bin = join(root, 'bin');
     mkdirSync(bin);
@@ -51,25 +55,29 @@ const run = (file: string, until: string): Promise<string> =>
         },
       },
     );
+    let reads = 0;
+    onReportRead = () => {
+      reads += 1;
+      if (reads > 1) guard.kill('SIGKILL');
+    };
     let output = '';
     const hear = (chunk: Buffer): void => {
       output += chunk.toString('utf8');
-      if (output.includes(until)) guard.kill('SIGKILL');
     };
     guard.stdout.on('data', hear);
     guard.stderr.on('data', hear);
     guard.on('close', () => {
-      resolve(output);
+      resolve({ reads, output });
     });
   });
 
 test.each(guardFiles)(
   '%s, custody %s',
   async (...item) => {
-    const waits = 'The table has not responded yet';
     const file = join(root, 'guard.json');
     writeFileSync(file, await makeGuardFile(item, { root, url }), { mode: 0o600 });
-    expect(await run(file, waits)).toContain(waits);
+    const { reads, output } = await run(file);
+    expect(reads, output).toBeGreaterThan(1);
   },
   30_000,
 );

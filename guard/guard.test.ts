@@ -145,7 +145,9 @@ describe('opening', () => {
       harness.reachable = true;
       await harness.during(3_000);
       expect(signs(harness)).toBe(false);
-      expect(harness.stored?.distress).toEqual(snapshotted());
+      expect(harness.stored?.distress).toEqual(
+        snapshotted('GuardRefused', 'baton switchover hub-1'),
+      );
     });
   });
   test('a lease without a watermark does not open', async () => {

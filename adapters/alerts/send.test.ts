@@ -205,7 +205,9 @@ describe('a hostile server', () => {
       body: everySecret.join(' '),
       headers: { 'x-quoted': everySecret.join(' ') },
     });
-    expect(await send(destinationFor('pagerduty'))).toEqual({
+    const outcome = await send(destinationFor('pagerduty'));
+    for (const secret of everySecret) expect(JSON.stringify(outcome)).not.toContain(secret);
+    expect(outcome).toEqual({
       name: 'on-call',
       kind: 'pagerduty',
       taken: false,

@@ -59,9 +59,11 @@ test('times out in the middle of a body', async () => {
 
 test('does not quote a header that it cannot send', async () => {
   const { url } = await serve((_, response) => response.end());
-  await expect(get(createSender({}), url, { headers: { key: 'SECRET\n1' } })).rejects.toThrow(
-    snapshotted('ERR_INVALID_CHAR'),
+  const failure = await get(createSender({}), url, { headers: { key: 'SECRET\n1' } }).catch(
+    (error: unknown) => error,
   );
+  expect(failure).toEqual(snapshotted('ERR_INVALID_CHAR'));
+  expect(String(failure)).not.toMatch(/SECRET|token/);
 });
 
 test('uses the proxies for other machines, and never for this one', async () => {
@@ -78,8 +80,8 @@ test('uses the proxies for other machines, and never for this one', async () => 
   });
   expect((await get(send, 'http://rpc.test/status')).text).toBe('proxied http://rpc.test/status');
   expect((await get(send, own.url)).text).toBe('direct');
-  await expect(get(send, 'https://rpc.test/token')).rejects.toThrow(
-    snapshotted('ERR_PROXY_TUNNEL'),
-  );
+  const failure = await get(send, 'https://rpc.test/token').catch((error: unknown) => error);
+  expect(failure).toEqual(snapshotted('ERR_PROXY_TUNNEL'));
+  expect(String(failure)).not.toMatch(/SECRET|token/);
   expect(tunnels).toEqual([['rpc.test:443', `Basic ${btoa('ops:SECRET')}`]]);
 });

@@ -1,12 +1,16 @@
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
+import { MemberStore } from '../../adapters/aws/stores/members.ts';
 import type { Health } from '../../chains/driver.ts';
 import type { MemberDriver, MemberKey } from '../../chains/member-driver.ts';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatDistress, type Distress } from '../../core/guard/distress.ts';
-import type { Member } from '../../core/guard/member.ts';
+import { member, type Member } from '../../core/guard/member.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
+import { Table } from '../../test/safety/sim/cloud/table.ts';
+import { accessItem, connectTo } from '../../test/support/aws/table-client.ts';
 import { amber, t, v } from '../../test/support/core.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { runDuring } from '../../test/support/guard/guard-harness.ts';
@@ -98,9 +102,23 @@ const withGuard = async (act: (harness: Harness) => Promise<void>): Promise<Harn
       reports.push(fields);
     },
   };
+  const table = new Table(() => undefined);
+  const item = accessItem(table, itemKeys.member(v, amber), member);
+  item.set(buildMember());
+  const members = new MemberStore(
+    connectTo(table, (deliver) => {
+      if (!harness.reachable) throw new Error('no table');
+      return deliver();
+    }),
+  );
   const harness: Harness = {
     driver,
-    member: buildMember(),
+    get member() {
+      return item.get();
+    },
+    set member(value) {
+      item.set(value);
+    },
     reachable: true,
     opens: 0,
     failOpen: false,
@@ -120,9 +138,9 @@ const withGuard = async (act: (harness: Harness) => Promise<void>): Promise<Harn
     clock,
     reporter,
     readMember: async () => {
-      if (!harness.reachable) throw new TypeError('no table');
+      const found = await members.read(v, amber);
       if (harness.refusal) throw harness.refusal;
-      return harness.member;
+      return found;
     },
     openKey: async ({ sealed }) => {
       harness.opens += 1;
@@ -185,7 +203,7 @@ describe('a member', () => {
       harness.reachable = false;
       await harness.during(600_000);
       expect(signs(harness)).toBe(true);
-      expect(harness.logs.at(-1)).toEqual(snapshotted('TypeError'));
+      expect(harness.logs.at(-1)).toEqual(snapshotted('LeaseUnreachable'));
     });
   });
   test('whose membership is void drops its key, and reports why until it is valid again', async () => {
@@ -195,8 +213,8 @@ describe('a member', () => {
       await harness.during(4_000);
       expect(signs(harness)).toBe(false);
       expect(harness.driver.log.at(-1)).toBe('demote');
-      expect(formatDistress(harness.reporter.distress)).toBe(
-        'TableReplaced: it is void. Next: baton gate add',
+      expect(formatDistress(harness.reporter.distress)).toEqual(
+        snapshotted('TableReplaced', 'it is void.', 'baton gate add'),
       );
       harness.refusal = undefined;
       await harness.during(4_000);

@@ -126,6 +126,16 @@ test('doctor fails with the fix when the node cannot prove a stop, and passes on
     },
     stop.signal,
   );
-  expect(findings).toMatchObject([[{ check: 'stop-proof', node: 'amber', state: 'fail' }], []]);
-  expect(JSON.stringify(findings)).toEqual(snapshotted());
+  expect(findings).toMatchObject([
+    [
+      {
+        check: 'stop-proof',
+        node: 'amber',
+        state: 'fail',
+        sentence: snapshotted('tmux'),
+        next: snapshotted('launches'),
+      },
+    ],
+    [],
+  ]);
 });

@@ -189,7 +189,8 @@ describe('the test', () => {
       '<tagSet><item><key>baton</key><value>baton</value></item></tagSet></item>',
     );
     const { how } = await testWith(new Refusal('DryRunOperation'), response).tested;
-    expect(how).toEqual(snapshotted());
+    const untagged = describeResponse([{ id: amber, state: 'running' }]);
+    expect(how).toBe((await testWith(new Refusal('DryRunOperation'), untagged).tested).how);
   });
   test('warns of an Auto Scaling group', async () => {
     const tags =
