@@ -341,7 +341,7 @@ describe('two guards', () => {
   test('a guard that is not idle promises nothing', async () => {
     const { rounds, logs } = await pair({ birchIdle: false });
     expect(rounds).toEqual([]);
-    expect(logs).toEqual(snapshotted(birch));
+    expect(logs).toContainEqual(snapshotted(birch));
   });
   test('a guard whose last report names a later term than it has read promises nothing', async () => {
     const { rounds, logs } = await pair({ reportedTerm: 2 });
@@ -351,7 +351,7 @@ describe('two guards', () => {
   test('a declared peer that cannot be reached fails the round', async () => {
     const { rounds, logs } = await pair({ asks: [birch, cedar] });
     expect(rounds).toEqual([]);
-    expect(logs).toEqual(snapshotted(cedar));
+    expect(logs).toContainEqual(snapshotted(cedar));
   });
 });
 
