@@ -4,7 +4,7 @@ import { parseProperties } from '../adapters/os/commands.ts';
 import { snapshotted } from '../test/support/snapshotted.ts';
 import { UnitMonitor } from './unit-monitor.ts';
 
-const loops = 'keeps restarting';
+const loops = snapshotted('a.service');
 
 // A unit is polled every 5 s. A number is the restart count of an active unit.
 test.each<[string, (number | string)[], (string | null)[]]>([
@@ -14,8 +14,8 @@ test.each<[string, (number | string)[], (string | null)[]]>([
   ['it has stopped crashing', [0, 2, 2, 2, 2], [null, loops, loops, loops, null]],
   ['its restarts lie far apart', [0, 1, 1, 1, 2], [null, null, null, null, null]],
   ['a start by hand has reset the count', [9, 0, 2], [null, null, loops]],
-  ['it is down', ['ActiveState=failed\nNRestarts=5'], ['is failed']],
-  ['systemd does not respond', ['', 4], ['is unknown', null]],
+  ['it is down', ['ActiveState=failed\nNRestarts=5'], [snapshotted('a.service', 'failed')]],
+  ['systemd does not respond', ['', 4], [snapshotted('a.service', 'unknown'), null]],
 ])('check: %s', async (_, polls, expected) => {
   let properties = '';
   let nowMs = 0;
@@ -29,9 +29,7 @@ test.each<[string, (number | string)[], (string | null)[]]>([
     nowMs += 5_000;
     found.push((await monitor.check()).distress);
   }
-  expect(found).toEqual(
-    expected.map((reason) => reason && { code: 'ValidatorDown', message: `a.service ${reason}.` }),
-  );
+  expect(found).toEqual(expected.map((message) => message && { code: 'ValidatorDown', message }));
 });
 
 const failed = (result: string, status: number): string =>

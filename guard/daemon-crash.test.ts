@@ -129,15 +129,19 @@ test.each([
 });
 
 test.each<[string, Partial<Daemon>, string]>([
-  ['an operator has stopped it', { state: 'inactive' }, 'x.service is inactive'],
-  ['a fence has masked it', { state: 'failed', isMasked: true }, 'x.service is failed'],
-  ['the state check fails', { state: 'failed', passesStateCheck: false }, 'state check'],
+  ['an operator has stopped it', { state: 'inactive' }, snapshotted('x.service', 'inactive')],
+  [
+    'a fence has masked it',
+    { state: 'failed', isMasked: true },
+    snapshotted('x.service', 'failed'),
+  ],
+  ['the state check fails', { state: 'failed', passesStateCheck: false }, snapshotted()],
 ])('it stays down and is reported if %s', async (_, fault, message) => {
   await withHolder({}, async (harness, daemon) => {
     Object.assign(daemon, fault);
     await harness.during(15_000);
     expect(daemon.starts).toBe(1);
-    expect(harness.stored?.distress).toContain(message);
+    expect(harness.stored?.distress).toEqual(message);
   });
 });
 

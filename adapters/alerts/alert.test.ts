@@ -130,7 +130,7 @@ describe('an alarm', () => {
       AlarmDescription: null,
       NewStateReason: '',
     });
-    expect(toAlert(makeSnsMessage({ message }), 'baton').text).toBe('a is ALARM.');
+    expect(toAlert(makeSnsMessage({ message }), 'baton').text).toEqual(snapshotted('ALARM'));
   });
 });
 

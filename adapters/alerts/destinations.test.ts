@@ -29,7 +29,7 @@ const executionLink = [
   'https://eu-central-1.console.aws.amazon.com/states/home#/v2/executions/details/',
   'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.e',
 ].join('');
-const links = [{ href: executionLink, text: 'The execution in the console' }];
+const links = [{ href: executionLink, text: snapshotted() }];
 
 const buildRequest = (destination: Destination, alert: typeof waiting) => {
   const { url, headers, body } = bindDestination(destination).buildRequest(alert, {

@@ -125,13 +125,13 @@ describe('each service', () => {
     expect([...receivers.hooks.keys()]).toEqual(['msg_95df01b4-ee98-5cb9-9903-4c221d41eb5e']);
   });
   test.each<[Partial<Destination> & { kind: (typeof kinds)[number] }, string]>([
-    [{ kind: 'pagerduty', routingKey: 'x'.repeat(32) }, 'refused it (status 400)'],
-    [{ kind: 'opsgenie', apiKey: 'x'.repeat(36) }, 'refused it (status 401)'],
-    [{ kind: 'telegram', token: `123456:${'x'.repeat(35)}` }, 'refused it (status 401)'],
-    [{ kind: 'telegram', chat: '-100' }, 'refused it (status 400): chat not found'],
+    [{ kind: 'pagerduty', routingKey: 'x'.repeat(32) }, snapshotted('400')],
+    [{ kind: 'opsgenie', apiKey: 'x'.repeat(36) }, snapshotted('401')],
+    [{ kind: 'telegram', token: `123456:${'x'.repeat(35)}` }, snapshotted('401')],
+    [{ kind: 'telegram', chat: '-100' }, snapshotted('400', 'chat not found')],
     [
       { kind: 'webhook', secrets: [`whsec_${Buffer.alloc(32).toString('base64')}`] },
-      'refused it (status 401)',
+      snapshotted('401'),
     ],
   ])('rejects wrong credentials %#, and is not retried', async (wrong, reason) => {
     expect(await send({ ...destinationFor(wrong.kind), ...wrong } as Destination)).toMatchObject(

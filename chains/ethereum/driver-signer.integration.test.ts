@@ -217,10 +217,10 @@ describe('health', () => {
 
 describe('the configuration', () => {
   test.each([
-    [{ mode: 'signer' }, 'chain.signerPort is not set: mode signer needs it'],
-    [{ mode: 'keymanager' }, 'chain.keymanager is not set: mode keymanager needs it'],
-  ])('%o is incomplete', async (chain, message) => {
-    await expect(createDriver(chain)).rejects.toThrow(message);
+    [{ mode: 'signer' }, 'chain.signerPort'],
+    [{ mode: 'keymanager' }, 'chain.keymanager'],
+  ])('%o is incomplete', async (chain, field) => {
+    await expect(createDriver(chain)).rejects.toThrow(snapshotted(field));
   });
 });
 

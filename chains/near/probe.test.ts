@@ -216,8 +216,8 @@ describe('a probe', () => {
   test.each<[unknown, string, string | undefined]>([
     [{ NotEnoughChunks: { produced: 10, expected: 100 } }, 'NotEnoughChunks', undefined],
     ['Unstaked', 'Unstaked', undefined],
-    ['Slashed', 'Slashed', 'Kicked out: Slashed.'],
-    ['_UnusedSlashed', '_UnusedSlashed', 'Kicked out: _UnusedSlashed.'],
+    ['Slashed', 'Slashed', snapshotted('Slashed')],
+    ['_UnusedSlashed', '_UnusedSlashed', snapshotted('_UnusedSlashed')],
   ])('reports a kick-out for %j with its reason', async (reason, name, slashed) => {
     replies.validators.current_validators.pop();
     Object.assign(replies.validators, { prev_epoch_kickout: [{ account_id: account, reason }] });
@@ -226,7 +226,7 @@ describe('a probe', () => {
       noDuty: 'inactive',
       sentence: snapshotted('amber.poolv1.near', name),
     });
-    expect(result.slashed).toBe(slashed);
+    expect(result.slashed).toEqual(slashed);
     expect(result.offences).toEqual(slashed && ['epoch 3399']);
   });
   test.each<[string, () => void, string[]]>([

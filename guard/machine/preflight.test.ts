@@ -182,7 +182,7 @@ test.each<[string, Changes, string[]]>([
   [
     'a disk',
     { kernel: { '/proc/self/mountinfo': mounts() } },
-    ['KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on ext4: expected tmpfs or ramfs'],
+    [snapshotted('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1', 'ext4')],
   ],
   [
     'a disk mounted over the tmpfs',
@@ -191,14 +191,12 @@ test.each<[string, Changes, string[]]>([
         '/proc/self/mountinfo': mounts(run('tmpfs'), '3 2 8:2 / /run/baton rw - xfs /dev/sdb rw'),
       },
     },
-    ['KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on xfs: expected tmpfs or ramfs'],
+    [snapshotted('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1', 'xfs')],
   ],
   [
     'an unknown file system',
     { kernel: { '/proc/self/mountinfo': null } },
-    [
-      'KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on an unknown file system: expected tmpfs or ramfs',
-    ],
+    [snapshotted('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1')],
   ],
 ])('keys on %s', async (_, changes, expected) => {
   expect(await refusals(changes)).toEqual(expected);

@@ -9,8 +9,8 @@ import { formatDistress, type Distress } from '../../core/guard/distress.ts';
 import { member, type Member } from '../../core/guard/member.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { Table } from '../../test/safety/sim/cloud/table.ts';
-import { accessItem, connectTo } from '../../test/support/aws/table-client.ts';
+import { accessItem } from '../../test/support/aws/access-item.ts';
+import { MemoryTable } from '../../test/support/memory-table.ts';
 import { amber, t, v } from '../../test/support/core.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { runDuring } from '../../test/support/guard/guard-harness.ts';
@@ -102,11 +102,11 @@ const withGuard = async (act: (harness: Harness) => Promise<void>): Promise<Harn
       reports.push(fields);
     },
   };
-  const table = new Table(() => undefined);
+  const table = new MemoryTable();
   const item = accessItem(table, itemKeys.member(v, amber), member);
   item.set(buildMember());
   const members = new MemberStore(
-    connectTo(table, (deliver) => {
+    table.connect((_, deliver) => {
       if (!harness.reachable) throw new Error('no table');
       return deliver();
     }),

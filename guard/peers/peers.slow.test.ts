@@ -346,7 +346,7 @@ describe('two guards', () => {
   test('a guard whose last report names a later term than it has read promises nothing', async () => {
     const { rounds, logs } = await pair({ reportedTerm: 2 });
     expect(rounds).toEqual([]);
-    expect(logs).toContainEqual(expect.stringContaining(`${birch} refuses`));
+    expect(logs).toContainEqual(snapshotted(birch));
   });
   test('a declared peer that cannot be reached fails the round', async () => {
     const { rounds, logs } = await pair({ asks: [birch, cedar] });

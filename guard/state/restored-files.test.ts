@@ -8,8 +8,7 @@ import { Signer, type SignOutcome } from '../../chains/cometbft/privval/signer.t
 import { StateFile } from '../../chains/watermark-file.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { Table } from '../../test/safety/sim/cloud/table.ts';
-import { connectTo } from '../../test/support/aws/table-client.ts';
+import { MemoryTable } from '../../test/support/memory-table.ts';
 import { amber, makeLease, v } from '../../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/chains/privval.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
@@ -27,8 +26,8 @@ import { WriterFile } from './writer-file.ts';
 useFolder();
 
 const backupDir = (): string => `${dir}-copy`;
-const table = new Table(() => undefined);
-const records = nodeRecords(connectTo(table));
+const table = new MemoryTable();
+const records = nodeRecords(table.connect());
 let runs = 0;
 
 /**

@@ -7,7 +7,8 @@ const messages = new Set<string>();
 const record = (message: string): void => {
   if (messages.size === 0) {
     onTestFinished(() => {
-      const text = toStableText([...messages]);
+      // A column in a temporary file depends on the length of the paths that the file holds.
+      const text = toStableText([...messages]).replace(/(<tmp>\S+:\d+):\d+/g, '$1:<column>');
       messages.clear();
       expect(text).toMatchSnapshot('messages');
     });

@@ -7,6 +7,7 @@ import {
   someSignal,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { StackSecrets } from './secrets.ts';
 
 const alias = 'alias/prod-secrets';
@@ -173,13 +174,13 @@ describe('locking the secrets', () => {
 
   const calls: [string, FakeResponse][] = [
     ['ssm:DescribeParameters', { Parameters: [{ Name: slack, KeyId: 'theirs' }] }],
-    [`kms:DescribeKey of ${alias}`, described],
-    [`ssm:GetParameter of ${slack}`, { Parameter: { Value: 'hunter2' } }],
-    [`ssm:ListTagsForResource of ${slack}`, { TagList: [] }],
-    [`ssm:PutParameter of ${slack}.moving`, written],
-    [`ssm:DeleteParameter of ${slack}`, {}],
-    [`ssm:PutParameter of ${slack}`, written],
-    [`ssm:DeleteParameter of ${slack}.moving`, {}],
+    [`kms:DescribeKey ${alias}`, described],
+    [`ssm:GetParameter ${slack}`, { Parameter: { Value: 'hunter2' } }],
+    [`ssm:ListTagsForResource ${slack}`, { TagList: [] }],
+    [`ssm:PutParameter ${slack}.moving`, written],
+    [`ssm:DeleteParameter ${slack}`, {}],
+    [`ssm:PutParameter ${slack}`, written],
+    [`ssm:DeleteParameter ${slack}.moving`, {}],
   ];
   test.each(calls.map(([operation], index) => [operation, index] as const))(
     'stops if %s fails, without quoting the message from AWS',
@@ -188,9 +189,11 @@ describe('locking the secrets', () => {
         ...calls.slice(0, index).map(([, response]) => response),
         new Refusal('ValidationException', { message: 'hunter2 is invalid' }),
       );
-      await expect(secrets.lock()).rejects.toMatchObject({
+      const failure = await secrets.lock().catch((error: unknown) => error);
+      expect(String(failure)).not.toContain('hunter2');
+      expect(failure).toMatchObject({
         code: 'CommandFailed',
-        message: `${operation} failed: ValidationException`,
+        message: snapshotted(...operation.split(' '), 'ValidationException'),
         cause: { name: 'ValidationException' },
         fix: expect.stringContaining('baton lock-secrets') as unknown,
       });

@@ -3,6 +3,7 @@ import { alex, makeApproval, v } from '../../../test/support/core.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
+import { snapshotted } from '../../../test/support/snapshotted.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 
@@ -108,9 +109,9 @@ describe("a request's list of moves", () => {
 test.each([
   ["Reading the request's list of moves", 'readBatchRef'],
   ['Reading the baseline probes', 'readBaselines'],
-] as const)('%s without permission is only logged', async (action, read) => {
+] as const)('%s without permission is only logged', async (_, read) => {
   const failures = captureFailures();
   const { approvals } = approvalsWith(new Refusal('AccessDeniedException'));
   expect(await approvals[read](id)).toBeUndefined();
-  expect(failures).toMatchObject([{ action }]);
+  expect(failures).toMatchObject([{ action: snapshotted() }]);
 });

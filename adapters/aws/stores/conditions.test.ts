@@ -1,7 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { hashJson } from '../../../core/canonical.ts';
-import { Table } from '../../../test/safety/sim/cloud/table.ts';
-import { connectTo } from '../../../test/support/aws/table-client.ts';
+import { MemoryTable } from '../../../test/support/memory-table.ts';
 import { drainId } from '../../../test/support/batch.ts';
 import {
   amber,
@@ -26,8 +25,8 @@ import { Reservations } from './reservations.ts';
 
 /** The stores on an in-memory table, which evaluates their conditions. */
 
-const memory = new Table(() => undefined);
-const table = connectTo(memory);
+const memory = new MemoryTable();
+const table = memory.connect();
 const records = createRecords(table);
 const machines = new MachineRecords(table);
 beforeEach(() => {

@@ -14,7 +14,6 @@ const setUp = (...responses: FakeResponse[]) => {
   );
   return { sent, records: new KeyClaims(table) };
 };
-const containing = (text: string): unknown => expect.stringContaining(text);
 
 describe('a claim', () => {
   const pk = `config##key#${hashJson('key')}`;
@@ -68,14 +67,14 @@ describe('listing the validators', () => {
     expect(await setUp(response).records.listValidators()).toEqual([]);
   });
   test.each([
-    ['AccessDeniedException', 'AccessDenied', 'custodian role'],
-    ['ThrottlingException', undefined, 'Check DynamoDB'],
-  ])('explains %s', async (name, reason, fix) => {
+    ['AccessDeniedException', 'AccessDenied', ['dynamodb:Scan']],
+    ['ThrottlingException', undefined, []],
+  ])('explains %s', async (name, reason, data) => {
     await expect(setUp(new Refusal(name)).records.listValidators()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       reason,
-      message: snapshotted(),
-      fix: containing(fix),
+      message: snapshotted(...data),
+      fix: snapshotted(),
       cause: { name },
     });
   });

@@ -184,7 +184,7 @@ test('a machine takes 16 validators, and a 17th only after one has left', async 
   await requireRoomInRoles(admin, entries);
   const refusal = {
     code: 'SetupFailed',
-    message: expect.stringMatching(/^amber would serve 17 validators .* at most 16 on/) as string,
+    message: snapshotted('amber', 17, 16),
     fix: snapshotted(),
   };
   await expect(requireRoomInRoles(admin, [last])).rejects.toMatchObject(refusal);

@@ -1,5 +1,6 @@
 import type { SFNClient } from '@aws-sdk/client-sfn';
 import { expect, test } from 'vitest';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import { RelayLog } from '../../../adapters/aws/stores/relay-log.ts';
 import { DecisionSender } from '../../../adapters/aws/workflow/task-tokens.ts';
 import { parseSlackRequest } from '../../../core/slack/request.ts';
@@ -59,7 +60,7 @@ test('a resolve is not sent after a newer trigger', async () => {
 
 test('a request that Slack missed is posted once, at the next minute', async () => {
   const world = makeWaitingWorld();
-  world.slack.threads.clear();
+  world.table.delete(itemKeys.slack(execution));
   world.executions = [execution];
   await invokeAnnounce(world, { refresh: true });
   await invokeAnnounce(world, { refresh: true });

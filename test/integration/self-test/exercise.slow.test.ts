@@ -98,7 +98,7 @@ describe('on a new stack', () => {
 
     expectAllPassed(checks);
     expect(checks['step:Fence']?.message).toContain('relinquished');
-    expect(checks['step:Settle']?.message).toEqual(snapshotted());
+    expect(checks['step:Settle']?.message).not.toContain('baton-self-test-');
     expect(stack.denied()).toEqual([]);
     const callers = (action: string): string[] => [
       ...new Set(

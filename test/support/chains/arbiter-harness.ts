@@ -7,15 +7,15 @@ import {
   type UnknownOutcome,
 } from '../../../core/safety/arbiter.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { Table } from '../../safety/sim/cloud/table.ts';
-import { accessItem, connectTo } from '../aws/table-client.ts';
+import { accessItem } from '../aws/access-item.ts';
+import { MemoryTable } from '../memory-table.ts';
 import { attempt, v } from '../core.ts';
 
 type Response = ClaimOutcome | UnknownOutcome;
 
 /** The real arbiter store on an in-memory table, over a network that loses messages. */
 export class ArbiterHarness {
-  readonly table = new Table(() => undefined);
+  readonly table = new MemoryTable();
   readonly asked: DutyClaim[] = [];
   /** The fate of the next requests: `lost` is applied without a response, and `silent` never arrives. */
   readonly next: ('lost' | 'silent')[] = [];
@@ -24,7 +24,7 @@ export class ArbiterHarness {
     outcome;
 
   readonly store = new ArbiterStore(
-    connectTo(this.table, async (deliver) => {
+    this.table.connect(async (_, deliver) => {
       const fate = this.next.shift();
       if (fate === undefined) return deliver();
       // A refusal is lost like any other response.

@@ -23,8 +23,8 @@ import { Reporter } from '../../../guard/reporting/reporter.ts';
 import type { HomeTable } from '../../../guard/state/table-file.ts';
 import type { Loop } from '../../../guard/machine/watchdog.ts';
 import type { WriterStore } from '../../../guard/state/writer-file.ts';
-import { Table } from '../../safety/sim/cloud/table.ts';
-import { accessItem, connectTo } from '../aws/table-client.ts';
+import { accessItem } from '../aws/access-item.ts';
+import { MemoryTable } from '../memory-table.ts';
 import { amber, makeLease, v } from '../core.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
@@ -226,12 +226,12 @@ export const withGuard = async (
   const driver = new TestDriver();
   const config = makeGuardConfig(options.config);
   const { validator, node } = config;
-  const table = new Table(() => undefined);
+  const table = new MemoryTable();
   const leaseItem = accessItem(table, itemKeys.lease(validator), lease);
   const reportItem = accessItem(table, itemKeys.node(validator, node), nodeReport);
   leaseItem.set(options.lease ?? makeLease());
   reportItem.set(options.stored);
-  const connection = connectTo(table, async (deliver, action) => {
+  const connection = table.connect(async ({ action }, deliver) => {
     const isWrite = action !== 'GetItem';
     if (!harness.reachable || (isWrite && !harness.writable)) throw new Error('no table');
     if (isWrite && harness.writeMs > 0) await harness.during(harness.writeMs);
@@ -239,7 +239,7 @@ export const withGuard = async (
   });
   const leases = new LeaseStore(connection);
   const slowLeases = new LeaseStore(
-    connectTo(table, async (deliver) => {
+    table.connect(async (_, deliver) => {
       if (!harness.reachable) throw new Error('no table');
       if (harness.readMs > 0) await harness.during(harness.readMs);
       return deliver();

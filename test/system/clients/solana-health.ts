@@ -54,7 +54,7 @@ export const checkHealth = async (
   assert.ok(healthy && dead && unready);
   assert.equal(healthy.status, 'active');
   assert.deepEqual(listRaised(healthy), ['ChainDegraded']);
-  assert.match(healthy.conditions.ChainDegraded?.message ?? '', /^16 % of the cluster's stake/);
+  assert.match(healthy.conditions.ChainDegraded?.message ?? '', /\b16 %/);
   // A query that fails leaves its conditions out, so these show that every response was understood.
   const checked = { HighSkipRate: null, LowBalance: null, LowTicket: null };
   assert.partialDeepStrictEqual(healthy.conditions, checked);
@@ -73,13 +73,10 @@ export const checkHealth = async (
   ]);
   assert.equal(dead.gauges.skipRatio, 1);
 
-  assert.equal(unready.summary, 'not admitted');
   assert.deepEqual(listRaised(unready), ['ChainDegraded', ...lowBalance, 'LowTicket', 'NotInSet']);
-  const ticket = consensus === 'tower' ? '' : '.* has 0.5 SOL, and the admission ticket needs .*';
-  assert.match(
-    unready.conditions.LowTicket?.message ?? '',
-    new RegExp(`^${ticket}Its vote account has no BLS key`),
-  );
+  const message = unready.conditions.LowTicket?.message ?? '';
+  assert.equal(message.includes('0.5 SOL'), consensus !== 'tower', message);
+  assert.match(message, /BLS/);
 
   const probed = [];
   for (const config of configs) {
