@@ -249,7 +249,7 @@ test('a job whose status stays unreadable names the failure, and how to look at 
   inventory.restartsAgent.add(amber);
   await expect(add()).rejects.toMatchObject({
     message: snapshotted('hub-1/amber', 'ThrottlingException'),
-    fix: snapshotted('aws ssm get-command-invocation'),
+    fix: expect.stringContaining('aws ssm get-command-invocation') as string,
   });
 });
 

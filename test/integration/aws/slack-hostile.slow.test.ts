@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { alex, amber, makeApproval, robin, run, sam, t } from '../../support/core.ts';
+import { alex, amber, makeApproval, robin, run, sam, t, makeConfig } from '../../support/core.ts';
 import {
   channel,
   toFormBody,
@@ -507,13 +507,17 @@ describe('a decision is counted once', () => {
     ).toBe(1);
   });
   test('when a dialog is submitted twice, and a different statement is then refused', async () => {
+    gateway.world.enrol(makeConfig({ id: 'hub-8' }));
     const sent = dialog(metadata('4', 'f'));
     expect(JSON.parse((await gateway.send(sent)).body)).toEqual({ response_action: 'clear' });
     expect(JSON.parse((await sendExpectingNoChange(sent)).body)).toEqual({
       response_action: 'clear',
     });
     const other = dialog({ statement: 'I did something else.', ...metadata('4', 'f') });
-    expect((await sendExpectingNoChange(other)).body).toEqual(snapshotted('baton status hub-8'));
+    expect(JSON.parse((await sendExpectingNoChange(other)).body)).toMatchObject({
+      response_action: 'update',
+      view: { blocks: [{ text: { text: snapshotted('alex', 'baton status hub-8') } }] },
+    });
     expect(
       (await gateway.approvals.read('4'.repeat(32)))?.decisions.map(({ statement }) => statement),
     ).toEqual(['amber: I pulled the plug of rack 7.']);

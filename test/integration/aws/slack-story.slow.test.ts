@@ -225,7 +225,7 @@ describe('an execution has one thread', () => {
     const [button] = buttons();
     gateway.forgetThreads = true;
     expect(await click('U0ALEX', button)).toEqual(done);
-    expect(getMessageJson()).toContain('1 of 2 have approved');
+    expect(getDecisions()).toEqual(snapshotted(1, 2));
     gateway.forgetThreads = false;
     expect(await click('U0SAM', buttons()[0])).toEqual(done);
     expect([(await record(id))?.state, buttons()]).toEqual(['approved', []]);
@@ -245,7 +245,7 @@ describe('when Slack', () => {
     fakeSlack().script = [];
     gateway.world.executions = [execution];
     await sendToAnnounce({ refresh: true });
-    expect(getMessageJson()).toContain('1 of 2 have approved');
+    expect(getDecisions()).toEqual(snapshotted(1, 2));
   });
   test('is slow, a click counts and gets a response within three seconds', async () => {
     const id = await requestDecision();
