@@ -100,6 +100,8 @@ const getDecisions = (): string | undefined =>
   ([...fakeSlack().messages.values()][0] as { text?: { text: string } }[])
     .at(-2)
     ?.text?.text.replace(/<!date.*?>/g, '<date>');
+const getHeader = (index = 0): string | undefined =>
+  ([...fakeSlack().messages.values()][index] as { text?: { text: string } }[])[0]?.text?.text;
 const buttons = (index = 0): readonly Button[] =>
   ([...fakeSlack().messages.values()][index] as { type: string; elements?: Button[] }[]).flatMap(
     ({ type, elements = [] }) => (type === 'actions' ? elements : []),
@@ -215,10 +217,10 @@ describe('an execution has one thread', () => {
       [getTs(3), getTs(0)],
     ]);
     expect([
-      getMessageJson(1).includes('Withdrawn: hub-1'),
+      getHeader(1),
       getMessageJson(3).includes('Nobody attested.'),
       fakeSlack().messages.size,
-    ]).toEqual([true, true, 4]);
+    ]).toEqual([snapshotted('hub-1'), true, 4]);
   });
   test('a click in an unrecorded message counts, and edits that message', async () => {
     const id = await requestDecision();
@@ -238,7 +240,7 @@ describe('when Slack', () => {
     const [button] = buttons();
     fakeSlack().script = Array.from({ length: 3 }, () => ({ status: 503 }));
     expect(await click('U0ALEX', button)).toEqual(done);
-    expect([(await record(id))?.decisions.length, getMessageJson().includes('1 of 2')]).toEqual([
+    expect([(await record(id))?.decisions.length, getDecisions()?.includes('alex')]).toEqual([
       1,
       false,
     ]);
@@ -284,7 +286,7 @@ describe('when Slack', () => {
     await expect(ended('ABORTED')).rejects.toMatchObject({ code: 'AlertFailed' });
     fakeSlack().script = [];
     expect(await ended('ABORTED')).toMatchObject({ posted: 1, edited: 1 });
-    expect(getMessageJson()).toContain('Withdrawn: hub-1');
+    expect(getHeader()).toEqual(snapshotted('hub-1'));
   });
 });
 
