@@ -17,7 +17,7 @@ import type { Activation, DriverOptions } from './driver.ts';
 
 /**
  * A unit and everything that it launches. `isDown` is true only if systemd reports the unit down
- * and none of its processes or containers is known to run (guard/machine/validator-unit.ts).
+ * and none of its processes or containers is known to run (guard/validator-unit.ts).
  */
 export interface Units {
   start(unit: string): Promise<boolean>;

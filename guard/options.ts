@@ -8,7 +8,7 @@ import type { GuardConfig } from './config.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter, ReportFields } from './reporting/reporter.ts';
-import type { ValidatorUnit } from './machine/validator-unit.ts';
+import type { ValidatorUnit } from './validator-unit.ts';
 import type { Loop } from './machine/watchdog.ts';
 
 export interface GuardOptions {

@@ -7,7 +7,7 @@ import { replaceDurably } from '../../adapters/os/durable.ts';
 import { maxScriptBytes } from '../../adapters/os/workload.ts';
 import type { GuardConfig } from '../config.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import { ValidatorUnit, type UnitHost } from './validator-unit.ts';
+import { ValidatorUnit, type UnitHost } from '../validator-unit.ts';
 
 /** The real machine behind `ValidatorUnit`. */
 

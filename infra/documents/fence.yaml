@@ -67,7 +67,7 @@ mainSteps:
           keep_term() { { printf '%s fenced\n' "$SSM_Term" >"$state/term.new" && sync "$state/term.new" && mv -f "$state/term.new" "$state/term"; } 2>/dev/null; }
           keep_term || true
 
-          # --- What the unit launches. guard/machine/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
+          # --- What the unit launches. guard/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
           # A masked unit shows nothing, so a fence and the uninstaller keep what it showed before.
           shown=$(systemctl show -p Type,RemainAfterExit,PAMName,EnvironmentFiles,User,Group,SupplementaryGroups,Environment,ExecCondition,ExecStartPre,ExecStartPost,ExecStop,ExecStopPost,ExecStart "$unit" 2>/dev/null) || shown=''
           values() { printf '%s\n' "$shown" | sed -n "s/^$1=\(..*\)/\1/p"; }
@@ -532,7 +532,7 @@ mainSteps:
             done
           }
           second_guard() {
-            # Each guard locks these folders for as long as it lives (guard/state/lock.ts). A lock that cannot be tried counts as taken.
+            # Each guard locks these folders for as long as it lives (guard/lock.ts). A lock that cannot be tried counts as taken.
             for folder in "$state" "$root/var/lib/baton/$SSM_Validator"; do
               if [ ! -d "$folder" ] || flock --shared --nonblock "$folder" true 2>/dev/null; then continue; fi
               holder=$(find "$proc"/[0-9]*/fd -lname "$folder" 2>/dev/null | sed -n '1s|.*/\([0-9]*\)/fd/.*|\1|p')

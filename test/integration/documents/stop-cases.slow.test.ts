@@ -5,7 +5,7 @@ import { ensureStopped } from '../../../chains/node.ts';
 import { formatObstacle } from '../../../core/guard/client.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { createValidatorUnit } from '../../../guard/machine/unit-host.ts';
-import type { ValidatorUnit } from '../../../guard/machine/validator-unit.ts';
+import type { ValidatorUnit } from '../../../guard/validator-unit.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { FakeNode } from './fake-node.ts';
 import { installRuntimes, listSigners } from './fake-runtime.ts';

@@ -3,7 +3,7 @@ import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
 import type { Driver } from '../../../../chains/driver.ts';
 import { parseNode as parseDaemonNode } from '../../../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../../../chains/systemd/driver.ts';
-import type { ValidatorUnit } from '../../../../guard/machine/validator-unit.ts';
+import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import { inspectLaunch, watchClient } from '../../../../guard/reporting/client-watch.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
 import { dirname } from 'node:path';

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
-import { ValidatorUnit } from '../../../../guard/machine/validator-unit.ts';
+import { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import { runCommand, type CommandResult } from '../../../../adapters/os/commands.ts';
 import { watermarkFile, type Daemon } from '../node/guard-run.ts';
 import type { Machine } from '../node/machine.ts';

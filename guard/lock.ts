@@ -9,8 +9,8 @@ import {
   realpathSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
+import { BatonError } from '../core/errors.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
 
 /**
  * Allows one guard per validator on a machine, with a kernel lock on its state folder, which no

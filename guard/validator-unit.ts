@@ -1,15 +1,15 @@
 import { basename } from 'node:path';
-import { ensureStopped } from '../../chains/node.ts';
-import { formatObstacle, type StopObstacle } from '../../core/guard/client.ts';
-import { noProofPrefix } from '../../core/compat/legacy-text.ts';
-import type { Clock, DurationMs } from '../../core/safety/time.ts';
-import { Systemctl } from '../../adapters/os/commands.ts';
+import { ensureStopped } from '../chains/node.ts';
+import { formatObstacle, type StopObstacle } from '../core/guard/client.ts';
+import { noProofPrefix } from '../core/compat/legacy-text.ts';
+import type { Clock, DurationMs } from '../core/safety/time.ts';
+import { Systemctl } from '../adapters/os/commands.ts';
 import {
   Containers,
   isStopped,
   type Container,
   type ContainerHost,
-} from '../../adapters/os/containers.ts';
+} from '../adapters/os/containers.ts';
 import {
   containerTools,
   declareContainer,
@@ -18,7 +18,7 @@ import {
   type Launches,
   type ReadHead,
   type Workload,
-} from '../../adapters/os/workload.ts';
+} from '../adapters/os/workload.ts';
 
 class StopUnproven extends Error {
   override readonly name = 'StopUnproven';

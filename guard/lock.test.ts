@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ValidatorId } from '../../core/safety/ids.ts';
-import { tempDirForFile } from '../../test/support/temp-dir.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
+import { tempDirForFile } from '../test/support/temp-dir.ts';
+import { snapshotted } from '../test/support/snapshotted.ts';
 import { lockGuard } from './lock.ts';
 
 const root = tempDirForFile('lock-');
