@@ -21,7 +21,7 @@ import {
   v,
 } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
-import { replaceAt } from './intern.ts';
+import { memoize, replaceAt } from './intern.ts';
 
 /**
  * Approvals. Two executions each plan from the current lease. Approvers decide late, twice,
@@ -80,6 +80,8 @@ interface World {
   readonly singleOperator: boolean;
 }
 
+const hashPlan = memoize<object, string>(hashJson);
+
 const configs = ['c'.repeat(64), 'd'.repeat(64)] as const;
 const expiresAtMs = 10;
 
@@ -101,7 +103,7 @@ const buildRecord = (plan: Plan, index: number, scope: ApprovalScope): ApprovalR
   makeApproval({
     id: String(index).repeat(32),
     execution: plan.execution,
-    planHash: hashJson(plan),
+    planHash: hashPlan(plan),
     requester: plan.cause.by,
     approvers: approverRoles,
     quorum: scope.quorum,
@@ -224,7 +226,7 @@ const checkTakenTerm = (
   if (record.decisions.some((decision) => decision.answer === 'deny')) {
     return 'A term was taken on a plan that a person denied.';
   }
-  if (record.execution !== plan.execution || record.planHash !== hashJson(plan)) {
+  if (record.execution !== plan.execution || record.planHash !== hashPlan(plan)) {
     return 'A term was taken with the approval of another plan.';
   }
   return world.used.includes(index) ? 'An approval was used twice.' : null;
@@ -239,7 +241,7 @@ const takeSteps = (world: World, scope: ApprovalScope): Step<World>[] => {
       const verdict = checkApproval({
         record,
         plan,
-        planHash: hashJson(plan),
+        planHash: hashPlan(plan),
         singleOperator: world.singleOperator,
       });
       if (scope.broken === 'blind' ? record.state !== 'approved' : !verdict.ok) continue;

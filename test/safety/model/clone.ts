@@ -37,6 +37,7 @@ import {
   type SentReport,
 } from './clone-world.ts';
 import type { Model, Step } from './explorer.ts';
+import { intern } from './intern.ts';
 import { lapsedMs, timing } from './fence/world.ts';
 
 /**
@@ -249,36 +250,49 @@ const tickSteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => 
   return steps;
 };
 
-const encodeReport = ({ writer, sequence, after, relinquished }: NodeReport): string =>
-  [writer?.slice(0, 1), sequence, after, relinquished?.term].join('.');
-const encodeWrite = ({ report, over }: SentReport): string =>
-  `${encodeReport(report)}<${over.base?.writer?.slice(0, 1) ?? '-'}.${over.base?.sequence ?? '-'}`;
+const encodeReport = intern(({ writer, sequence, after, relinquished }: NodeReport) => [
+  writer?.[0],
+  sequence,
+  after,
+  relinquished?.term,
+]);
 
-const encodeGuard = ({ state, slack, haste, waits }: Guard): string =>
-  [
-    state.me.slice(0, 1),
-    state.mode,
-    state.seen?.report ? encodeReport(state.seen.report) : '',
-    state.mode === 'new' ? (state.seen?.sinceMs ?? '') : '',
-    state.ackedMs ?? '',
-    state.confirmed,
-    state.sent,
-    slack,
-    state.mode === 'new' ? haste : '',
-    waits ? `${encodeWrite(waits)}@${waits.sentMs}/${waits.slack}` : '',
-  ].join(',');
+const encodeWrite = intern(({ report, over }: SentReport) => [
+  encodeReport(report),
+  over.base?.writer?.[0],
+  over.base?.sequence,
+]);
 
-const encodeRecord = ({ writer, acked, sent, place, closed }: WriterRecord): string =>
-  [writer.slice(0, 1), acked, sent, place, closed ? 'closed' : ''].join('.');
+const encodeGuard = intern(({ state, slack, haste, waits }: Guard) => [
+  state.me[0],
+  state.mode,
+  state.seen?.report ? encodeReport(state.seen.report) : '',
+  state.mode === 'new' ? (state.seen?.sinceMs ?? '') : '',
+  state.ackedMs ?? '',
+  state.confirmed,
+  state.sent,
+  slack,
+  state.mode === 'new' ? haste : '',
+  waits && encodeWrite(waits),
+  waits?.sentMs,
+  waits?.slack,
+]);
 
-const encodeMachine = ({ place: at, guard, records, behind }: Machine): string =>
-  [
-    at,
-    guard ? encodeGuard(guard) : '',
-    records.last ? encodeRecord(records.last) : '',
-    records.takeovers.map(encodeRecord).join('+'),
-    behind,
-  ].join(';');
+const encodeRecord = intern(({ writer, acked, sent, place, closed }: WriterRecord) => [
+  writer[0],
+  acked,
+  sent,
+  place,
+  Boolean(closed),
+]);
+
+const encodeMachine = intern(({ place: at, guard, records, behind }: Machine) => [
+  at,
+  behind,
+  guard && encodeGuard(guard),
+  records.last && encodeRecord(records.last),
+  ...records.takeovers.map(encodeRecord),
+]);
 
 const createWorld = (scope: CloneScope): CloneWorld => {
   const item = makeReport({

@@ -1,53 +1,65 @@
-/**
- * Maps equal parts of states to the same short code, so that a state is encoded in a few
- * characters.
- */
-export class Interned<P> {
-  readonly #codes = new Map<string, string>();
-  readonly #serialize: (part: P) => string;
+export type Field = string | number | boolean | null | undefined;
 
-  constructor(serialize: (part: P) => string) {
-    this.#serialize = serialize;
-  }
-
-  /** Two characters that identify this part and every equal one. */
-  code(part: P): string {
-    const text = this.#serialize(part);
-    let code = this.#codes.get(text);
-    if (code === undefined) {
-      const number = this.#codes.size;
-      code = String.fromCharCode(number & 0x7fff, number >> 15);
-      this.#codes.set(text, code);
-    }
-    return code;
-  }
+/** A node of a prefix tree over lists of fields. */
+interface Prefix {
+  readonly id: number;
+  /** Most prefixes have one continuation, which needs no map. */
+  firstField: Field;
+  first: Prefix | null;
+  others: Map<Field, Prefix> | null;
 }
 
 /**
- * Caches the codes of one state's parts, so that only the changed parts of its successors are
- * serialized again.
+ * Numbers the parts of states: two parts get the same number exactly if their fields are equal.
+ * Walking a tree is several times faster than joining the fields to a string and hashing that.
+ */
+export const intern = <P>(getFields: (part: P) => readonly Field[]): ((part: P) => number) => {
+  let count = 0;
+  const createPrefix = (): Prefix => ({ id: count++, firstField: null, first: null, others: null });
+  const extend = (prefix: Prefix, field: Field): Prefix => {
+    if (prefix.first === null) [prefix.firstField, prefix.first] = [field, createPrefix()];
+    if (prefix.firstField === field) return prefix.first;
+    prefix.others ??= new Map();
+    const known = prefix.others.get(field);
+    if (known) return known;
+    const created = createPrefix();
+    prefix.others.set(field, created);
+    return created;
+  };
+  const root = createPrefix();
+  return (part) => {
+    let prefix = root;
+    for (const field of getFields(part)) prefix = extend(prefix, field);
+    return prefix.id;
+  };
+};
+
+/**
+ * Encodes each part in two characters. It caches the codes of one state's parts, so that only the
+ * changed parts of its successors are numbered again.
  */
 export class Codes<P> {
-  readonly #interned: Interned<P>;
+  readonly #getId: (part: P) => number;
   #parts: readonly P[] = [];
   #known: string[] = [];
 
-  constructor(serialize: (part: P) => string) {
-    this.#interned = new Interned(serialize);
+  constructor(getId: (part: P) => number) {
+    this.#getId = getId;
   }
 
   base(parts: readonly P[]): void {
+    this.#known = parts.map((part, index) => this.#encode(part, index));
     this.#parts = parts;
-    this.#known = parts.map((part) => this.#interned.code(part));
   }
 
   of(parts: readonly P[]): string {
-    let encoded = '';
-    for (const [index, part] of parts.entries()) {
-      encoded +=
-        part === this.#parts[index] ? (this.#known[index] ?? '') : this.#interned.code(part);
-    }
-    return encoded;
+    return parts.reduce((encoded, part, index) => encoded + this.#encode(part, index), '');
+  }
+
+  #encode(part: P, index: number): string {
+    if (part === this.#parts[index]) return this.#known[index] ?? '';
+    const id = this.#getId(part);
+    return String.fromCharCode(id & 0x7fff, id >> 15);
   }
 }
 

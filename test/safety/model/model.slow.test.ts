@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { explore, formatCounterexample, type Model } from './explorer.ts';
-import { countRoundsToHeal } from './fence/liveness.ts';
+import { createHealCheck } from './fence/liveness.ts';
 import { newWorld, type Scope as FenceScope } from './fence/world.ts';
 import { controls, healsWithin, quickScopes } from './scopes.ts';
 
@@ -126,10 +126,6 @@ test('a world in which no node can ever be fenced does not count as live', () =>
   };
   const world = newWorld(scope);
   expect(
-    countRoundsToHeal(
-      { ...world, lease: { ...world.lease, phase: 'FENCING' } },
-      scope,
-      healsWithin,
-    ),
+    createHealCheck(scope, healsWithin)({ ...world, lease: { ...world.lease, phase: 'FENCING' } }),
   ).toBe(null);
 });

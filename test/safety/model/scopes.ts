@@ -6,7 +6,7 @@ import { batchModel, type BatchScope } from './batch.ts';
 import type { CloneScope } from './clone-world.ts';
 import { cloneModel } from './clone.ts';
 import type { Model } from './explorer.ts';
-import { countRoundsToHeal } from './fence/liveness.ts';
+import { createHealCheck } from './fence/liveness.ts';
 import { fenceModel } from './fence/model.ts';
 import { retireModel } from './fence/retire.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
@@ -64,8 +64,8 @@ export const healsWithin = 20;
 
 const fence = (name: string, about: string, overrides: Partial<FenceScope>): Scope => {
   const scope = { ...base, ...overrides };
-  const heal = (state: unknown): number | null =>
-    countRoundsToHeal(state as World, scope, healsWithin);
+  const countRounds = createHealCheck(scope, healsWithin);
+  const heal = (state: unknown): number | null => countRounds(state as World);
   return {
     name,
     about,

@@ -2,7 +2,7 @@ import type { Lease } from '../../../../core/safety/lease.ts';
 import { monotonicMs } from '../../../../core/safety/time.ts';
 import type { Model, Step } from '../explorer.ts';
 import { nodeNames, timing } from '../fence/world.ts';
-import { Codes, replaceAt } from '../intern.ts';
+import { Codes, intern, replaceAt } from '../intern.ts';
 import { leaseSteps, nodeSteps, encodeReport } from './steps.ts';
 import {
   canSign,
@@ -98,32 +98,36 @@ const tickSteps = (world: AskWorld, scope: AskScope): Step<AskWorld>[] => {
   return steps;
 };
 
-const encodeLease = ({ term, holder, phase, candidate, releasedTerm }: Lease): string =>
-  [term, holder, phase, candidate, releasedTerm].join(',');
+const encodeLease = intern(({ term, holder, phase, candidate, releasedTerm }: Lease) => [
+  term,
+  holder,
+  phase,
+  candidate,
+  releasedTerm,
+]);
 
 const encodeRound = ({ round, slack, given }: PendingRound): string =>
   [round.term, round.sentMs, slack, given.map((response) => (response ? 1 : 0)).join('')].join('/');
 
-const encodeNode = (node: Node): string =>
-  [
-    node.hold.node,
-    node.up,
-    node.hold.highestTermSeen,
-    node.hold.relinquished,
-    node.hold.term,
-    node.hold.deadlineMs,
-    node.slack,
-    node.gate,
-    node.owed,
-    node.asking ? encodeRound(node.asking) : '',
-    node.promises?.untilMs,
-    node.haste,
-    encodeReport(node.report),
-    node.wrote,
-    node.posted ? encodeReport(node.posted) : '',
-    node.late ? encodeReport(node.late) : '',
-    node.glimpse,
-  ].join(';');
+const encodeNode = intern((node: Node) => [
+  node.hold.node,
+  node.up,
+  node.hold.highestTermSeen,
+  node.hold.relinquished,
+  node.hold.term,
+  node.hold.deadlineMs,
+  node.slack,
+  node.gate,
+  node.owed,
+  node.asking ? encodeRound(node.asking) : '',
+  node.promises?.untilMs,
+  node.haste,
+  encodeReport(node.report),
+  node.wrote,
+  node.posted ? encodeReport(node.posted) : '',
+  node.late ? encodeReport(node.late) : '',
+  node.glimpse,
+]);
 
 export const askModel = (name: string, scope: AskScope): Model<AskWorld> => {
   const nodes = new Codes<Node>(encodeNode);

@@ -8,7 +8,7 @@ import {
 } from '../../../../core/safety/right-to-sign.ts';
 import { durationMs, monotonicMs } from '../../../../core/safety/time.ts';
 import type { StepKind, Step } from '../explorer.ts';
-import { replaceAt } from '../intern.ts';
+import { memoize, replaceAt } from '../intern.ts';
 import {
   blankGuard,
   daemonStopMs,
@@ -56,12 +56,12 @@ const closeGate = (scope: Scope, node: Node): Node =>
     : { ...node, gate: null, stopping: false, opening: null, loose: false };
 
 /** The process and its memory are gone. The daemon stops with its guard (BindsTo). */
-export const crash = (node: Node): Node => ({
+export const crash = memoize((node: Node): Node => ({
   ...node,
   ...blankGuard,
   up: false,
   hold: createHoldState(node.hold.node, { relinquished: 0, highestTermSeen: 0 }),
-});
+}));
 
 export const start = (node: Node): Node => ({
   ...node,

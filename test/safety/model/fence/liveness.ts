@@ -1,8 +1,8 @@
-import type { Step } from '../explorer.ts';
 import { evidenceSteps } from './evidence.ts';
 import { executionSteps, isEnd } from './execution.ts';
 import { faultSteps, tick } from './faults.ts';
 import { canSign, guardSteps, poll } from './guard.ts';
+import { encodeWorld } from './model.ts';
 import { getNodeIndex, lapsedMs, isTimed, type Scope, type World } from './world.ts';
 
 /**
@@ -20,18 +20,17 @@ const isSettled = (world: World, scope: Scope): boolean => {
   return ended && world.lease.phase === 'HELD' && holder !== undefined && canSign(scope, holder);
 };
 
-const allSteps = (world: World, scope: Scope): Step<World>[] => [
-  ...executionSteps(world, scope),
-  ...guardSteps(world, scope),
-  ...evidenceSteps(world, scope),
-  ...faultSteps(world, scope),
-];
-
 const takeFirstStep = (
   world: World,
   scope: Scope,
   kind: 'itself' | 'operator' | 'resort',
-): World | null => allSteps(world, scope).find((step) => step.kind === kind)?.to ?? null;
+): World | null => {
+  for (const listSteps of [executionSteps, guardSteps, evidenceSteps, faultSteps]) {
+    const first = listSteps(world, scope).find((step) => step.kind === kind);
+    if (first) return first.to;
+  }
+  return null;
+};
 
 const runRound = (from: World, scope: Scope): World => {
   let world = from;
@@ -54,20 +53,33 @@ const runRound = (from: World, scope: Scope): World => {
 const maxStalledRounds = lapsedMs + 2;
 
 /**
- * The number of rounds until the lease is HELD and its holder signs, or null if that takes more
- * than `within`.
+ * Returns a function that counts the rounds until the lease is HELD and its holder signs. Its result
+ * is null if that takes more than `within`.
  */
-export const countRoundsToHeal = (from: World, bounds: Scope, within: number): number | null => {
+export const createHealCheck = (
+  bounds: Scope,
+  within: number,
+): ((from: World) => number | null) => {
   // Recovery may need more terms. The search's bound does not apply to the real system.
   const scope: Scope = { ...bounds, terms: bounds.terms + 4 };
-  let world = from;
-  let stalledRounds = 0;
-  for (let rounds = 0; rounds <= within; rounds += 1) {
-    if (isSettled(world, scope)) return rounds;
-    const next = runRound(world, scope);
-    stalledRounds = next.lease === world.lease ? stalledRounds + 1 : 0;
-    world =
-      stalledRounds > maxStalledRounds ? (takeFirstStep(next, scope, 'resort') ?? next) : next;
-  }
-  return null;
+  // The paths from different states soon meet, so each round is computed once.
+  const known = new Map<number, { next: World; stalled: boolean }>();
+  return (from) => {
+    let world = from;
+    let stalledRounds = 0;
+    for (let rounds = 0; rounds <= within; rounds += 1) {
+      if (isSettled(world, scope)) return rounds;
+      const key = encodeWorld(world);
+      let round = known.get(key);
+      if (!round) {
+        const next = runRound(world, scope);
+        round = { next, stalled: next.lease === world.lease };
+        if (rounds > 0) known.set(key, round);
+      }
+      world = round.next;
+      stalledRounds = round.stalled ? stalledRounds + 1 : 0;
+      if (stalledRounds > maxStalledRounds) world = takeFirstStep(world, scope, 'resort') ?? world;
+    }
+    return null;
+  };
 };

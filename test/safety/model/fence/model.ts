@@ -1,7 +1,7 @@
 import type { Lease, LeaseWrite } from '../../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import type { Model, Step } from '../explorer.ts';
-import { Codes, memoize } from '../intern.ts';
+import { Codes, intern, memoize, type Field } from '../intern.ts';
 import { evidenceSteps } from './evidence.ts';
 import { executionSteps } from './execution.ts';
 import { faultSteps } from './faults.ts';
@@ -15,50 +15,82 @@ import { newWorld, nodeNames, type Execution, type Node, type Scope, type World 
 
 // The encodings omit whatever is constant or implied by another field, because it cannot
 // distinguish two states.
-const encodeLease = memoize((lease: Lease): string =>
-  [
+const encodeLease = memoize(
+  intern((lease: Lease) => [
     lease.term,
     lease.holder,
     lease.phase,
     lease.claim,
     lease.candidate,
     lease.releasedTerm,
-    lease.evidence ? `${lease.evidence.kind}/${lease.evidence.node}/${lease.evidence.term}` : '',
-    lease.sealed ? `${lease.sealed.node}/${lease.sealed.term}` : '',
+    lease.evidence?.kind,
+    lease.evidence?.node,
+    lease.evidence?.term,
+    lease.sealed?.node,
+    lease.sealed?.term,
     lease.attempt,
-  ].join(','),
+  ]),
 );
 
-const encodeWrite = (write: LeaseWrite): string =>
-  [
-    write.attempt,
-    write.expect.absent ? '' : write.expect.phases.join('/'),
-    write.set.evidence?.kind ?? '',
-    write.set.candidate ?? '',
-    write.set.holder ?? '',
-  ].join(',');
+const encodeWrite = intern((write: LeaseWrite) => [
+  write.attempt,
+  write.set.evidence?.kind,
+  write.set.candidate,
+  write.set.holder,
+  ...(write.expect.absent ? [] : write.expect.phases),
+]);
 
-// Templates and loops instead of arrays and `join`, which took a third of the run time.
-const encodeReport = ({ armedTerm, armed, leaseMs, relinquished, floor }: NodeReport): string =>
-  `${armedTerm ?? 0},${armed},${leaseMs},${relinquished?.term ?? 0},${floor}`;
+const encodeReport = intern(({ armedTerm, armed, leaseMs, relinquished, floor }: NodeReport) => [
+  armedTerm ?? 0,
+  armed,
+  leaseMs,
+  relinquished?.term ?? 0,
+  floor,
+]);
 
-const encodeNode = (node: Node): string => {
+const encodeNode = intern((node: Node) => {
   const { hold, opening, posted } = node;
-  const flags = `${+node.on}${+node.frozen}${+node.up}${+node.stopping}${+node.switchedOff}${+node.loose}`;
-  let text = `${hold.node};${flags};${hold.highestTermSeen};${hold.relinquished};${hold.term};${hold.deadlineMs}`;
-  text += `;${node.slack};${node.gate};${node.owed};${opening ? `${opening.term}/${opening.declared}` : ''}`;
-  text += `;${encodeReport(node.report)};${posted ? encodeReport(posted) : ''};`;
-  for (const read of node.reads) text += `${read.ageMs}/${read.slack}/${encodeLease(read.lease)}+`;
-  text += ';';
-  for (const { lease, ran } of node.commands) text += `${lease.term}/${lease.claim}/${ran}+`;
-  return text;
-};
+  const fields: Field[] = [
+    hold.node,
+    node.on,
+    node.frozen,
+    node.up,
+    node.stopping,
+    node.switchedOff,
+    node.loose,
+    hold.highestTermSeen,
+    hold.relinquished,
+    hold.term,
+    hold.deadlineMs,
+    node.slack,
+    node.gate,
+    node.owed,
+    opening?.term,
+    opening?.declared,
+    encodeReport(node.report),
+    posted && encodeReport(posted),
+    node.reads.length,
+  ];
+  for (const read of node.reads) fields.push(read.ageMs, read.slack, encodeLease(read.lease));
+  for (const { lease, ran } of node.commands) fields.push(lease.term, lease.claim, ran);
+  return fields;
+});
 
-const encodeExecution = (execution: Execution): string => {
+const encodeExecution = intern((execution: Execution) => {
   const { claim, at, from, term, holder, waitedMs, haste, plan, sent, attested } = execution;
-  const writes = `${plan ? encodeWrite(plan) : ''};${sent.map(encodeWrite).sort().join('+')}`;
-  return `${claim};${at};${from};${term};${holder};${waitedMs};${haste};${writes};${attested.join('+')}`;
-};
+  const fields: Field[] = [claim, at, from, term, holder, waitedMs, haste];
+  const writes = sent.map(encodeWrite).sort((a, b) => a - b);
+  fields.push(plan && encodeWrite(plan), writes.length, ...writes, ...attested);
+  return fields;
+});
+
+/** Equal for exactly those worlds that the search treats as one state. */
+export const encodeWorld = intern(({ lease, nodes, executions }: World) => [
+  encodeLease(lease),
+  nodes.length,
+  ...nodes.map(encodeNode),
+  ...executions.map(encodeExecution),
+]);
 
 export const fenceModel = (name: string, scope: Scope): Model<World> => {
   const leases = new Codes<Lease>(encodeLease);
