@@ -3,7 +3,7 @@ import { buildClaim, type DutyClaim } from '../core/safety/arbiter.ts';
 import { ArbiterHarness } from '../test/support/chains/arbiter-harness.ts';
 import { amber, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { ArbiterClient } from './arbiter-client.ts';
 
 const floor = { kind: 'slot', slot: 10 } as const;
@@ -53,7 +53,7 @@ test('an arbiter restored from a backup releases nothing', async () => {
     outcome: 'unknown',
     cause: {
       name: 'ArbiterWentBack',
-      message: snapshotted(),
+      message: wording(),
     },
   });
   expect(await arbiter.claim(claim(5))).toMatchObject({

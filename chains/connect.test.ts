@@ -6,7 +6,7 @@ import { resolveFromEnv } from '../core/config/secret-reference.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { makeConfig } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { createChains, createConnect, createWatchChains, openEndpoint } from './index.ts';
 import { cachedRpc, fetchJson } from './round-cache.ts';
 import { probeSigning } from './still-signing.ts';
@@ -115,7 +115,7 @@ describe('credentials', () => {
     const endpoint = setUp(() => ({ status: 200, text: texts.shift() ?? '' })).open(vantage);
     const call = () => cachedRpc(endpoint)(endpoint.url, { method: 'status' }, signal);
     await expect(call()).rejects.toThrow(/^-32000: no such key: \*\*\*$/);
-    await expect(call()).rejects.toThrow(snapshotted('SyntaxError'));
+    await expect(call()).rejects.toThrow(wording('SyntaxError'));
   });
 
   test('are not removed from chain data', async () => {
@@ -129,7 +129,7 @@ describe('credentials', () => {
     const vantages = [{ name: 'east', url: 'https://a.test', auth: { basic: { env: 'UNSET' } } }];
     const { result } = await chains.probe({ ...makeConfig(), vantages }, 'east', null, signal);
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toEqual(snapshotted());
+    expect(result.sentence).toEqual(wording());
     expect(sent).toEqual([]);
   });
 });
@@ -195,7 +195,7 @@ test('an endpoint that an earlier release stored twice counts once', async () =>
   const config = { ...makeConfig(), vantages };
   expect((await chains.probe(config, 'v1', null, signal)).result).toMatchObject({
     observation: 'unobservable',
-    sentence: snapshotted(),
+    sentence: wording(),
   });
   await chains.getHead(config, signal);
   expect(sent.map(({ url }) => url.host)).toEqual(['a.test', 'b.test']);

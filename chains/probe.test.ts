@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { makeConfig } from '../test/support/core.ts';
 import { after, unsearched } from '../test/support/chains/probe.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { toAddress } from './cometbft/identity.ts';
 import { chains } from './index.ts';
@@ -134,7 +134,7 @@ describe('cometbft', () => {
     world.head = 12;
     expect((await probe(config, after(first))).result).toMatchObject({
       observation: 'failing',
-      sentence: snapshotted('10', '11'),
+      sentence: wording('10', '11'),
       lastSigned: 9,
     });
   });
@@ -152,7 +152,7 @@ describe('cometbft', () => {
       observation: 'unobservable',
       noDuty: 'inactive',
       head: 10,
-      sentence: snapshotted(ownAddress),
+      sentence: wording(ownAddress),
     });
   });
   const voted = (validator_address: string): unknown[] => [
@@ -163,7 +163,7 @@ describe('cometbft', () => {
   ];
   test('evidence of a double signature is reported, whether or not it is signing', async () => {
     world.evidence = voted(ownAddress);
-    const slashed = snapshotted(ownAddress);
+    const slashed = wording(ownAddress);
     expect((await probe(config)).result).toMatchObject({ observation: 'signing', slashed });
     world.signed = new Set();
     expect((await probe(config)).result).toMatchObject({ observation: 'failing', slashed });
@@ -183,7 +183,7 @@ describe('cometbft', () => {
     world.evidence = 'nonsense';
     const { result } = await probe(config);
     expect(result).not.toHaveProperty('slashed');
-    expect(result.sentence).toEqual(snapshotted());
+    expect(result.sentence).toEqual(wording());
   });
   test('a stalled head is a halt only after the timeout', async () => {
     const first = await probe(config);

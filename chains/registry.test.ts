@@ -3,7 +3,7 @@ import { validatorConfig } from '../core/config/config.ts';
 import { buildChainSchema } from '../core/config/validators-file.ts';
 import { yaml } from '../test/support/core.ts';
 import { testSchemaRows, long } from '../test/support/schema.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { getChain, registry } from './registry.ts';
 
 const base = (): Record<string, unknown> => {
@@ -25,7 +25,7 @@ test('an unknown chain is reported', () => {
   expect(() => getChain({ id: 'hub-1', chain: { kind: 'dogecoin' } })).toThrow(
     expect.objectContaining({
       code: 'ChainUnknown',
-      message: snapshotted('hub-1'),
+      message: wording('hub-1'),
     }),
   );
   expect(() => getChain({ id: 'hub-1', chain: { kind: 'toString' } })).toThrow(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { t } from '../test/support/core.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { RestartWatermark } from './node.ts';
 
 /** Where a daemon starts if it signed in this term before its guard restarted. */
@@ -17,7 +17,7 @@ test('a new term starts at the lease’s watermark, without reading the head', a
       { floor: { kind: 'eip3076', slot: 1, source: 0, target: 1 } },
       head,
     ),
-  ).rejects.toThrow(snapshotted());
+  ).rejects.toThrow(wording());
 });
 
 test('a resumed term starts above the head, which is read once, and never below the lease’s watermark', async () => {

@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
 import { makeConfig } from '../test/support/core.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { toAddress } from './cometbft/identity.ts';
 import { chains, RoundCache } from './index.ts';
 
@@ -112,7 +112,7 @@ test('a validator of another chain does not use this chain’s responses', async
     (await chains.probe(validatorWith(keys[0], 'other'), 'east', null, signal, round)).result,
   ).toMatchObject({
     observation: 'unobservable',
-    sentence: snapshotted(),
+    sentence: wording(),
   });
 });
 

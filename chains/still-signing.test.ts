@@ -6,7 +6,7 @@ import { makeBeaconState, serveBeacon } from '../test/support/chains/beacon.ts';
 import { makeConfig } from '../test/support/core.ts';
 import { chainRoot, publicKeys } from '../test/support/chains/ethereum.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { chains } from './index.ts';
 import { getRequiredSilence } from './still-signing.ts';
 
@@ -58,7 +58,7 @@ describe('a vote once per epoch', () => {
     world.voted.add(35);
     expect(await probeHeads(40, 42, 44)).toMatchObject({
       state: 'signs',
-      sentence: snapshotted('35'),
+      sentence: wording('35'),
     });
   });
   test('that is missed means stopped, but not after a single probe', async () => {

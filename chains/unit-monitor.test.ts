@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { monotonicMs } from '../core/safety/time.ts';
 import { parseProperties } from '../adapters/os/commands.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { UnitMonitor } from './unit-monitor.ts';
 
-const loops = snapshotted('a.service');
+const loops = wording('a.service');
 
 // A unit is polled every 5 s. A number is the restart count of an active unit.
 test.each<[string, (number | string)[], (string | null)[]]>([
@@ -14,8 +14,8 @@ test.each<[string, (number | string)[], (string | null)[]]>([
   ['it has stopped crashing', [0, 2, 2, 2, 2], [null, loops, loops, loops, null]],
   ['its restarts lie far apart', [0, 1, 1, 1, 2], [null, null, null, null, null]],
   ['a start by hand has reset the count', [9, 0, 2], [null, null, loops]],
-  ['it is down', ['ActiveState=failed\nNRestarts=5'], [snapshotted('a.service', 'failed')]],
-  ['systemd does not respond', ['', 4], [snapshotted('a.service', 'unknown'), null]],
+  ['it is down', ['ActiveState=failed\nNRestarts=5'], [wording('a.service', 'failed')]],
+  ['systemd does not respond', ['', 4], [wording('a.service', 'unknown'), null]],
 ])('check: %s', async (_, polls, expected) => {
   let properties = '';
   let nowMs = 0;
@@ -84,10 +84,10 @@ test.each<[string, (string | null)[], boolean[]]>([
 });
 
 test.each([
-  ['LoadState=masked\nActiveState=inactive', false, snapshotted('a.service')],
-  ['LoadState=not-found\nActiveState=inactive', false, snapshotted('a.service')],
+  ['LoadState=masked\nActiveState=inactive', false, wording('a.service')],
+  ['LoadState=not-found\nActiveState=inactive', false, wording('a.service')],
   ['LoadState=loaded\nActiveState=inactive', false, undefined],
-  ['LoadState=loaded\nActiveState=inactive', true, snapshotted('a.service', 'inactive')],
+  ['LoadState=loaded\nActiveState=inactive', true, wording('a.service', 'inactive')],
   ['LoadState=loaded\nActiveState=active', true, undefined],
   ['', true, undefined],
 ])('findStandbyDistress: %j, must run: %s', async (properties, mustRun, message) => {

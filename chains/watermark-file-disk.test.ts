@@ -15,7 +15,7 @@ import type { Watermark } from '../core/safety/watermark.ts';
 import { SimDisk } from '../test/safety/sim/node/disk.ts';
 import { Prng } from '../test/safety/sim/prng.ts';
 import { dir, useFolder } from '../test/support/chains/privval.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { realDisk, StateFile, type Disk, type SignState } from './watermark-file.ts';
 
 /**
@@ -76,10 +76,10 @@ describe('the watermark', () => {
     const file = new StateFile(filePath());
     expect(file.load()).toBe(null);
     mkdirSync(filePath());
-    expect(() => file.load()).toThrow(snapshotted('GuardRefused'));
+    expect(() => file.load()).toThrow(wording('GuardRefused'));
     expect(() => file.load()).toThrow(
       expect.objectContaining({
-        fix: snapshotted(),
+        fix: wording(),
       }),
     );
   });

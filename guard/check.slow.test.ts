@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { runInstallerCommand, describeCheckedConfig } from './check.ts';
 import { thisMachine, type Machine } from './machine/machine-facts.ts';
 
@@ -76,7 +76,7 @@ describe("the installer's check", () => {
   test('a line break in a value cannot add a line', async () => {
     await expect(
       describeCheckedConfig(config({ build: 'b\nunit=other.service' }), [], machine),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
   });
   test('custody gate needs a chain whose signer consults the arbiter, and policy stop', async () => {
     expect(await describeCheckedConfig(config({ custody: 'gate' }), [], machine)).toContain(
@@ -84,7 +84,7 @@ describe("the installer's check", () => {
     );
     await expect(
       describeCheckedConfig(config({ custody: 'gate', onControlPlaneLoss: 'hold' }), [], machine),
-    ).rejects.toThrow(snapshotted('onControlPlaneLoss'));
+    ).rejects.toThrow(wording('onControlPlaneLoss'));
     const commands = {
       healthCommand: ['h'],
       readinessCommand: ['r'],
@@ -97,12 +97,12 @@ describe("the installer's check", () => {
         [],
         machine,
       ),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
   });
   test('unsafe timing is refused', async () => {
     await expect(
       describeCheckedConfig(config({ timing: { leaseMs: 3_000 } }), [], machine),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
   });
   test('a machine on which the guard would not start is refused, with the same code', async () => {
     await expect(describeCheckedConfig(file, [], onDisk)).rejects.toMatchObject({
@@ -113,7 +113,7 @@ describe("the installer's check", () => {
     writeFile('state/watermark.json', '{"kind":"consensus","height":7,"round":0,"step":3}\nnull\n');
     expect(await describeCheckedConfig(file, [], machine)).toContain('stateDir=');
     writeFile('state/watermark.json', '{"format":2}\n');
-    await expect(describeCheckedConfig(file, [], machine)).rejects.toThrow(snapshotted());
+    await expect(describeCheckedConfig(file, [], machine)).rejects.toThrow(wording());
   });
 });
 
@@ -145,7 +145,7 @@ describe('a key file on the node', () => {
   ])('%s is refused', async (_, text) => {
     await expect(
       describeCheckedConfig(file, [writeFile('key.json', text)], machine),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
   });
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
 import { birch, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 
 /** Two guards with one node identity, on two machines. */
 
@@ -134,7 +134,7 @@ describe.each(['stop', 'hold'])("a holder's guard, under policy %s", (onControlP
       expect(signs(harness)).toBe(false);
       expect(harness.driver.log.at(-1)).toBe('demote');
       expect(harness.rivalMarks).toEqual([me]);
-      expect(harness.logLines).toContainEqual(snapshotted('NodeCloned'));
+      expect(harness.logLines).toContainEqual(wording('NodeCloned'));
       await harness.during(120_000);
       expect(signs(harness)).toBe(false);
       expect(harness.stored).toMatchObject({ writer: other });
@@ -180,7 +180,7 @@ test('the writer reports that it has a rival', async () => {
     await harness.during(1_000);
     if (harness.stored) harness.stored = { ...harness.stored, rival: other };
     await harness.during(4_500);
-    expect(harness.stored?.distress).toEqual(snapshotted('NodeCloned', other));
+    expect(harness.stored?.distress).toEqual(wording('NodeCloned', other));
     expect(signs(harness)).toBe(true);
     await harness.during(125_000);
     expect(harness.stored?.distress).toBe(null);

@@ -11,7 +11,7 @@ import {
   type GuardHarness,
 } from '../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 
 /** The guard and the driver of kind `systemd`, with a daemon that crashes under `Restart=no`. */
 
@@ -109,7 +109,7 @@ test('restMs counts from the crash', async () => {
     daemon.state = 'failed';
     await harness.during(3_900);
     expect(daemon.starts).toBe(1);
-    expect(harness.stored?.distress).toEqual(snapshotted('ValidatorDown', 'x.service'));
+    expect(harness.stored?.distress).toEqual(wording('ValidatorDown', 'x.service'));
     await harness.during(2_000);
     expect(daemon.state).toBe('active');
   });
@@ -129,13 +129,9 @@ test.each([
 });
 
 test.each<[string, Partial<Daemon>, string]>([
-  ['an operator has stopped it', { state: 'inactive' }, snapshotted('x.service', 'inactive')],
-  [
-    'a fence has masked it',
-    { state: 'failed', isMasked: true },
-    snapshotted('x.service', 'failed'),
-  ],
-  ['the state check fails', { state: 'failed', passesStateCheck: false }, snapshotted()],
+  ['an operator has stopped it', { state: 'inactive' }, wording('x.service', 'inactive')],
+  ['a fence has masked it', { state: 'failed', isMasked: true }, wording('x.service', 'failed')],
+  ['the state check fails', { state: 'failed', passesStateCheck: false }, wording()],
 ])('it stays down and is reported if %s', async (_, fault, message) => {
   await withHolder({}, async (harness, daemon) => {
     Object.assign(daemon, fault);
@@ -152,7 +148,7 @@ test('it stays down if a fence masks it between two attempts', async () => {
     Object.assign(daemon, { isMasked: true, passesStateCheck: true });
     await harness.during(10_000);
     expect(daemon.starts).toBe(1);
-    expect(harness.stored?.distress).toEqual(snapshotted('x.service'));
+    expect(harness.stored?.distress).toEqual(wording('x.service'));
   });
 });
 
@@ -186,7 +182,7 @@ test('a crash loop is reported until the daemon has run for a minute', async () 
     }
     expect(harness.stored).toMatchObject({
       signing: true,
-      distress: snapshotted('ValidatorDown', 'x.service'),
+      distress: wording('ValidatorDown', 'x.service'),
     });
     await harness.during(60_000);
     expect(harness.stored?.distress).toBe(null);

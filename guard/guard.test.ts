@@ -3,7 +3,7 @@ import { BatonError } from '../core/errors.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { amber, birch, fencing, makeLease, run, t, v } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 
 /** The guard's cycle on a virtual clock. */
 
@@ -129,7 +129,7 @@ describe('opening', () => {
     await withGuard({ stored }, async (harness) => {
       await harness.during(5_000);
       expect(signs(harness)).toBe(false);
-      expect(harness.stored?.distress).toEqual(snapshotted('GuardRefused'));
+      expect(harness.stored?.distress).toEqual(wording('GuardRefused'));
       harness.lease = makeLease({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
       await harness.during(3_000);
       expect(signs(harness)).toBe(true);
@@ -145,9 +145,7 @@ describe('opening', () => {
       harness.reachable = true;
       await harness.during(3_000);
       expect(signs(harness)).toBe(false);
-      expect(harness.stored?.distress).toEqual(
-        snapshotted('GuardRefused', 'baton switchover hub-1'),
-      );
+      expect(harness.stored?.distress).toEqual(wording('GuardRefused', 'baton switchover hub-1'));
     });
   });
   test('a lease without a watermark does not open', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { tempDirForFile } from '../test/support/temp-dir.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { lockGuard } from './lock.ts';
 
 const root = tempDirForFile('lock-');
@@ -19,9 +19,9 @@ const lockOptions = (validator: string) => ({
 test('a second guard of the validator on this machine is refused, even with its own folder', () => {
   lockGuard(lockOptions('hub-1'));
   lockGuard(lockOptions('hub-2'));
-  expect(() => lockGuard(lockOptions('hub-1'))).toThrow(snapshotted('GuardRefused', 'hub-1'));
+  expect(() => lockGuard(lockOptions('hub-1'))).toThrow(wording('GuardRefused', 'hub-1'));
   expect(() => lockGuard({ ...lockOptions('hub-1'), stateDir: join(root, 'copy') })).toThrow(
-    snapshotted('GuardRefused'),
+    wording('GuardRefused'),
   );
 });
 
@@ -40,7 +40,7 @@ test('a killed guard releases the lock', async () => {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   await once(other.stdout, 'data');
-  expect(() => lockGuard(guard)).toThrow(snapshotted('GuardRefused', 'hub-4'));
+  expect(() => lockGuard(guard)).toThrow(wording('GuardRefused', 'hub-4'));
   other.kill('SIGKILL');
   await once(other, 'exit');
   lockGuard(guard);

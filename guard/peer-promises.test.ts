@@ -7,7 +7,7 @@ import { durationMs, monotonicMs } from '../core/safety/time.ts';
 import { getRawPublicKey } from '../adapters/os/ed25519.ts';
 import { birch, cedar, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import type { GuardView } from './peers/peers.ts';
 
 /**
@@ -83,7 +83,7 @@ describe('a holder', () => {
       async (harness) => {
         await harness.during(3_000);
         expect(signs(harness)).toBe(false);
-        expect(harness.logLines.join()).toEqual(snapshotted('GuardRefused'));
+        expect(harness.logLines.join()).toEqual(wording('GuardRefused'));
       },
     );
   });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { v } from '../test/support/core.ts';
 import { never } from '../test/support/deps.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 import { restart, type RestartOptions } from './restart.ts';
 
 const near: RestartOptions['driver'] = {
@@ -30,6 +30,6 @@ test.each<[string, string, RestartOptions['driver'], string[]]>([
 ])('refuses %s', async (_, how, driver, data) => {
   await expect(requestRestart(how, driver)).rejects.toMatchObject({
     name: 'GuardRefused',
-    message: snapshotted(...data),
+    message: wording(...data),
   });
 });

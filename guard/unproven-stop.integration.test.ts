@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fencing, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard } from '../test/support/guard/guard-harness.ts';
-import { snapshotted } from '../test/support/snapshotted.ts';
+import { wording } from '../test/support/message-matchers.ts';
 
 /** A guard whose unit may have left something running. */
 
@@ -27,7 +27,7 @@ test('signs and closes as usual, and relinquishes only once the stop is confirme
     harness.lease = fencing();
     await harness.during(20_000);
     expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
-    expect(harness.logLines).toContainEqual(snapshotted('relinquish', 'vc may run'));
+    expect(harness.logLines).toContainEqual(wording('relinquish', 'vc may run'));
     state.confirmed = true;
     await harness.during(5_000);
     expect(harness.stored?.relinquished?.term).toBe(2);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { toAlert, truncate } from './alert.ts';
 
 const id = '95df01b4-ee98-5cb9-9903-4c221d41eb5e';
@@ -41,7 +41,7 @@ describe('a notice', () => {
               '/states/home#/v2/executions/details/',
               'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.0a1b2c3d',
             ].join(''),
-            text: snapshotted(),
+            text: wording(),
           },
         ],
       });
@@ -94,7 +94,7 @@ describe('an alarm', () => {
       links: [
         {
           href: `${consoleUrl}/cloudwatch/home#alarmsV2:alarm/baton-ValidatorNeedsHuman`,
-          text: snapshotted(),
+          text: wording(),
         },
       ],
     });
@@ -130,7 +130,7 @@ describe('an alarm', () => {
       AlarmDescription: null,
       NewStateReason: '',
     });
-    expect(toAlert(makeSnsMessage({ message }), 'baton').text).toEqual(snapshotted('ALARM'));
+    expect(toAlert(makeSnsMessage({ message }), 'baton').text).toEqual(wording('ALARM'));
   });
 });
 
@@ -152,7 +152,7 @@ describe('a message that is neither a notice nor an alarm', () => {
     ['  ', 'First line'],
     [null, '  '],
   ])('with the subject %j still gets a subject', (subject, message) => {
-    expect(toAlert(makeSnsMessage({ subject, message }), 'baton').subject).toEqual(snapshotted());
+    expect(toAlert(makeSnsMessage({ subject, message }), 'baton').subject).toEqual(wording());
   });
   test.each([{}, { kind: 'ended' }])(
     'with an empty body uses its subject as text',

@@ -8,7 +8,7 @@ import {
   routingKey,
 } from '../../test/support/alerts/relay.ts';
 import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { toAlert } from './alert.ts';
 import { bindDestination, publicHosts, relaySettings, type Destination } from './index.ts';
 import { signWebhook } from './webhook.ts';
@@ -29,7 +29,7 @@ const executionLink = [
   'https://eu-central-1.console.aws.amazon.com/states/home#/v2/executions/details/',
   'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.e',
 ].join('');
-const links = [{ href: executionLink, text: snapshotted() }];
+const links = [{ href: executionLink, text: wording() }];
 
 const buildRequest = (destination: Destination, alert: typeof waiting) => {
   const { url, headers, body } = bindDestination(destination).buildRequest(alert, {
@@ -98,7 +98,7 @@ describe('opsgenie', () => {
       body: {
         message: 'Approve?',
         alias: 'baton:execution:hub-1.t7.e',
-        description: snapshotted('a < b & c', executionLink),
+        description: wording('a < b & c', executionLink),
         tags: ['baton', 'waiting'],
         details: { stack: 'baton', validator: 'hub-1', execution: 'hub-1.t7.e' },
         entity: 'hub-1',
@@ -136,7 +136,7 @@ describe('telegram', () => {
       headers: { 'content-type': 'application/json' },
       body: {
         chat_id: chat,
-        text: snapshotted(`<b>Approve?</b>\n\na &lt; b &amp; c\n\n<a href="${executionLink}">`),
+        text: wording(`<b>Approve?</b>\n\na &lt; b &amp; c\n\n<a href="${executionLink}">`),
         parse_mode: 'HTML',
         link_preview_options: { is_disabled: true },
         disable_notification: false,

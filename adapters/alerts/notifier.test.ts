@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { botToken, chat, everySecret, Receivers } from '../../test/support/alerts/relay.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { parseAlertsFile } from './alerts-file.ts';
 import type { Destination } from './index.ts';
 import { createNotifier } from './notifier.ts';
@@ -148,7 +148,7 @@ test('a Telegram group that became a supergroup still gets the alert, in its top
   receivers.supergroup = -1009999;
   expect(await create(find('telegram', { topic: 7 })).send(notice(1))).toBe(true);
   expect(receivers.telegram).toMatchObject([{ chat_id: '-1009999', message_thread_id: 7 }]);
-  expect(logs).toEqual([snapshotted('-1009999')]);
+  expect(logs).toEqual([wording('-1009999')]);
 });
 
 test.each([
@@ -157,7 +157,7 @@ test.each([
 ] as const)('a revoked %s webhook is named as such', async (kind, data) => {
   const { url } = find(kind) as { url: string };
   expect(await create(find(kind, { url: `${url}2` })).deliver(notice(1))).toMatchObject([
-    { taken: false, how: snapshotted(...data) },
+    { taken: false, how: wording(...data) },
   ]);
 });
 
@@ -165,7 +165,7 @@ test('a ping of the heartbeat returns the cause of its failure', async () => {
   const { ping } = create();
   expect([await ping?.(signal), receivers.pings]).toEqual([null, 1]);
   receivers.scripts['ping'] = [{ status: 404 }];
-  expect(await ping?.(signal)).toEqual(snapshotted('404'));
+  expect(await ping?.(signal)).toEqual(wording('404'));
 });
 
 describe('the alerts file', () => {
@@ -192,7 +192,7 @@ describe('the alerts file', () => {
     [{ url: 'https://a.example', minSeverity: 'high' }, ['destinations.0.minSeverity']],
   ])('names the field of %j, and not its value', async (fields, data) => {
     const error = String(await parse({ kind: 'slack', ...fields }).catch((e: unknown) => e));
-    expect(error).toEqual(snapshotted('alerts.yaml', ...data));
+    expect(error).toEqual(wording('alerts.yaml', ...data));
     expect(error).not.toContain('SECRET');
   });
 });

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { everySecret, Receivers, type Script } from '../../test/support/alerts/relay.ts';
 import { makeAlarmMessage, makeSnsMessage } from '../../test/support/aws/sns.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { toAlert, type Alert } from './alert.ts';
 import { publicHosts, type Destination } from './index.ts';
 import { isAllowedUrl, post } from './post.ts';
@@ -125,13 +125,13 @@ describe('each service', () => {
     expect([...receivers.hooks.keys()]).toEqual(['msg_95df01b4-ee98-5cb9-9903-4c221d41eb5e']);
   });
   test.each<[Partial<Destination> & { kind: (typeof kinds)[number] }, string]>([
-    [{ kind: 'pagerduty', routingKey: 'x'.repeat(32) }, snapshotted('400')],
-    [{ kind: 'opsgenie', apiKey: 'x'.repeat(36) }, snapshotted('401')],
-    [{ kind: 'telegram', token: `123456:${'x'.repeat(35)}` }, snapshotted('401')],
-    [{ kind: 'telegram', chat: '-100' }, snapshotted('400', 'chat not found')],
+    [{ kind: 'pagerduty', routingKey: 'x'.repeat(32) }, wording('400')],
+    [{ kind: 'opsgenie', apiKey: 'x'.repeat(36) }, wording('401')],
+    [{ kind: 'telegram', token: `123456:${'x'.repeat(35)}` }, wording('401')],
+    [{ kind: 'telegram', chat: '-100' }, wording('400', 'chat not found')],
     [
       { kind: 'webhook', secrets: [`whsec_${Buffer.alloc(32).toString('base64')}`] },
-      snapshotted('401'),
+      wording('401'),
     ],
   ])('rejects wrong credentials %#, and is not retried', async (wrong, reason) => {
     expect(await send({ ...destinationFor(wrong.kind), ...wrong } as Destination)).toMatchObject(
@@ -149,7 +149,7 @@ describe('transient errors', () => {
   });
   test.each(kinds)('%s: gives up after three attempts', async (kind) => {
     script(kind, { status: 500 }, { status: 502 }, { status: 504 }, { status: 504 });
-    expect(await send(destinationFor(kind))).toMatchObject(notTaken(snapshotted('504')));
+    expect(await send(destinationFor(kind))).toMatchObject(notTaken(wording('504')));
     expect(receivers.received.length).toBe(3);
   });
   test.each([
@@ -165,7 +165,7 @@ describe('transient errors', () => {
   });
   test('a longer retry delay is left to the next invocation', async () => {
     script('pagerduty', { status: 429, headers: { 'retry-after': '6' } });
-    expect(await send(destinationFor('pagerduty'))).toMatchObject(notTaken(snapshotted('429')));
+    expect(await send(destinationFor('pagerduty'))).toMatchObject(notTaken(wording('429')));
     expect([receivers.received.length, slept]).toEqual([1, []]);
   });
   test('repeated 429s end after three attempts', async () => {
@@ -178,19 +178,19 @@ describe('transient errors', () => {
 describe('a hostile server', () => {
   test.each([301, 302, 303, 307, 308])('a redirect %i is not followed', async (status) => {
     script('webhook', { status, headers: { location: `${receivers.url}/hook/elsewhere` } });
-    expect(await send(destinationFor('webhook'))).toMatchObject(notTaken(snapshotted(status)));
+    expect(await send(destinationFor('webhook'))).toMatchObject(notTaken(wording(status)));
     expect(receivers.received.map(({ path }) => path)).toEqual(['/hook/hookpathSECRET']);
   });
   test.each(['silent', 'drip'] as const)('a %s server times out', async (how) => {
     tryMs = 60;
     script('telegram', how, how, how, how);
-    expect(await send(destinationFor('telegram'))).toMatchObject(notTaken(snapshotted()));
+    expect(await send(destinationFor('telegram'))).toMatchObject(notTaken(wording()));
     expect(receivers.received.length).toBe(3);
   });
   test('an endless response is cut off, and does not count as accepted', async () => {
     script('telegram', 'flood', 'flood', 'flood');
     const before = process.memoryUsage().arrayBuffers;
-    expect(await send(destinationFor('telegram'))).toMatchObject(notTaken(snapshotted('200')));
+    expect(await send(destinationFor('telegram'))).toMatchObject(notTaken(wording('200')));
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(8_000_000);
     expect(receivers.received.length).toBe(1);
   });
@@ -211,12 +211,12 @@ describe('a hostile server', () => {
       name: 'on-call',
       kind: 'pagerduty',
       taken: false,
-      how: snapshotted('400'),
+      how: wording('400'),
     });
   });
   test('nothing is sent when no time is left', async () => {
     expect(await send(destinationFor('webhook'), waiting, AbortSignal.abort())).toMatchObject(
-      notTaken(snapshotted()),
+      notTaken(wording()),
     );
     expect(receivers.received).toEqual([]);
   });
@@ -240,7 +240,7 @@ describe('allowed addresses', () => {
   });
   test('an excluded address receives nothing', async () => {
     const request = { url: receivers.hosts().telegram, headers: {}, body: '{}' };
-    await expect(post(request, { reach: 'public', signal: never })).rejects.toThrow(snapshotted());
+    await expect(post(request, { reach: 'public', signal: never })).rejects.toThrow(wording());
     expect(receivers.received).toEqual([]);
   });
   test('a name that resolves to a private address is refused without revealing it', async () => {
@@ -258,7 +258,7 @@ describe('allowed addresses', () => {
       name: 'hook',
       kind: 'webhook',
       taken: false,
-      how: snapshotted(),
+      how: wording(),
     });
   });
 });

@@ -2,7 +2,7 @@ import { STSClient } from '@aws-sdk/client-sts';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { alex } from '../../test/support/core.ts';
 import { Refusal, createWire, type FakeResponse } from '../../test/support/chains/wire.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { adviseOnRefusal, formatRefusal, getCallerArn } from './identity.ts';
 
 const whoAmIWith = (answer: FakeResponse): Promise<string> =>
@@ -27,25 +27,25 @@ test.each<[string, FakeResponse, string[], string]>([
     'an expired session',
     new Refusal('ExpiredToken'),
     ['ExpiredToken'],
-    snapshotted('AWS_SESSION_TOKEN'),
+    wording('AWS_SESSION_TOKEN'),
   ],
   [
     'a deleted key',
     new Refusal('InvalidClientTokenId'),
     ['InvalidClientTokenId'],
-    snapshotted('aws configure'),
+    wording('aws configure'),
   ],
   [
     'an answer that names nobody',
     identity('<UserId>U</UserId>'),
     [],
-    snapshotted('aws sts get-caller-identity'),
+    wording('aws sts get-caller-identity'),
   ],
 ])('%s is reported with its cause and the next step', async (_, answer, data, fix) => {
   await expect(whoAmIWith(answer)).rejects.toMatchObject({
     code: 'InputInvalid',
     reason: 'CredentialsInvalid',
-    message: snapshotted(...data),
+    message: wording(...data),
     fix,
     cause: expect.any(Error) as Error,
   });
@@ -62,7 +62,7 @@ test.each([
   ['AccessDenied for role/ExpiredToken', '', ['get-caller-identity']],
   ['AccessDenied for role/UnrecognizedClient', '', ['get-caller-identity']],
 ])('the advice after %s %j', (name, message, commands) => {
-  expect(adviseOnRefusal({ name, message })).toEqual(snapshotted(...commands));
+  expect(adviseOnRefusal({ name, message })).toEqual(wording(...commands));
 });
 
 test.each([
@@ -70,9 +70,7 @@ test.each([
   ['BATON_LOCAL', '1', ['baton local env']],
 ])('the advice takes %s into account', (variable, value, data) => {
   vi.stubEnv(variable, value);
-  expect(adviseOnRefusal({ name: 'InvalidClientTokenId', message: '' })).toEqual(
-    snapshotted(...data),
-  );
+  expect(adviseOnRefusal({ name: 'InvalidClientTokenId', message: '' })).toEqual(wording(...data));
 });
 
 test.each([

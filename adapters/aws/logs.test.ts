@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { Clock, EpochMs, MonotonicMs } from '../../core/safety/time.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { Logs } from './logs.ts';
 
 const endpoint = 'https://logs.invalid:8443/';
@@ -74,7 +74,7 @@ describe('a request', () => {
     const { logs, signal } = logsWith(cause);
     await expect(logs.read(stream, 5, signal)).rejects.toMatchObject({
       name: 'TimeoutError',
-      message: snapshotted('logs.invalid'),
+      message: wording('logs.invalid'),
       cause,
     });
   });
@@ -101,7 +101,7 @@ describe('a request', () => {
   });
   test('fails on an oversized response', async () => {
     const { logs, signal } = logsWith(new Response(' '.repeat(2_000_001)));
-    await expect(logs.read(stream, 5, signal)).rejects.toThrow(snapshotted('2000000'));
+    await expect(logs.read(stream, 5, signal)).rejects.toThrow(wording('2000000'));
   });
 });
 
@@ -123,7 +123,7 @@ describe('listing log groups', () => {
   });
   test('fails after twenty pages', async () => {
     const { logs, sent, signal } = logsWith(...buildEmptyPages(20));
-    await expect(logs.listGroups('/prod', signal)).rejects.toThrow(snapshotted('20', '/prod'));
+    await expect(logs.listGroups('/prod', signal)).rejects.toThrow(wording('20', '/prod'));
     expect(sent).toHaveLength(20);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { durationMs, epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { someSignal } from '../../test/support/chains/wire.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { setFailureLog } from '../os/failure-log.ts';
 import { findRefusal, isRefusal, poll, retry, withRetries } from './poll.ts';
 
@@ -98,7 +98,7 @@ describe('polling', () => {
     const { wait, read } = waitFor([throttled, 'done']);
     expect(await poll(wait, read, isDone)).toBe('done');
     expect(log.mock.calls).toEqual([
-      [{ action: snapshotted(), error: 'ThrottlingException: scripted' }],
+      [{ action: wording(), error: 'ThrottlingException: scripted' }],
     ]);
   });
 });

@@ -1,7 +1,7 @@
 import { STSClient } from '@aws-sdk/client-sts';
 import { describe, expect, test } from 'vitest';
 import { createWire, Refusal, type FakeResponse } from '../../test/support/chains/wire.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { assumeRole, createRemoteClients, parseHome } from './reach.ts';
 
 const home = {
@@ -74,7 +74,7 @@ describe('assuming a role', () => {
   ])('fails on a response without $field', async ({ response }) => {
     await expect(assumeRole(stsWith(response).sts, input)).rejects.toMatchObject({
       name: `Error for ${input.RoleArn}`,
-      cause: { message: snapshotted() },
+      cause: { message: wording() },
     });
   });
 });

@@ -2,7 +2,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { afterEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../../local/loopback.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { createSender, type OutgoingRequest, type Send } from './http-client.ts';
 
 const servers: Server[] = [];
@@ -37,7 +37,7 @@ test('limits the size after decompression', async () => {
     response.end(gzipSync('x'.repeat(Number(request.url?.slice(1)))));
   });
   expect((await get(createSender({}), `${url}/1000`)).text).toHaveLength(1_000);
-  await expect(get(createSender({}), `${url}/1001`)).rejects.toThrow(snapshotted('1000'));
+  await expect(get(createSender({}), `${url}/1001`)).rejects.toThrow(wording('1000'));
 });
 
 test('reports Retry-After, and follows no redirect', async () => {
@@ -53,7 +53,7 @@ test('reports Retry-After, and follows no redirect', async () => {
 test('times out in the middle of a body', async () => {
   const { url } = await serve((_, response) => response.write('{'));
   await expect(get(createSender({}), url, { timeoutMs: 50 })).rejects.toThrow(
-    snapshotted('TimeoutError', '50'),
+    wording('TimeoutError', '50'),
   );
 });
 
@@ -62,7 +62,7 @@ test('does not quote a header that it cannot send', async () => {
   const failure = await get(createSender({}), url, { headers: { key: 'SECRET\n1' } }).catch(
     (error: unknown) => error,
   );
-  expect(failure).toEqual(snapshotted('ERR_INVALID_CHAR'));
+  expect(failure).toEqual(wording('ERR_INVALID_CHAR'));
   expect(String(failure)).not.toMatch(/SECRET|token/);
 });
 
@@ -81,7 +81,7 @@ test('uses the proxies for other machines, and never for this one', async () => 
   expect((await get(send, 'http://rpc.test/status')).text).toBe('proxied http://rpc.test/status');
   expect((await get(send, own.url)).text).toBe('direct');
   const failure = await get(send, 'https://rpc.test/token').catch((error: unknown) => error);
-  expect(failure).toEqual(snapshotted('ERR_PROXY_TUNNEL'));
+  expect(failure).toEqual(wording('ERR_PROXY_TUNNEL'));
   expect(String(failure)).not.toMatch(/SECRET|token/);
   expect(tunnels).toEqual([['rpc.test:443', `Basic ${btoa('ops:SECRET')}`]]);
 });

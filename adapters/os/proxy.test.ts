@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { lacksProxySupport, readProxySetting } from './proxy.ts';
 
 test.each([
@@ -34,7 +34,7 @@ test.each([
   ['http://u:secret@proxy:3128', '23.11.0', ['23.11.0']],
 ])('%s on Node %s is unusable, and the reason omits the password', (value, version, data) => {
   const setting = readProxySetting({ https_proxy: value }, version);
-  expect(setting).toEqual({ state: 'unusable', reason: snapshotted(...data) });
+  expect(setting).toEqual({ state: 'unusable', reason: wording(...data) });
   expect(JSON.stringify(setting)).not.toContain('secret');
 });
 

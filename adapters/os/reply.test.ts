@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { readBodyText } from './reply.ts';
 
 test('a body is read completely, up to its limit in bytes', async () => {
   expect(await readBodyText(new Response('é😀'), 6)).toBe('é😀');
-  await expect(readBodyText(new Response('é😀x'), 6)).rejects.toThrow(snapshotted());
+  await expect(readBodyText(new Response('é😀x'), 6)).rejects.toThrow(wording());
   expect(await readBodyText(new Response(null), 0)).toBe('');
 });
 

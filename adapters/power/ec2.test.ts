@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff, type Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { amber, fencing, noProof, t, v } from '../../test/support/core.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { ec2Switch, type Ec2Power } from './ec2.ts';
 
 /** EC2 as a power switch: the stop order, EC2's response to it, and the described state. */
@@ -84,7 +84,7 @@ describe('the stop order', () => {
     });
     await expect(ec2Switch(power, clock).off(request, signal)).rejects.toMatchObject({
       code: 'PowerFailed',
-      message: snapshotted(amber),
+      message: wording(amber),
       fix: 'baton fence-test hub-1',
     });
     expect(orders()).toBe(0);
@@ -136,7 +136,7 @@ describe('the state stopped', () => {
     const { power, orders } = ec2With({ answers: ['stopping'], views: ['stopped'] });
     await ec2Switch(power, clock).off(request, signal);
     for (nowMs = 0; nowMs < 3_000; nowMs += 250) {
-      expect(await pollProof(power)).toEqual(noProof(snapshotted()));
+      expect(await pollProof(power)).toEqual(noProof(wording()));
     }
     // One per second, plus the first confirmation.
     expect(orders()).toBe(4);
@@ -153,7 +153,7 @@ describe('the state stopped', () => {
     });
     await ec2Switch(power, clock).off(request, signal);
     nowMs = 2_000;
-    expect(await pollProof(power)).toEqual(noProof(snapshotted()));
+    expect(await pollProof(power)).toEqual(noProof(wording()));
   });
   test('stays proof for its term, even if the instance was started since', async () => {
     const { power, orders } = ec2With({ answers: ['stopped', 'stopping'], views: ['stopped'] });

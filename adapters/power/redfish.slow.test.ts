@@ -8,7 +8,7 @@ import { Bmc, chassisPath, uuid } from '../../test/support/power/bmc.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
 import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
 import { PowerSightings } from '../aws/stores/power-sightings.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
 
@@ -99,8 +99,8 @@ describe('a fence', () => {
   };
   test('passes through PoweringOff, and is proof only at Off', async () => {
     const redfish = client();
-    expect(await pass(redfish)).toEqual(noProof(snapshotted('PoweringOff')));
-    expect(await pass(redfish)).toEqual(noProof(snapshotted('PoweringOff')));
+    expect(await pass(redfish)).toEqual(noProof(wording('PoweringOff')));
+    expect(await pass(redfish)).toEqual(noProof(wording('PoweringOff')));
     const host = new URL(bmc.power().url).host;
     expect(await pass(redfish)).toEqual({
       outcome: 'proof',
@@ -110,7 +110,7 @@ describe('a fence', () => {
         term: 2,
         by: `Redfish ${host}`,
         atMs: 5,
-        how: snapshotted('437XR1138R2', uuid),
+        how: wording('437XR1138R2', uuid),
       },
     });
     expect(bmc.heard.filter((item) => item === order)).toHaveLength(1);
@@ -121,7 +121,7 @@ describe('a fence', () => {
     const redfish = client();
     bmc.afterOrder = ['On'];
     for (nowMs = 0; nowMs < 20_000; nowMs += 2_500) {
-      expect(await pass(redfish)).toEqual(noProof(snapshotted('On')));
+      expect(await pass(redfish)).toEqual(noProof(wording('On')));
     }
     expect(bmc.heard.filter((item) => item === order)).toHaveLength(4);
   });
@@ -134,7 +134,7 @@ describe('a fence', () => {
   });
   test('Off from before the order is no proof, so the order is still sent', async () => {
     [bmc.states, bmc.afterOrder] = [['Off'], ['PoweringOn', 'On']];
-    expect(await pass(client())).toEqual(noProof(snapshotted('PoweringOn')));
+    expect(await pass(client())).toEqual(noProof(wording('PoweringOn')));
     expect(bmc.heard).toContain(order);
   });
   test.each([
@@ -148,7 +148,7 @@ describe('a fence', () => {
     for (const text of [undefined, 'Bad Request', '{"error":{}}']) {
       [bmc.states, bmc.resetStatus] = [['Off'], 400];
       if (text !== undefined) bmc.instead.set(order, { status: 400, text });
-      await expect(pass(client())).rejects.toThrow(snapshotted('400'));
+      await expect(pass(client())).rejects.toThrow(wording('400'));
     }
   });
   describe('of a machine that the controller already reported off', () => {
@@ -163,7 +163,7 @@ describe('a fence', () => {
       bmc.chassis = 'On';
       for (const status of [204, 409]) {
         bmc.resetStatus = status;
-        expect(await pass(client())).toEqual(noProof(snapshotted()));
+        expect(await pass(client())).toEqual(noProof(wording()));
       }
     });
     test('is no proof while its guard reports', async () => {
@@ -187,7 +187,7 @@ describe('a fence', () => {
       ['is not there', () => bmc.instead.set(`GET ${chassisPath}`, { status: 404 })],
     ])('is no proof when the chassis %s', async (_, change) => {
       change();
-      expect(await pass(client())).toEqual(noProof(snapshotted()));
+      expect(await pass(client())).toEqual(noProof(wording()));
     });
     test('is proof if its chassis goes off after the order, even though its guard has reported', async () => {
       const [redfish, report] = [client(), makeReport({ node: cedar, floor: 2 })];
@@ -276,7 +276,7 @@ describe('a fence', () => {
   test('Off is read twice, a second apart', async () => {
     const redfish = client();
     bmc.afterOrder = ['Off', 'On'];
-    expect(await pass(redfish)).toEqual(noProof(snapshotted('On')));
+    expect(await pass(redfish)).toEqual(noProof(wording('On')));
     expect(slept).toEqual([1_000]);
   });
 });
@@ -288,8 +288,8 @@ describe('the state is unknown', () => {
     ['another Id', { Id: '1' }],
   ])('%s', async (_, change) => {
     [bmc.system, bmc.states] = [change, ['Off']];
-    expect(await state()).toEqual(unknownState(snapshotted('437XR1138R2', uuid)));
-    await expect(client().off(powerRequest(), never)).rejects.toThrow(snapshotted());
+    expect(await state()).toEqual(unknownState(wording('437XR1138R2', uuid)));
+    await expect(client().off(powerRequest(), never)).rejects.toThrow(wording());
     expect(bmc.heard).not.toContain(order);
   });
   test.each([
@@ -308,32 +308,32 @@ describe('the state is unknown', () => {
     bmc.states = ['Off'];
     bmc.instead.set(getSystem, reply);
     const reported = await state();
-    expect(reported).toEqual(unknownState(snapshotted(...data)));
+    expect(reported).toEqual(unknownState(wording(...data)));
     expect(bmc.tokens.size).toBe(0);
   });
   test('after a timeout, at login or at the read', async () => {
-    expect(await state(powerRequest(), silent(getSystem))).toEqual(unknownState(snapshotted()));
+    expect(await state(powerRequest(), silent(getSystem))).toEqual(unknownState(wording()));
     bmc.instead.clear();
     const reported = await state(powerRequest(), silent(`POST ${sessions}`));
-    expect(reported).toEqual(unknownState(snapshotted()));
+    expect(reported).toEqual(unknownState(wording()));
   });
   test('after a broken connection', async () => {
     bmc.instead.set(getSystem, 'hang up');
-    expect(await state()).toEqual(unknownState(snapshotted()));
+    expect(await state()).toEqual(unknownState(wording()));
   });
   test('after a refused login, or when the controller has no free session', async () => {
     secret = { password: 'wrong password' };
-    expect(await state()).toEqual(unknownState(snapshotted('401')));
+    expect(await state()).toEqual(unknownState(wording('401')));
     [secret, bmc.maxSessions] = [{}, 0];
-    expect(await state()).toEqual(unknownState(snapshotted('503')));
+    expect(await state()).toEqual(unknownState(wording('503')));
   });
   test('after a login without a token', async () => {
     bmc.instead.set(`POST ${sessions}`, { status: 201, body: {} });
-    expect(await state()).toEqual(unknownState(snapshotted()));
+    expect(await state()).toEqual(unknownState(wording()));
   });
   test('if the parameter is missing', async () => {
     secret = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
-    expect(await state()).toEqual(unknownState(snapshotted('/baton/power/amber')));
+    expect(await state()).toEqual(unknownState(wording('/baton/power/amber')));
     expect(bmc.heard).toEqual([]);
   });
 });
@@ -403,7 +403,7 @@ describe('a redirect', () => {
   ])('to %s never receives the password', async (_, status, location) => {
     bmc.instead.set(`POST ${sessions}`, { status, headers: { location } });
     const reported = await client().state(powerRequest(), never);
-    expect(reported).toEqual(unknownState(snapshotted()));
+    expect(reported).toEqual(unknownState(wording()));
     expect(bmc.heard).toEqual([`POST ${sessions}`]);
   });
 });
@@ -414,18 +414,18 @@ describe('the server', () => {
       powerRequest({ fingerprint: createSelfSigned().fingerprint }),
       never,
     );
-    expect(reported).toEqual(unknownState(snapshotted()));
+    expect(reported).toEqual(unknownState(wording()));
     expect(bmc.heard).toEqual([]);
   });
   test('without a fingerprint needs a certificate from a trusted CA', async () => {
     const reported = await client().state(powerRequest({ fingerprint: undefined }), never);
-    expect(reported).toEqual(unknownState(snapshotted('DEPTH_ZERO_SELF_SIGNED_CERT')));
+    expect(reported).toEqual(unknownState(wording('DEPTH_ZERO_SELF_SIGNED_CERT')));
     expect(bmc.heard).toEqual([]);
   });
   test('at a disallowed address is not called', async () => {
     loopback = false;
     for (const power of [{}, { allowPrivate: true }]) {
-      expect(await client().state(powerRequest(power), never)).toEqual(unknownState(snapshotted()));
+      expect(await client().state(powerRequest(power), never)).toEqual(unknownState(wording()));
     }
     expect(bmc.heard).toEqual([]);
   });
@@ -442,7 +442,7 @@ describe('the fence test', () => {
     expect(await runTest()).toEqual({
       works: true,
       code: 'works',
-      how: snapshotted('437XR1138R2', 'ForceOff'),
+      how: wording('437XR1138R2', 'ForceOff'),
     });
     expect(bmc.heard).toEqual([`POST ${sessions}`, getSystem, `DELETE ${sessions}/1`]);
   });
@@ -461,7 +461,7 @@ describe('the fence test', () => {
     bmc.instead.set(`GET ${info}`, listing(['On', 'ForceOff']));
     expect((await runTest()).code).toBe('works');
     bmc.instead.set(`GET ${info}`, listing(['On']));
-    expect(await runTest()).toEqual(unusable(snapshotted('ForceOff')));
+    expect(await runTest()).toEqual(unusable(wording('ForceOff')));
   });
   test.each([
     [
@@ -473,7 +473,7 @@ describe('the fence test', () => {
     ['a list elsewhere', { '@Redfish.ActionInfo': 'https://evil.example/' }, []],
   ])('fails for %s', async (_, reset, data) => {
     bmc.reset = reset;
-    expect(await runTest()).toEqual(unusable(snapshotted(...data)));
+    expect(await runTest()).toEqual(unusable(wording(...data)));
   });
   test.each<[string, Record<string, unknown>]>([
     ['no list', {}],
@@ -486,13 +486,13 @@ describe('the fence test', () => {
     bmc.reset = reset;
     expect(await runTest()).toMatchObject({
       works: true,
-      how: snapshotted('ForceOff'),
+      how: wording('ForceOff'),
     });
     expect(await client().off(powerRequest(), never)).toBe(true);
   });
   test('fails for an unknown power state', async () => {
     bmc.states = ['Hibernate'];
-    expect(await runTest()).toEqual(unusable(snapshotted()));
+    expect(await runTest()).toEqual(unusable(wording()));
   });
   test('reports each error with its code', async () => {
     bmc.system = { UUID: '00000000-7742-3448-3784-823347823834' };
@@ -506,7 +506,7 @@ describe('the fence test', () => {
   });
   test('warns about a machine that powers on automatically', async () => {
     bmc.system = { PowerRestorePolicy: 'AlwaysOn' };
-    expect((await runTest()).how).toEqual(snapshotted('PowerRestorePolicy', 'AlwaysOn'));
+    expect((await runTest()).how).toEqual(wording('PowerRestorePolicy', 'AlwaysOn'));
     bmc.system = { PowerRestorePolicy: 'AlwaysOff' };
     expect((await runTest()).how).not.toContain('PowerRestorePolicy');
   });

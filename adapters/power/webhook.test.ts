@@ -7,7 +7,7 @@ import { signWebhook } from '../alerts/webhook.ts';
 import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../../test/support/power/power-hook.ts';
 import { PowerSightings } from '../aws/stores/power-sightings.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
 
 /**
@@ -29,7 +29,7 @@ const clock: Clock = {
 const never = new AbortController().signal;
 let sightings = new PowerSightings(new MemoryTable().connect());
 const unknownState = (reason: string) => ({ kind: 'unknown', reason });
-const unsigned = snapshotted();
+const unsigned = wording();
 
 beforeEach(async () => {
   sightings = new PowerSightings(new MemoryTable().connect());
@@ -78,7 +78,7 @@ describe('a fence', () => {
         term: 2,
         by: `webhook ${new URL(hook.power().url).host}`,
         atMs: 5,
-        how: snapshotted(new URL(hook.power().url).host),
+        how: wording(new URL(hook.power().url).host),
       },
     });
     expect(hook.received.map(({ type }) => type)).toEqual([
@@ -101,7 +101,7 @@ describe('a fence', () => {
       ...response,
       state: type === 'fence.off' ? 'off' : 'on',
     });
-    expect(await pass()).toEqual(noProof(snapshotted()));
+    expect(await pass()).toEqual(noProof(wording()));
   });
   test.each(['on', 'unknown'])(
     '%s is no proof, and the order is repeated every five seconds',
@@ -109,14 +109,14 @@ describe('a fence', () => {
       hook.afterOrder = state;
       const webhook = client();
       for (nowMs = 0; nowMs < 10_000; nowMs += 2_500) {
-        expect(await pass(webhook)).toEqual(noProof(snapshotted(state)));
+        expect(await pass(webhook)).toEqual(noProof(wording(state)));
       }
       expect(hook.received.filter(({ type }) => type === 'fence.off')).toHaveLength(2);
     },
   );
   test('a machine reported off before the order counts as off only if its guard is silent', async () => {
     hook.state = 'off';
-    expect(await pass()).toEqual(noProof(snapshotted()));
+    expect(await pass()).toEqual(noProof(wording()));
     expect((await pass(client(), makeReport({ node: cedar, floor: 1 }))).outcome).toBe('proof');
   });
   test('a machine that was on at the order counts as off once it is reported off', async () => {
@@ -127,7 +127,7 @@ describe('a fence', () => {
   });
   test('no order is sent until the receiver reports a state', async () => {
     hook.send = ({ type }) => (type === 'fence.state' ? { status: 500 } : {});
-    await expect(pass()).rejects.toThrow(snapshotted('PowerFailed'));
+    await expect(pass()).rejects.toThrow(wording('PowerFailed'));
     expect(hook.received.map(({ type }) => type)).toEqual(['fence.state']);
   });
   test('an order throws if the response is about another node', async () => {
@@ -169,11 +169,11 @@ describe('the state is unknown', () => {
     ['signed under the name of the question', { id: `msg_${'0'.repeat(31)}1` }, unsigned],
     ['without a signature', { headers: { 'webhook-signature': '' } }, unsigned],
     ['with a signature of another text', { headers: { 'webhook-timestamp': '1' } }, unsigned],
-    ['with status 202', { status: 202 }, snapshotted(202)],
-    ['with status 500', { status: 500 }, snapshotted(500)],
-    ['with a redirect', { status: 307, headers: { location: '/other' } }, snapshotted(307)],
-    ['that is not JSON', { text: 'off' }, snapshotted()],
-    ['without end', { text: ' '.repeat(5_000) }, snapshotted()],
+    ['with status 202', { status: 202 }, wording(202)],
+    ['with status 500', { status: 500 }, wording(500)],
+    ['with a redirect', { status: 307, headers: { location: '/other' } }, wording(307)],
+    ['that is not JSON', { text: 'off' }, wording()],
+    ['without end', { text: ' '.repeat(5_000) }, wording()],
   ])('for a response %s', async (_, sent, reason) => {
     expect(
       await offWith(
@@ -201,16 +201,16 @@ describe('the state is unknown', () => {
   });
   test('for a refused request, and for a missing secret', async () => {
     secrets = [secretTwo];
-    expect(await client().state(powerRequest(), never)).toEqual(unknownState(snapshotted('401')));
+    expect(await client().state(powerRequest(), never)).toEqual(unknownState(wording('401')));
     broken = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
     expect(await client().state(powerRequest(), never)).toEqual(
-      unknownState(snapshotted('/baton/power/amber')),
+      unknownState(wording('/baton/power/amber')),
     );
   });
   test('if nothing is listening', async () => {
     await hook.close();
     expect(await client().state(powerRequest(), never)).toEqual(
-      unknownState(snapshotted('ECONNREFUSED')),
+      unknownState(wording('ECONNREFUSED')),
     );
     await hook.start();
   });
@@ -238,12 +238,8 @@ describe('secrets', () => {
       body,
     };
     expect(parseResponse(reply, { secrets: [secretOne], id: 'msg_1' }).state).toBe('off');
-    expect(() => parseResponse(reply, { secrets: [secretOne], id: 'msg_2' })).toThrow(
-      snapshotted(),
-    );
-    expect(() => parseResponse(reply, { secrets: [secretTwo], id: 'msg_1' })).toThrow(
-      snapshotted(),
-    );
+    expect(() => parseResponse(reply, { secrets: [secretOne], id: 'msg_2' })).toThrow(wording());
+    expect(() => parseResponse(reply, { secrets: [secretTwo], id: 'msg_1' })).toThrow(wording());
   });
 });
 
@@ -253,7 +249,7 @@ describe('the fence test', () => {
     expect(await tested()).toEqual({
       works: true,
       code: 'works',
-      how: snapshotted(),
+      how: wording(),
     });
     expect(hook.received.map(({ type }) => type)).toEqual(['fence.test']);
     expect(hook.state).toBe('on');
@@ -263,13 +259,13 @@ describe('the fence test', () => {
     expect(await tested()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: snapshotted(),
+      how: wording(),
     });
     [hook.able, hook.state] = [true, 'unknown'];
     expect(await tested()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: snapshotted(),
+      how: wording(),
     });
     hook.change = ({ able: _, ...response }) => ({ ...response, state: 'on' });
     expect((await tested()).works).toBe(false);

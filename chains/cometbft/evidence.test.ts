@@ -3,7 +3,7 @@ import { addSuspicion } from '../../core/failover/limits/breaker.ts';
 import { makeConfig, v } from '../../test/support/core.ts';
 import type { CosmosChainOptions } from '../../test/support/chains/cosmos/chain.ts';
 import { CosmosVantage } from '../../test/support/chains/cosmos/watcher.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { RoundCache, type PreviousProbe } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
 
@@ -72,7 +72,7 @@ describe('its own evidence is found', () => {
     refuse('/');
     expect(await probeUntil(60_000)).toEqual([]);
     refuse(null);
-    expect((await probeUntil(120_000))[0]?.slashed).toEqual(snapshotted('20000002'));
+    expect((await probeUntil(120_000))[0]?.slashed).toEqual(wording('20000002'));
   });
 
   test('on a chain with more blocks than a probe reads', async () => {
@@ -97,13 +97,13 @@ describe('its own evidence is found', () => {
     vantage.intercept = (path) => (/^\/(block\?|abci)/.test(path) ? refused : undefined);
     expect(await probeUntil(60_000)).toEqual([]);
     refuse('/block?');
-    expect((await probeUntil(70_000))[0]?.slashed).toEqual(snapshotted());
+    expect((await probeUntil(70_000))[0]?.slashed).toEqual(wording());
   });
 
   test('by the tombstone, if the watcher started later', async () => {
     const { vantage, probeUntil, countRequests } = setUp(own, { kind: 'sdk' });
     vantage.atMs = 600_000;
-    expect((await probeUntil(660_000))[0]?.slashed).toEqual(snapshotted());
+    expect((await probeUntil(660_000))[0]?.slashed).toEqual(wording());
     expect(countRequests('/abci_query')).toBe(1);
   });
 });
@@ -126,7 +126,7 @@ test('the tombstone does not freeze the fleet again after the evidence was clear
     through: 1,
     history: [{ through: 1, by: 'operator', reason: 'checked', atMs: 2 }],
   };
-  expect(tombstone?.slashed).toEqual(snapshotted());
+  expect(tombstone?.slashed).toEqual(wording());
   expect(addSuspicion({ suspicions, clearance }, toSuspicion(tombstone))).toBeNull();
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { CosmosChainOptions } from '../../test/support/chains/cosmos/chain.ts';
 import { encode, getAccountHex, toBech32 } from '../../test/support/chains/cosmos/queries.ts';
 import { CosmosVantage } from '../../test/support/chains/cosmos/watcher.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { FoundValidator } from '../monitor.ts';
 import { noCache } from '../round-cache.ts';
 import { findValidator } from './find-validator.ts';
@@ -57,7 +57,7 @@ describe.each(['consumer', 'plain'] as const)('on a chain of kind %s', (kind) =>
   test('a name is refused, with the way to get the key', async () => {
     await expect(find(vantage, 'Validator 117')).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: snapshotted('Validator 117'),
+      message: wording('Validator 117'),
       fix: expect.stringContaining('show-validator') as string,
     });
   });
@@ -73,7 +73,7 @@ test.each([
   [`${toBech32('cosmosvaloper', getAccountHex(117)).slice(0, -1)}!`, ['Validator 117 Staking']],
   ['AB'.repeat(20), ['cosmoshub-4']],
 ])('%s is refused with candidates', async (query, data) => {
-  await expect(find(hub, query)).rejects.toThrow(snapshotted('InputInvalid', ...data));
+  await expect(find(hub, query)).rejects.toThrow(wording('InputInvalid', ...data));
 });
 
 describe('with these validators', () => {
@@ -105,9 +105,7 @@ describe('with these validators', () => {
     );
   });
   test('another type of key is refused', async () => {
-    await expect(find(serve(['Amber', 'bn254']), 'Amber')).rejects.toThrow(
-      snapshotted('InputInvalid'),
-    );
+    await expect(find(serve(['Amber', 'bn254']), 'Amber')).rejects.toThrow(wording('InputInvalid'));
   });
 });
 

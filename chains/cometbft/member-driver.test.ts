@@ -6,7 +6,7 @@ import { consensusState, voterAddresses } from '../../test/support/chains/cometb
 import { amber, v } from '../../test/support/core.ts';
 import { dir, publicKey, seed, useFolder, vote } from '../../test/support/chains/privval.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftMemberDriver, type CometbftMemberOptions } from './member-driver.ts';
 import type { ConnectionOptions } from './privval/connection.ts';
@@ -136,7 +136,7 @@ test('refuses the key of another validator and signs nothing with it', async () 
   });
   await driver.run(never);
   await expect(driver.activate(Buffer.alloc(32, 0xee))).rejects.toThrow(
-    snapshotted('KeyInvalid', publicKey.toString('base64')),
+    wording('KeyInvalid', publicKey.toString('base64')),
   );
   expect(await dialled[0]?.signer.sign(vote({ height: 5n }), 'c')).toMatchObject({ ok: false });
   expect(claims).toBe(0);

@@ -3,7 +3,7 @@ import type { CosmosChainOptions } from '../../test/support/chains/cosmos/chain.
 import { firstHeight, getInitialTokens } from '../../test/support/chains/cosmos/ledger.ts';
 import { encode } from '../../test/support/chains/cosmos/queries.ts';
 import { CosmosWatcher } from '../../test/support/chains/cosmos/watcher.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 
 const own = 5;
 const minutes = (count: number): number => count * 60_000;
@@ -31,7 +31,7 @@ test('a healthy validator of the Cosmos Hub has figures, a strip and no alert', 
   await watcher.runUntil(minutes(12));
   const { reading, recent } = watcher.record;
   expect(watcher.alerts).toEqual([]);
-  expect(reading?.summary).toEqual(snapshotted('10,000', 180));
+  expect(reading?.summary).toEqual(wording('10,000', 180));
   expect(reading?.gauges).toMatchObject({ windowAllowedMissedBlocks: 9_500, setRank: 6 });
   expect(recent).toMatch(/^[+x]{60}$/);
   expect(JSON.stringify(reading?.memory).length).toBeLessThan(250);
@@ -101,9 +101,7 @@ describe('time to jail', () => {
     const watcher = watch({ window: 10_000, minSigned: 0.05, missRate: missing([0, Infinity, 1]) });
     await watcher.runUntil(minutes(5));
     expect(watcher.firing).toContain('warning PenaltyAhead');
-    expect(watcher.getMessage('PenaltyAhead')).toEqual(
-      snapshotted('15', '45', firstHeight + 9_501),
-    );
+    expect(watcher.getMessage('PenaltyAhead')).toEqual(wording('15', '45', firstHeight + 9_501));
   });
 
   test('is not predicted for a rate that the chain tolerates', async () => {
@@ -117,7 +115,7 @@ describe('time to jail', () => {
     const watcher = watch({ blockMs: 1_000, missRate: missing([0, minutes(6), 1]) });
     await watcher.runUntil(minutes(10));
     expect(watcher.firing).toEqual(['warning PenaltyAhead']);
-    expect(watcher.getMessage('PenaltyAhead')).toEqual(snapshotted('20'));
+    expect(watcher.getMessage('PenaltyAhead')).toEqual(wording('20'));
     await watcher.runUntil(minutes(21));
     expect(watcher.firing).toEqual([]);
   });
@@ -170,7 +168,7 @@ describe('missed blocks', () => {
     await watcher.runUntil(minutes(20));
     expect(watcher.record.recent).toMatch(/o.*o/);
     await watcher.runUntil(minutes(35));
-    expect(watcher.alerts.map(({ subject }) => subject)).toEqual([snapshotted(), snapshotted()]);
+    expect(watcher.alerts.map(({ subject }) => subject)).toEqual([wording(), wording()]);
   });
 
   test('across the network predict jail only once half of the allowance is used', async () => {
@@ -204,7 +202,7 @@ describe('its place in the set', () => {
     await watcher.runUntil(minutes(11));
     expect(watcher.firing).toEqual(['critical Jailed']);
     expect(watcher.record.probe?.state).toBe('inactive');
-    expect(watcher.getMessage('Jailed')).toEqual(snapshotted('2026-01-01', '00', '11', '01'));
+    expect(watcher.getMessage('Jailed')).toEqual(wording('2026-01-01', '00', '11', '01'));
     await watcher.runUntil(minutes(14));
     expect(watcher.firing).toEqual([]);
     expect(watcher.record.reading?.status).toBe('active');
@@ -223,7 +221,7 @@ describe('its place in the set', () => {
     const watcher = watch({ ...jail, kind: 'consumer' });
     await watcher.runUntil(minutes(11));
     expect(watcher.firing).toEqual(['critical Jailed']);
-    expect(watcher.getMessage('Jailed')).toEqual(snapshotted());
+    expect(watcher.getMessage('Jailed')).toEqual(wording());
     await watcher.runUntil(minutes(14));
     expect(watcher.firing).toEqual([]);
   });
@@ -259,7 +257,7 @@ describe('its place in the set', () => {
     await watcher.runUntil(minutes(8));
     expect(watcher.firing).toEqual([alert]);
     expect(watcher.alerts).toHaveLength(1);
-    expect(watcher.getMessage('NotInSet')).toEqual(snapshotted(...data));
+    expect(watcher.getMessage('NotInSet')).toEqual(wording(...data));
   });
 
   test('near the edge is a warning, which a little more stake does not end', async () => {
@@ -297,13 +295,13 @@ describe('its place in the set', () => {
     watcher.intercept = (path) =>
       path.includes('ccv.provider') ? respondWith(encode({ 1: encode({ 12: 18 }) })) : undefined;
     await watcher.runUntil(0);
-    expect(watcher.getMessage('NotInSet')).toEqual(snapshotted('20', '18'));
+    expect(watcher.getMessage('NotInSet')).toEqual(wording('20', '18'));
   });
 
   test('a validator on the second page of the lists is found', async () => {
     const watcher = watch({ candidates: 1_600, window: 10 }, [1_599]);
     await watcher.runUntil(0);
-    expect(watcher.getMessage('Jailed')).toEqual(snapshotted());
+    expect(watcher.getMessage('Jailed')).toEqual(wording());
   });
 });
 
@@ -315,11 +313,11 @@ test('an upgrade is announced with its time, named at the halt, and resolved', a
   await watcher.runUntil(minutes(2));
   expect(watcher.firing).toEqual(['info UpgradePlanned']);
   expect(watcher.getMessage('UpgradePlanned')).toEqual(
-    snapshotted('v26', firstHeight + 700, '2026-01-01', '01', '10', '00'),
+    wording('v26', firstHeight + 700, '2026-01-01', '01', '10', '00'),
   );
   await watcher.runUntil(minutes(72));
   expect(watcher.firing).toEqual(['critical ChainHalted', 'warning UpgradePlanned']);
-  expect(watcher.getMessage('ChainHalted')).toEqual(snapshotted('v26'));
+  expect(watcher.getMessage('ChainHalted')).toEqual(wording('v26'));
   await watcher.runUntil(minutes(75));
   expect(watcher.firing).toEqual([]);
 });
@@ -363,7 +361,7 @@ describe('a failing query', () => {
       watcher.intercept = (path) => (path.includes(query) ? { status: 504, text: '' } : undefined);
       await watcher.runUntil(minutes(10));
       expect(watcher.firing).toEqual(['critical HealthUnknown']);
-      expect(watcher.getMessage('HealthUnknown')).toEqual(snapshotted());
+      expect(watcher.getMessage('HealthUnknown')).toEqual(wording());
       watcher.intercept = () => undefined;
       await watcher.runUntil(minutes(11));
       expect(watcher.firing).toEqual(['critical Jailed']);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { covers } from '../../core/safety/watermark.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { fromSignState, signStateFormats } from './sign-state.ts';
 
 describe('a sign state becomes a watermark that is never too low', () => {
@@ -38,7 +38,7 @@ describe('a sign state becomes a watermark that is never too low', () => {
     '{"height":"99999999999999999999"}',
     '{"height":1,"round":"x"}',
   ])('%s is rejected', (text) => {
-    expect(() => fromSignState(text)).toThrow(snapshotted('InputInvalid'));
+    expect(() => fromSignState(text)).toThrow(wording('InputInvalid'));
   });
 });
 
@@ -152,7 +152,7 @@ describe('a watermark becomes a sign state', () => {
   });
   test('only if it is of kind consensus', () => {
     expect(() => signStateFormats['tmkms']?.({ kind: 'slot', slot: 3 })).toThrow(
-      snapshotted('RangeError'),
+      wording('RangeError'),
     );
   });
 });

@@ -7,7 +7,7 @@ import {
   type RoundFixture,
 } from '../../test/support/chains/cometbft-round.ts';
 import { makeConfig } from '../../test/support/core.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
@@ -88,7 +88,7 @@ describe('a stalled head', () => {
     expect(await probeAfterStall(5_000, waits)).toMatchObject({
       observation: 'failing',
       waitsFor: 'validator',
-      sentence: snapshotted('15'),
+      sentence: wording('15'),
     });
   });
   test('is not inspected before a vote could be late', async () => {

@@ -10,7 +10,7 @@ import {
 import { makeStatus } from '../../test/support/chains/cometbft-rpc.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { at } from '../../test/support/core.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
@@ -97,7 +97,7 @@ describe('a node whose vote is missing from a stalled round', () => {
 describe('a watermark that forbids the vote that the chain needs', () => {
   const message = (last: string): Distress => ({
     code: 'FloorHolds',
-    message: snapshotted('height 16, round 0, step 2', last, 'baton status'),
+    message: wording('height 16, round 0, step 2', last, 'baton status'),
   });
   test('is reported, and the node is left alone', async () => {
     expect(await runChecks({ round: () => prevote, last: at(18, 2_147_483_647, 3) })).toEqual({

@@ -15,7 +15,7 @@ import {
   useEthereumFolder,
 } from '../../test/support/chains/ethereum.ts';
 import { TestClient, token } from '../../test/support/chains/keymanager.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
@@ -110,7 +110,7 @@ describe('proposer settings', () => {
     ['forgetsSettings', ['feeRecipient', first, usual]],
   ] as const)('that fail alert an operator, and the keys keep voting: %s', async (fault, data) => {
     client.faults[fault] = true;
-    expect(await distressAfterImport()).toEqual(snapshotted('ProposerNotSet', ...data));
+    expect(await distressAfterImport()).toEqual(wording('ProposerNotSet', ...data));
     expect(client.signsWith).toEqual([...publicKeys]);
   });
 });
@@ -266,7 +266,7 @@ describe('a starting watermark in a client that held the keys before', () => {
       const activation = { key: keyFile(), floor: startingWatermark, isResumed: true };
       await driver.activate(activation, restartSignal);
     };
-    await expect(restart(AbortSignal.abort())).rejects.toThrow(snapshotted());
+    await expect(restart(AbortSignal.abort())).rejects.toThrow(wording());
     await restart(signal);
     expect((await driver.health(true, signal)).distress).toBe(null);
     await close();
@@ -284,7 +284,7 @@ describe('a starting watermark in a client that held the keys before', () => {
     silent.prepare(startingWatermark);
     await expect(
       silent.activate({ key: keyFile(), floor: startingWatermark, isResumed: true }, signal),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
     const after = createDriver({ beacon: url });
     await after.demote();
     after.prepare(startingWatermark);
@@ -370,15 +370,15 @@ describe('a misbehaving client', () => {
     const driver = createDriver({ stopMs: 100 });
     client.faults.hangs = true;
     Object.assign(client.unit, { isDown: async () => false });
-    await expect(driver.demote()).rejects.toThrow(snapshotted());
+    await expect(driver.demote()).rejects.toThrow(wording());
     expect(readdirSync(client.keystoreDir)).toHaveLength(2);
   });
 });
 
 describe('an unconfirmed import', () => {
   test.each([
-    ['is refused for a key', { status: 'error' }, snapshotted()],
-    ['was made before', { status: 'duplicate' }, snapshotted()],
+    ['is refused for a key', { status: 'error' }, wording()],
+    ['was made before', { status: 'duplicate' }, wording()],
     ['ends in silence', { diesAtImport: true }, ''],
   ] as const)('%s: nothing signs after the demotion that follows', async (_, faults, message) => {
     const driver = createDriver();
@@ -406,7 +406,7 @@ describe('an unconfirmed import', () => {
     driver.prepare(startingWatermark);
     await expect(
       driver.activate({ key: Buffer.from(secrets[0]), floor: startingWatermark }, signal),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
     expect(client.log).toEqual([]);
   });
   test('is aborted by closing the gate, which kills the client', async () => {
@@ -425,7 +425,7 @@ describe('an unconfirmed import', () => {
     driver.prepare(startingWatermark);
     await expect(
       driver.activate({ key: keyFile(), floor: startingWatermark }, signal),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
     await driver.demote();
     expect(client.signsWith).toEqual([]);
   });
@@ -505,14 +505,14 @@ describe('health', () => {
     client.plant(first);
     Object.assign(client.unit, { kill: async () => undefined });
     const health = await createDriver().health(false, signal);
-    expect(formatDistress(health.distress)).toEqual(snapshotted('client.service'));
+    expect(formatDistress(health.distress)).toEqual(wording('client.service'));
   });
   test('reports a holder whose client is down', async () => {
     const driver = await activatedDriver();
-    expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(snapshotted());
+    expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(wording());
     await client.unit.kill();
     expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(
-      snapshotted('ValidatorDown', 'client.service', 'inactive'),
+      wording('ValidatorDown', 'client.service', 'inactive'),
     );
   });
 });

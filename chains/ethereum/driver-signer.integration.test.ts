@@ -17,7 +17,7 @@ import {
   useEthereumFolder,
   makeVoteRequest,
 } from '../../test/support/chains/ethereum.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { Driver } from '../driver.ts';
 import { registry } from '../registry.ts';
 import { StateFile } from '../watermark-file.ts';
@@ -220,7 +220,7 @@ describe('the configuration', () => {
     [{ mode: 'signer' }, 'chain.signerPort'],
     [{ mode: 'keymanager' }, 'chain.keymanager'],
   ])('%o is incomplete', async (chain, field) => {
-    await expect(createDriver(chain)).rejects.toThrow(snapshotted(field));
+    await expect(createDriver(chain)).rejects.toThrow(wording(field));
   });
 });
 
@@ -228,7 +228,7 @@ test('a standby reports a validator client that is down', async () => {
   clientState = 'inactive';
   await vi.waitFor(async () => {
     expect((await driver.health(false, never)).distress?.message).toEqual(
-      snapshotted('client.service', 'inactive'),
+      wording('client.service', 'inactive'),
     );
   });
 });

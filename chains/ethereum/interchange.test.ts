@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { toHistory } from './eip3076.ts';
 import {
   isInterchange,
@@ -112,7 +112,7 @@ describe('an export is read', () => {
       ['data.1.pubkey'],
     ],
   ])('but %s is rejected', (_, text, data) => {
-    expect(() => readInterchange(text, chain)).toThrow(snapshotted('InputInvalid', ...data));
+    expect(() => readInterchange(text, chain)).toThrow(wording('InputInvalid', ...data));
   });
 });
 
@@ -149,18 +149,18 @@ describe('the watermark from a client’s export after deletion', () => {
     ],
     ['null', 'null', []],
   ])('fails if the export is %s', (_, text, data) => {
-    expect(() => getLastDuty(text, [first, second])).toThrow(snapshotted('InputInvalid', ...data));
+    expect(() => getLastDuty(text, [first, second])).toThrow(wording('InputInvalid', ...data));
   });
   test.each(['signed_blocks', 'signed_attestations'] as const)(
     'fails if a key has no %s, because it was imported with some',
     (part) => {
       const text = JSON.parse(exportFor({ [first]: floor })) as typeof example;
       (text.data[0] ?? { [part]: null })[part] = [];
-      expect(() => getLastDuty(JSON.stringify(text))).toThrow(snapshotted('InputInvalid'));
+      expect(() => getLastDuty(JSON.stringify(text))).toThrow(wording('InputInvalid'));
     },
   );
   test('fails without keys', () => {
-    expect(() => getLastDuty(exportFor({}), [])).toThrow(snapshotted('InputInvalid'));
+    expect(() => getLastDuty(exportFor({}), [])).toThrow(wording('InputInvalid'));
   });
 });
 
@@ -196,6 +196,6 @@ describe('an export as the first watermark', () => {
     ['null', 'null'],
     ['no votes', withPart(({ data }) => data.splice(0))],
   ])('%s is rejected', (_, text) => {
-    expect(() => getInterchangeWatermark(text)).toThrow(snapshotted('InputInvalid'));
+    expect(() => getInterchangeWatermark(text)).toThrow(wording('InputInvalid'));
   });
 });

@@ -10,7 +10,7 @@ import {
 } from '../../test/support/chains/ethereum-layouts.ts';
 import { pbkdf2Keystore, vector } from '../../test/support/chains/keystore.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { hashKeySet } from './key-set.ts';
 import { openKeystore, sealKeystore } from './keystore.ts';
 import { decryptKeystores } from './keystore-files.ts';
@@ -190,7 +190,7 @@ describe('decryption fails for', () => {
     )) as { code?: string; message: string } | null;
     expect(error).toMatchObject({
       name: code,
-      message: snapshotted(...data),
+      message: wording(...data),
     });
     expect(JSON.stringify(error) + String(error?.message)).not.toMatch(
       new RegExp(`${vector.secret}|${vector.password}|hunter2`),
@@ -233,7 +233,7 @@ describe('decryption fails for', () => {
     put('password.txt', none.password);
     await refused(decrypt(), 'KeyInvalid');
   });
-  test.each<[string, Record<string, string>, string, string]>([
+  test.each<[string, Record<string, string>, string, ...string[]]>([
     ['remote keys', { '0xab/remote_keystore.json': '{"version":3}' }, 'KeyInvalid'],
     [
       'a definition whose keystore is missing',
@@ -245,9 +245,9 @@ describe('decryption fails for', () => {
       '/gone.json',
     ],
     ['broken definitions', { [definitions]: '- a: b\n  c: hunter2: x' }, 'InputInvalid'],
-  ])('%s', async (_, files, code) => {
+  ])('%s', async (_, files, code, ...data) => {
     for (const [name, text] of Object.entries(files)) put(`keys/${name}`, text);
-    await refused(decrypt('keys', 'keys'), code);
+    await refused(decrypt('keys', 'keys'), code, ...data);
   });
   test('a link to keys that are not there', async () => {
     put('keys/a.json', standard());

@@ -4,7 +4,7 @@ import {
   scryptKeystore as scrypt,
   vector,
 } from '../../test/support/chains/keystore.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { openKeystore, sealKeystore } from './keystore.ts';
 
 const { password, publicKey, secret } = vector;
@@ -19,7 +19,7 @@ describe('a keystore', () => {
     expect(opened.publicKey).toBe(publicKey);
   });
   test('is not decrypted with another password', async () => {
-    await expect(openKeystore(JSON.stringify(pbkdf2), 'x')).rejects.toThrow(snapshotted());
+    await expect(openKeystore(JSON.stringify(pbkdf2), 'x')).rejects.toThrow(wording());
   });
   test('that is malformed is rejected', async () => {
     await expect(openKeystore('{}', password)).rejects.toThrow();

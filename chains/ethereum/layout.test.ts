@@ -27,7 +27,7 @@ import {
 } from '../../test/support/chains/ethereum.ts';
 import { createLaunchSite } from '../../test/support/guard/launch-host.ts';
 import { makeInvocation, makeLaunch } from '../../test/support/guard/launch.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { DriverConfig } from '../driver.ts';
 import type { ClientLaunch, Invocation } from '../launch.ts';
 import type { ClientLayout, LayoutContext } from '../layout.ts';
@@ -296,7 +296,7 @@ describe.each(clientNames)('%s', (name) => {
   test('a folder on no volume is unknown until --home names it', async () => {
     const { args, keyFiles } = await writeClientFolders(name, data());
     const launch = stopped(args, inContainer());
-    expect((await inspect(launch)).unknown?.fix).toEqual(snapshotted('--key-file', '--home'));
+    expect((await inspect(launch)).unknown?.fix).toEqual(wording('--key-file', '--home'));
     await expectOwnKeys(await inspect(launch, signerMode, { home: data() }), keyFiles);
   });
 });

@@ -19,7 +19,7 @@ import {
 } from '../../test/support/chains/ethereum.ts';
 import { StateFile } from '../watermark-file.ts';
 import { ArbiterHarness } from '../../test/support/chains/arbiter-harness.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { EthereumNode } from './config.ts';
 import { buildLanes } from './lanes.ts';
 import { EthereumMemberDriver } from './member-driver.ts';
@@ -130,7 +130,7 @@ describe('a failing arbiter', () => {
     expect(await driver.sign(first, makeVoteRequest(1, 3))).toEqual({
       ok: false,
       status: 500,
-      reason: snapshotted(),
+      reason: wording(),
     });
     expect((await driver.health(true, never)).distress?.code).toBe('SignerDown');
     expect(await requestSignature(driver, makeVoteRequest(1, 3))).toBe(200);
@@ -192,7 +192,7 @@ describe('membership', () => {
     expect(await pending).toEqual({
       ok: false,
       status: 412,
-      reason: snapshotted(),
+      reason: wording(),
     });
     expect(await requestSignature(await activatedDriver(birch), makeBlockRequest(20, '09'))).toBe(
       412,

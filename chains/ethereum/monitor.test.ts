@@ -4,7 +4,7 @@ import type { HealthReading } from '../../core/health/reading.ts';
 import { replay } from '../../test/support/chains/beacon.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   firstEpoch,
   genesisMs,
@@ -111,7 +111,7 @@ describe('attestations', () => {
       reader.node.refuse = (path) => pattern.test(path) && 404;
       const { conditions, gauges } = await reader.readUntil(6);
       expect(conditions.MissingDuties).toMatchObject({ severity: 'warning' });
-      expect(conditions.MissingDuties?.message).toEqual(snapshotted(140, '0xa000008c'));
+      expect(conditions.MissingDuties?.message).toEqual(wording(140, '0xa000008c'));
       expect(gauges.failingKeys).toBe(1);
       await reader.readUntil(11);
       expect(reader.changes).toEqual(['+MissingDuties', '-MissingDuties']);
@@ -128,7 +128,7 @@ describe('attestations', () => {
     const reader = new Reader({ watched: keys64, outages: [down(listKeys(100, 32), -9, 9)] });
     const { MissingDuties } = (await reader.readAt(epochSlot(0) + 9)).conditions;
     expect(MissingDuties?.severity).toBe('critical');
-    expect(MissingDuties?.message).toEqual(snapshotted(32, 64, 100, 27));
+    expect(MissingDuties?.message).toEqual(wording(32, 64, 100, 27));
   });
 
   test('that a failover costs raise nothing', async () => {
@@ -172,7 +172,7 @@ describe('a chain that does not finalize', () => {
   test('is degraded, and its misses are not the keys’ fault', async () => {
     const reader = new Reader({ watched: keys64, noFinality, syncMembers: [100] });
     const { conditions } = await reader.readUntil(6);
-    expect(conditions.ChainDegraded?.message).toEqual(snapshotted(firstEpoch - 1));
+    expect(conditions.ChainDegraded?.message).toEqual(wording(firstEpoch - 1));
     await reader.readUntil(12);
     expect(reader.changes).toEqual(['+ChainDegraded', '-ChainDegraded']);
   });
@@ -198,7 +198,7 @@ describe('a proposal', () => {
     const reader = new Reader({ watched: keys64, proposers });
     const { gauges, summary } = await reader.readUntil(0);
     expect(gauges.nextProposalTimestampSeconds).toBe((genesisMs + slot * slotMs) / 1_000);
-    expect(summary).toEqual(snapshotted('64', slot));
+    expect(summary).toEqual(wording('64', slot));
     await reader.readUntil(3);
     expect(reader.count('proposal')).toEqual({ done: 1, missed: 0 });
     expect(reader.changes).toEqual([]);
@@ -212,7 +212,7 @@ describe('a proposal', () => {
     expect(reader.changes).toEqual([]);
     reader.node.refuse = () => false;
     const { conditions } = await reader.readUntil(6);
-    expect(conditions.MissedProposal?.message).toEqual(snapshotted('140', '0xa000008c', slot));
+    expect(conditions.MissedProposal?.message).toEqual(wording('140', '0xa000008c', slot));
     await reader.readUntil(8);
     expect(reader.changes).toEqual(['+MissedProposal', '-MissedProposal']);
     expect(reader.count('proposal')).toEqual({ done: 0, missed: 1 });
@@ -235,7 +235,7 @@ describe('sync duties', () => {
     const reader = new Reader({ watched: keys64, syncMembers: [120, 150], outages });
     const { conditions, gauges } = await reader.readUntil(2);
     expect(gauges.syncCommitteeKeys).toBe(2);
-    expect(conditions.MissingSyncDuties?.message).toEqual(snapshotted('150'));
+    expect(conditions.MissingSyncDuties?.message).toEqual(wording('150'));
     await reader.readUntil(4);
     expect(reader.changes).toEqual(['+MissingSyncDuties', '-MissingSyncDuties']);
   });
@@ -257,7 +257,7 @@ describe('statuses', () => {
     ]);
     const reader = new Reader({ watched: [...keys64, 2_000_000], lives });
     const { summary } = await reader.readUntil(0);
-    expect(summary).toEqual(snapshotted('60', '65'));
+    expect(summary).toEqual(wording('60', '65'));
     await reader.readUntil(6);
     expect(reader.changes).toEqual([]);
   });
@@ -270,7 +270,7 @@ describe('statuses', () => {
     const reader = new Reader({ watched: keys64, lives });
     expect((await reader.readAt(epochSlot(0))).conditions.Slashed).toMatchObject({
       severity: 'critical',
-      message: snapshotted('100', '0xa0000064'),
+      message: wording('100', '0xa0000064'),
     });
     for (const epochs of [214, 216, 301, 299, 520, 530]) await reader.readAt(epochSlot(epochs) + 9);
     expect(reader.changes).toEqual(['+Slashed', '-Slashed', '+Slashed', '-Slashed']);
@@ -296,7 +296,7 @@ test.each([
 ])('a vantage of another network is unusable: %o', async (change, data) => {
   const reader = new Reader({ watched: [100] });
   reader.config = makeConfig({ chain: { ...reader.config.chain, ...change } });
-  await expect(reader.readUntil(0)).rejects.toThrow(snapshotted(...data));
+  await expect(reader.readUntil(0)).rejects.toThrow(wording(...data));
 });
 
 describe('findValidator', () => {
@@ -329,7 +329,7 @@ describe('findValidator', () => {
   ])('refuses %j', async (query, data) => {
     await expect(find(query)).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: snapshotted(...data),
+      message: wording(...data),
     });
   });
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
 import { epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { BeaconChain, slotMs } from '../../test/system/watch/ethereum-chain.ts';
 
 const signal = new AbortController().signal;
@@ -68,7 +68,7 @@ describe('a planned move starts', () => {
     const node = makeNode({ proposals: [9] });
     node.refuse = (path) => path.includes('proposer') && 403;
     expect(await readWaitSlots(node)).toBe(null);
-    expect(await describeMove(node)).toEqual(snapshotted());
+    expect(await describeMove(node)).toEqual(wording());
   });
 });
 
@@ -83,6 +83,6 @@ describe('the plan says', () => {
   test('which proposal is lost if the move may not wait', async () => {
     const node = makeNode({ proposals: [9] });
     Object.assign(node.config.timing, { quietWaitMs: 0 });
-    expect(await describeMove(node)).toEqual(snapshotted(start + 9));
+    expect(await describeMove(node)).toEqual(wording(start + 9));
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
 import { dutySlot, epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
 import { after } from '../../test/support/chains/probe.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { firstEpoch } from '../../test/system/watch/ethereum-chain.ts';
 import { listKeys, toChainConfig } from '../../test/system/watch/ethereum-network.ts';
 import { RoundCache } from '../index.ts';
@@ -160,7 +160,7 @@ describe('some keys of a set', () => {
       const [result] = await probeSlots(node, oneSlot);
       expect(result).toMatchObject({
         observation: 'signing',
-        slashed: snapshotted('80', '0xa0000005', '0xa0000003'),
+        slashed: wording('80', '0xa0000005', '0xa0000003'),
       });
       expect(result?.offences).toHaveLength(2);
     },

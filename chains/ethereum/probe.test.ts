@@ -8,7 +8,7 @@ import { chainRoot, publicKeys } from '../../test/support/chains/ethereum.ts';
 import { chains } from '../index.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import recorded from './fixtures/prysm.json' with { type: 'json' };
 
 /**
@@ -91,13 +91,13 @@ describe('votes', () => {
     world.voted.add(38);
     expect((await probeHeads(40, 43, 45)).result).toMatchObject({
       noDuty: 'not-due',
-      sentence: snapshotted('43'),
+      sentence: wording('43'),
     });
     expect((await probeHeads(40, 45, 48)).result.noDuty).toBe('not-due');
     expect((await probeHeads(40, 45, 48, 53)).result).toMatchObject({
       observation: 'failing',
       lastSigned: 38,
-      sentence: snapshotted('43', '46', '51', '53'),
+      sentence: wording('43', '46', '51', '53'),
     });
   });
   test('that are included again end the failure', async () => {
@@ -131,7 +131,7 @@ describe('evidence against a failure', () => {
     world.finalized = 0;
     expect((await probeHeads(45)).result).toMatchObject({
       noDuty: 'not-due',
-      sentence: snapshotted(),
+      sentence: wording(),
     });
   });
   test('includes a stalled head, which is a halt after the timeout', async () => {
@@ -166,7 +166,7 @@ describe('an unreadable response is unobservable', () => {
     Object.assign(world, change);
     const { result } = await probeHeads(40);
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toEqual(snapshotted(...data));
+    expect(result.sentence).toEqual(wording(...data));
   });
   test('an unreachable node', async () => {
     expect((await chains.probe(config, 'gone', null, signal)).result.observation).toBe(
@@ -191,7 +191,7 @@ test('a slashed key is reported with any observation', async () => {
   world.voted.add(38);
   expect((await probeHeads(40)).result).toMatchObject({
     observation: 'signing',
-    slashed: snapshotted(publicKeys[0]?.slice(0, 10)),
+    slashed: wording(publicKeys[0]?.slice(0, 10)),
   });
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { parseSettings, withShutdownAt } from './config-file.ts';
 
 const text = `# {"ours"}
@@ -17,5 +17,5 @@ test('a shutdown height changes nothing else in the file', () => {
   const set = withShutdownAt(text, 70);
   expect(set.replace('\n  "expected_shutdown": 70,', '')).toBe(text);
   expect(withShutdownAt(set, null)).toBe(set.replace(': 70,', ': null,'));
-  expect(() => withShutdownAt('{"expected_shutdown": "7"}', 8)).toThrow(snapshotted());
+  expect(() => withShutdownAt('{"expected_shutdown": "7"}', 8)).toThrow(wording());
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { HealthReader } from '../../test/support/health-reader.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   createNearChain,
   getEpochStartMs,
@@ -37,8 +37,8 @@ describe('work', () => {
 
   test('half of the duties is a finding at the first reading', async () => {
     const { conditions } = await watch({ outages: miss(0.5, -60, 600) }).read(0);
-    expect(conditions.MissingDuties?.message).toEqual(snapshotted());
-    expect(conditions.PenaltyAhead?.message).toEqual(snapshotted('80'));
+    expect(conditions.MissingDuties?.message).toEqual(wording());
+    expect(conditions.PenaltyAhead?.message).toEqual(wording('80'));
   });
 
   test('endorsements do not hide missing chunks, and the forecast is within 10 %', async () => {
@@ -49,7 +49,7 @@ describe('work', () => {
     // A fifth of the epoch is 86 minutes.
     expect((gauges.penaltyInSeconds ?? 0) / (76 * 60)).toBeCloseTo(1, 1);
     expect((await reader.read(80)).gauges.penaltyInSeconds).toBeGreaterThan(0);
-    expect((await reader.read(92)).conditions.PenaltyAhead?.message).toEqual(snapshotted());
+    expect((await reader.read(92)).conditions.PenaltyAhead?.message).toEqual(wording());
   });
 
   test.each([
@@ -70,7 +70,7 @@ describe('work', () => {
       const reader = watch({ share, outages: miss(0.6, -60, 600, ['endorsement']) });
       const { conditions } = await reader.read(200);
       expect(conditions.PenaltyAhead !== null).toBe(isAhead);
-      expect(conditions.LowRewards?.message).toEqual(snapshotted('100'));
+      expect(conditions.LowRewards?.message).toEqual(wording('100'));
     },
   );
 
@@ -126,10 +126,10 @@ describe('the seat', () => {
     const reader = watch({ outages: [{ ...during(0, hours(3)), share: 1, kinds: ['chunk'] }] });
     const leaving = await reader.read(epochStart(1) + 12);
     expect(leaving.gauges.inNextSet).toBe(0);
-    expect(leaving.conditions.LeavingSet?.message).toEqual(snapshotted('59', 'NotEnoughChunks'));
+    expect(leaving.conditions.LeavingSet?.message).toEqual(wording('59', 'NotEnoughChunks'));
     const out = await reader.read(epochStart(2) + 1);
     expect(out).toMatchObject({ status: 'pending', conditions: { LeavingSet: null } });
-    expect(out.conditions.NotInSet?.message).toEqual(snapshotted('NotEnoughChunks'));
+    expect(out.conditions.NotInSet?.message).toEqual(wording('NotEnoughChunks'));
     const back = await reader.read(epochStart(3) + 1);
     expect(back).toMatchObject({ status: 'active', conditions: { NotInSet: null } });
   });
@@ -176,7 +176,7 @@ describe('finding a pool', () => {
   ])('%j is refused', async (query, data) => {
     await expect(find(query)).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: snapshotted(...data),
+      message: wording(...data),
     });
   });
 

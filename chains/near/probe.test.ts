@@ -9,7 +9,7 @@ import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { probeSigning } from '../still-signing.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
 import { fetchMaintenanceWindows } from './windows.ts';
@@ -71,7 +71,7 @@ describe('a probe', () => {
       observation: 'signing',
       head: top,
       lastSigned: top,
-      sentence: snapshotted('9429', '9441', top),
+      sentence: wording('9429', '9441', top),
     });
     expect(memory.counts).toMatchObject({
       epochStart: 187_443_633,
@@ -87,7 +87,7 @@ describe('a probe', () => {
     expect(second.result).toMatchObject({
       observation: 'failing',
       lastSigned: top,
-      sentence: snapshotted(top + 5),
+      sentence: wording(top + 5),
     });
     step(4);
     ownValidator().num_expected_endorsements += 4;
@@ -110,7 +110,7 @@ describe('a probe', () => {
       observation: 'unobservable',
       noDuty: 'not-due',
       lastSigned: top,
-      sentence: snapshotted(top + 1),
+      sentence: wording(top + 1),
     });
     step(1);
     ownValidator().num_expected_blocks += 1;
@@ -169,7 +169,7 @@ describe('a probe', () => {
     expect((await probe()).result).toMatchObject({
       noDuty: 'inactive',
       head: top,
-      sentence: snapshotted(account),
+      sentence: wording(account),
     });
   });
   test('handles counters that reset with the epoch', async () => {
@@ -186,7 +186,7 @@ describe('a probe', () => {
     });
     expect((await probe(after(first))).result).toMatchObject({
       observation: 'failing',
-      sentence: snapshotted(top + 10),
+      sentence: wording(top + 10),
     });
   });
   test('reports a halt only after the timeout', async () => {
@@ -209,22 +209,22 @@ describe('a probe', () => {
     expect((await probe()).result).not.toHaveProperty('slashed');
     ownValidator().is_slashed = true;
     expect((await probe()).result).toMatchObject({
-      slashed: snapshotted(),
+      slashed: wording(),
       offences: ['epoch 3400'],
     });
   });
   test.each<[unknown, string, string | undefined]>([
     [{ NotEnoughChunks: { produced: 10, expected: 100 } }, 'NotEnoughChunks', undefined],
     ['Unstaked', 'Unstaked', undefined],
-    ['Slashed', 'Slashed', snapshotted('Slashed')],
-    ['_UnusedSlashed', '_UnusedSlashed', snapshotted('_UnusedSlashed')],
+    ['Slashed', 'Slashed', wording('Slashed')],
+    ['_UnusedSlashed', '_UnusedSlashed', wording('_UnusedSlashed')],
   ])('reports a kick-out for %j with its reason', async (reason, name, slashed) => {
     replies.validators.current_validators.pop();
     Object.assign(replies.validators, { prev_epoch_kickout: [{ account_id: account, reason }] });
     const { result } = await probe();
     expect(result).toMatchObject({
       noDuty: 'inactive',
-      sentence: snapshotted('amber.poolv1.near', name),
+      sentence: wording('amber.poolv1.near', name),
     });
     expect(result.slashed).toEqual(slashed);
     expect(result.offences).toEqual(slashed && ['epoch 3399']);
@@ -257,7 +257,7 @@ describe('a probe', () => {
     change();
     const { result } = await probe();
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toEqual(snapshotted(...data));
+    expect(result.sentence).toEqual(wording(...data));
   });
   test('ignores counters that fall within an epoch', async () => {
     const first = await probe();

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { registry } from '../registry.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { parseAccount } from './address.ts';
 
 /** The addresses were encoded with @polkadot/util-crypto. */
@@ -41,5 +41,5 @@ test('validators.yaml takes the stash as an address, and refuses a mistyped one'
     );
   };
   expect(parse(onPolkadot)).toEqual(parse(account));
-  expect(() => parse(onPolkadot.replace('FSW', 'FSX'))).toThrow(snapshotted('ConfigInvalid'));
+  expect(() => parse(onPolkadot.replace('FSW', 'FSX'))).toThrow(wording('ConfigInvalid'));
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { findBitfieldSigners } from './bitfields.ts';
 
 const timestamp = '0x280403000b609c1c3b8c01';
@@ -35,5 +35,5 @@ test.each<[string, string[]]>([
     [enter(`08${bitfield('00000000')}${bitfield('07000000', 'f0')}`)],
   ],
 ])('rejects %s', (_, extrinsics) => {
-  expect(() => findBitfieldSigners(extrinsics, 297)).toThrow(snapshotted());
+  expect(() => findBitfieldSigners(extrinsics, 297)).toThrow(wording());
 });

@@ -5,7 +5,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { NodeUnits } from '../../test/system/chains/fakes/units.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { PolkadotDriver } from './driver.ts';
 
 /**
@@ -117,5 +117,5 @@ test.each([
     author_hasSessionKeys: false,
   };
   const { driver } = startGuard({ mode: 'insert-key', replies });
-  expect((await driver.health(false, never)).distress?.message).toEqual(snapshotted(...data));
+  expect((await driver.health(false, never)).distress?.message).toEqual(wording(...data));
 });

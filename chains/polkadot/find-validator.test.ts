@@ -6,7 +6,7 @@ import {
   ScriptedRelay,
 } from '../../test/system/chains/fakes/polkadot/scripted-relay.ts';
 import type { Endpoint } from '../round-cache.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { findValidator } from './find-validator.ts';
 
 const stash = getStash(0);
@@ -40,16 +40,14 @@ test.each([
 ])('refuses %s', async (_, query, data) => {
   await expect(findValidator(relay.open(), query)).rejects.toMatchObject({
     code: 'InputInvalid',
-    message: snapshotted(...data),
+    message: wording(...data),
   });
 });
 
 test('refuses the endpoint of a parachain', async () => {
   const assetHub = new ScriptedRelay();
   assetHub.getStorage = () => null;
-  await expect(findValidator(assetHub.open(), address)).rejects.toThrow(
-    snapshotted('InputInvalid'),
-  );
+  await expect(findValidator(assetHub.open(), address)).rejects.toThrow(wording('InputInvalid'));
 });
 
 test.each([

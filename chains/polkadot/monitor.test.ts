@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { ConditionType } from '../../core/config/health.ts';
 import type { HealthMemory, HealthReading } from '../../core/health/reading.ts';
 import { makeConfig } from '../../test/support/core.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   encodeNumber,
   findAccount,
@@ -66,7 +66,7 @@ test('a healthy validator raises nothing', async () => {
   const reading = await read(2);
   expect(reading).toMatchObject({
     status: 'active',
-    summary: snapshotted('100', '000', '002'),
+    summary: wording('100', '000', '002'),
     gauges: { bitfieldRatio: 1, eraPoints: 5_000, rewardsRatio: 5_000 / 4_002, inNextSet: 1 },
   });
   expect([...open]).toEqual([]);
@@ -91,7 +91,7 @@ describe('bitfields', () => {
     relay.hasBitfield = (_, stash) => stash !== own;
     await read(4);
     expect([...open]).toEqual([]);
-    expect((await read()).conditions.MissingDuties?.message).toEqual(snapshotted('15'));
+    expect((await read()).conditions.MissingDuties?.message).toEqual(wording('15'));
     relay.hasBitfield = () => true;
     await read(4);
     expect([...open]).toEqual(['MissingDuties']);
@@ -115,7 +115,7 @@ describe('bitfields', () => {
   test('a validator that owes none downloads no block, and its points are not evaluated', async () => {
     relay.listParaIndices = () => [1, 2, 3];
     setPoints((stash) => (stash === own ? 20 : 4_000));
-    expect((await read()).summary).toEqual(snapshotted('20', '993'));
+    expect((await read()).summary).toEqual(wording('20', '993'));
     expect([open.size, count('chain_getBlock')]).toEqual([0, 0]);
   });
 });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
 import { badResponses, FakeRpc } from '../../test/support/chains/fake-rpc.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { getStash, ScriptedRelay } from '../../test/system/chains/fakes/polkadot/scripted-relay.ts';
 import { serveRpc, type Endpoint } from '../../test/system/chains/fakes/rpc-server.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
@@ -66,7 +66,7 @@ test('finds the author of a recorded block', async () => {
   expect((await probe()).result).toMatchObject({
     observation: 'signing',
     lastSigned: head,
-    sentence: snapshotted(head),
+    sentence: wording(head),
   });
   expect(await polkadotProbe.getHead(validator, createEndpoint(endpoint.url, signal))).toBe(head);
 });
@@ -104,7 +104,7 @@ test.each<[string, () => void]>([
   change();
   const { result } = await probe();
   expect(result).toMatchObject({ observation: 'unobservable', head: null });
-  expect(result.sentence).toEqual(snapshotted());
+  expect(result.sentence).toEqual(wording());
   expect(result.sentence.length).toBeLessThanOrEqual(300);
 });
 

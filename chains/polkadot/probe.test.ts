@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import {
   encodeList,
   encodeNumber,
@@ -52,7 +52,7 @@ describe('a parachain validator among 600', () => {
       observation: 'signing',
       head,
       lastSigned: head - 1,
-      sentence: snapshotted(head),
+      sentence: wording(head),
       duties: [{ kind: 'bitfield', at: head, done: 1, missed: 0 }],
     });
     expect(countBlocksRead()).toBe(1);
@@ -242,7 +242,7 @@ test('a validator outside the active set is inactive', async () => {
 });
 
 test.each([
-  [109, 100_000, snapshotted('0.01 %')],
+  [109, 100_000, wording('0.01 %')],
   [109, 0, undefined],
   [110, 100_000, undefined],
 ])('the offence of validator %i with severity %i', async (index, severity, expected) => {

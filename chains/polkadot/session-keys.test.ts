@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RpcCall } from '../rpc.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { parseNode } from './config.ts';
 import { requireOwnSessionKeys } from './session-keys.ts';
 import { babeAuthorities, babeKeyOwner, queuedKeys, sessionValidators } from './storage.ts';
@@ -43,7 +43,7 @@ test.each<[string, (owner?: string) => Record<string, string>]>([
   ],
 ])('keys that are %s are accepted only for their own stash', async (_, assignTo) => {
   await expect(validate(assignTo(stash))).resolves.toBeUndefined();
-  await expect(validate(assignTo(other))).rejects.toThrow(snapshotted('KeyInvalid', other));
+  await expect(validate(assignTo(other))).rejects.toThrow(wording('KeyInvalid', other));
 });
 
 test('keys that no stash has set yet are accepted', async () => {
@@ -51,7 +51,7 @@ test('keys that no stash has set yet are accepted', async () => {
 });
 
 test('a node that shows no validators confirms nothing', async () => {
-  await expect(validate({ [babeAuthorities]: null })).rejects.toThrow(snapshotted());
+  await expect(validate({ [babeAuthorities]: null })).rejects.toThrow(wording());
 });
 
 test('the storage key of an owner ends in the key type, the length and the key', () => {

@@ -6,7 +6,7 @@ import { HealthMonitor } from '../../functions/watch/health-monitor.ts';
 import { emptyProbeHistory, probeAndEvaluate } from '../../functions/watch/probe-history.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { HealthReader } from '../../test/support/health-reader.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { during, minutes, toAddress } from '../../test/system/watch/rpc-network.ts';
 import {
   createSolanaChain,
@@ -116,7 +116,7 @@ describe('beside the cluster', () => {
     expect((await reader.read(epochEnd + 60)).conditions.LowRewards).toBeNull();
     const { conditions, gauges } = await reader.read(epochEnd + 80);
     expect(gauges.rewardsRatio).toBeCloseTo(0.8, 1);
-    expect(conditions.LowRewards?.message).toEqual(snapshotted('901'));
+    expect(conditions.LowRewards?.message).toEqual(wording('901'));
   });
 
   test('under Alpenglow credits are weighed by stake, and alert only once that is known', async () => {
@@ -258,7 +258,7 @@ describe('finding a validator', () => {
   ])('refuses %j', async (query, data) => {
     await expect(find(query)).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: snapshotted(...data),
+      message: wording(...data),
     });
   });
 

@@ -8,7 +8,7 @@ import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { callRpc } from '../rpc.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { config } from './config.ts';
 import { fetchIdentity } from './node-rpc.ts';
 import { solanaProbe } from './probe.ts';
@@ -70,7 +70,7 @@ describe('a probe', () => {
       observation: 'signing',
       head: 148,
       lastSigned: 147,
-      sentence: snapshotted('147', '148', '192'),
+      sentence: wording('147', '148', '192'),
       duties: [{ kind: 'vote', at: 144, done: 1, missed: 0 }],
     });
     expect(memory.counts).toEqual({ credits: 192 });
@@ -93,14 +93,14 @@ describe('a probe', () => {
     expect(second.result).toMatchObject({
       observation: 'unobservable',
       noDuty: 'not-due',
-      sentence: snapshotted('148'),
+      sentence: wording('148'),
     });
     replies.getSlot = 156;
     const third = await probe(after(second));
     expect(third.result).toMatchObject({
       observation: 'failing',
       lastSigned: 147,
-      sentence: snapshotted('147', '156'),
+      sentence: wording('147', '156'),
       duties: [{ kind: 'vote', at: 144, done: 0, missed: 1 }],
     });
     Object.assign(account(), { lastVote: 170 });
@@ -114,7 +114,7 @@ describe('a probe', () => {
     const first = await probe();
     expect(first.result).toMatchObject({
       observation: 'failing',
-      sentence: snapshotted('147', '400'),
+      sentence: wording('147', '400'),
     });
     Object.assign(account(), { lastVote: 200 });
     replies.getSlot = 450;
@@ -130,7 +130,7 @@ describe('a probe', () => {
     expect((await probe()).result).toMatchObject({
       observation: 'unobservable',
       noDuty: 'inactive',
-      sentence: snapshotted('LowBalance', identity, '4999'),
+      sentence: wording('LowBalance', identity, '4999'),
     });
     expect(world.asked.at(-2)?.params).toEqual([identity, { commitment: 'confirmed' }]);
     replies.getBalance.value = 20_000_000;
@@ -166,7 +166,7 @@ describe('a probe', () => {
     change();
     const { result } = await probe();
     expect(result).toMatchObject({ observation: 'unobservable', noDuty: 'inactive', head: 148 });
-    expect(result.sentence).toEqual(snapshotted(...data));
+    expect(result.sentence).toEqual(wording(...data));
   });
   test.each<[string, () => void, string[]]>([
     ['with the account twice', () => replies.getVoteAccounts.delinquent.push(account()), []],
@@ -192,7 +192,7 @@ describe('a probe', () => {
     change();
     const { result } = await probe();
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toEqual(snapshotted(...data));
+    expect(result.sentence).toEqual(wording(...data));
     expect(result.sentence.length).toBeLessThanOrEqual(300);
   });
   test.each(badResponses)('a vantage that is %s is unobservable', async (_, way) => {

@@ -189,16 +189,16 @@ describe('an alert test', () => {
     ];
     await deliver(event);
     const first = {
-      'on-call': { kind: 'pagerduty', taken: true, how: wording(), atMs },
-      ops: { kind: 'opsgenie', taken: true, how: wording(), atMs },
+      'on-call': { kind: 'pagerduty', taken: true, how: 'taken', atMs },
+      ops: { kind: 'opsgenie', taken: true, how: 'taken', atMs },
       chat: { kind: 'telegram', taken: false, how: wording(401), atMs },
-      hook: { kind: 'webhook', taken: true, how: wording(), atMs },
+      hook: { kind: 'webhook', taken: true, how: 'taken', atMs },
     };
     expect((await world.stores.alertTests.read())?.relays).toEqual(first);
     await deliver(event);
     expect((await world.stores.alertTests.read())?.relays).toMatchObject({
-      chat: { taken: true, how: wording() },
-      hook: { taken: true, how: wording() },
+      chat: { taken: true, how: 'taken' },
+      hook: { taken: true, how: 'taken' },
     });
   });
   test('that is outdated changes nothing', async () => {

@@ -114,7 +114,7 @@ export const readValidatorState = async <Fact extends StoredFact = StoredFact>(
   signal: AbortSignal,
 ): Promise<StoredState<Fact>> => {
   const { config, known = {} } = query;
-  const readers = createReaders(sources as StateSources<StoredFact>, query, signal);
+  const readers = createReaders(sources, query, signal);
   const unknown: Partial<Record<StoredFact, Error>> = {};
   const read = async (fact: Fact): Promise<[Fact, unknown]> => {
     try {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { birch, fencing, makeLease, makeReport, v, t } from '../../test/support/core.ts';
-import { FakeWorld } from '../../test/support/deps.ts';
+import { type FakeWorld } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import {
   getMetric,

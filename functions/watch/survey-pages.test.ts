@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { amber, birch, robin, v } from '../../test/support/core.ts';
+import { amber, birch, robin, type v } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
 import { makeIncident } from '../../test/support/lost-machine.ts';
 import { wording } from '../../test/support/message-matchers.ts';

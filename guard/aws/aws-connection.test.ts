@@ -12,7 +12,7 @@ import { durationMs, monotonicMs } from '../../core/safety/time.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { TlsServer } from '../../test/support/tls-server.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { connectToAws } from './aws-connection.ts';
 import type { GuardConfig } from '../config.ts';
 
@@ -109,7 +109,7 @@ describe('behind a proxy', () => {
     const { logs, read } = startGuard({ role });
     expect([await read(), await read(), await read()]).toEqual([true, true, true]);
     expect(proxy.tunnels).toBe(2);
-    expect(logs).toEqual([snapshotted(proxy.host)]);
+    expect(logs).toEqual([wording(proxy.host)]);
   });
 
   test('no_proxy bypasses it', async () => {
@@ -122,9 +122,7 @@ describe('behind a proxy', () => {
     await startProxy((await startAws()).port, 'wrong-secret');
     const { logs, read } = startGuard();
     expect([await read(), await read()]).toEqual([false, false]);
-    expect(logs.slice(1)).toEqual([
-      snapshotted('us-east-1', 'ERR_PROXY_TUNNEL', '407', 'https_proxy'),
-    ]);
+    expect(logs.slice(1)).toEqual([wording('us-east-1', 'ERR_PROXY_TUNNEL', '407', 'https_proxy')]);
     expect(logs.join()).not.toContain('wrong-secret');
   });
 
@@ -143,9 +141,9 @@ describe('behind a proxy', () => {
       expect(logs.at(-1)).toContain('ECONNREFUSED');
     }, 10_000);
     expect(logs.slice(1, 4)).toEqual([
-      snapshotted('ERR_PROXY_TUNNEL', '403'),
-      snapshotted('TimeoutError'),
-      snapshotted(),
+      wording('ERR_PROXY_TUNNEL', '403'),
+      wording('TimeoutError'),
+      wording(),
     ]);
   });
 
@@ -153,7 +151,7 @@ describe('behind a proxy', () => {
     await startProxy((await startAws({ trusted: false })).port);
     const { logs, read } = startGuard();
     expect(await read()).toBe(false);
-    expect(logs.at(-1)).toEqual(snapshotted('TLS'));
+    expect(logs.at(-1)).toEqual(wording('TLS'));
   });
 
   test('an unusable setting is logged, and the guard connects directly', async () => {
@@ -161,7 +159,7 @@ describe('behind a proxy', () => {
     vi.stubEnv('https_proxy', 'socks5://127.0.0.1:1');
     const { logs, read } = startGuard();
     expect(await read()).toBe(true);
-    expect(logs).toEqual([snapshotted('https_proxy')]);
+    expect(logs).toEqual([wording('https_proxy')]);
   });
 });
 
@@ -175,7 +173,7 @@ test.each([
     writeKey('expired');
     const { logs, read } = startGuard(overrides);
     expect(await read()).toBe(false);
-    expect(logs[0]).toEqual(snapshotted(...data));
+    expect(logs[0]).toEqual(wording(...data));
     writeKey('valid');
     expect(await read()).toBe(true);
   },

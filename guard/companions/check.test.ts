@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { FakeSystemd } from '../../test/support/guard/fake-companions.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { SkippingClock } from '../../test/support/skipping-clock.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { validateGuardConfig } from '../config.ts';
 import { checkCompanionUnits } from './check.ts';
 import { CompanionUnits } from './units.ts';
@@ -19,7 +19,7 @@ test.each([
   ['feeder.service', ['feeder.service']],
 ])("the guard's file cannot name %j", (companions, data) => {
   expect(() => validateGuardConfig({ ...makeGuardConfig(), companions }, 'f')).toThrow(
-    snapshotted('ConfigInvalid', ...data),
+    wording('ConfigInvalid', ...data),
   );
 });
 
@@ -32,7 +32,7 @@ const check = (properties: Record<string, string>): Promise<string[]> => {
 
 test('a unit that cannot start yet is only a warning', async () => {
   expect(await check({})).toEqual([]);
-  expect(await check({ LoadState: 'masked' })).toEqual([snapshotted('feeder@hub-1.service')]);
+  expect(await check({ LoadState: 'masked' })).toEqual([wording('feeder@hub-1.service')]);
 });
 
 test.each([
@@ -42,6 +42,6 @@ test.each([
 ])('a unit with %j is refused', async (properties) => {
   await expect(check(properties)).rejects.toMatchObject({
     code: 'ConfigInvalid',
-    message: snapshotted(),
+    message: wording(),
   });
 });

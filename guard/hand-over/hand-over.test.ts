@@ -12,7 +12,7 @@ import { endClaim } from '../../core/safety/lease.ts';
 import { at, hubKey, makeKeyFromSeed, makeLease } from '../../test/support/core.ts';
 import { createFakeMachine } from '../../test/support/guard/fake-machine.ts';
 import { makeInvocation } from '../../test/support/guard/launch.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { persistTerm } from '../state/term-file.ts';
 import { handBack } from './hand-back.ts';
 import { handOver } from './hand-over.ts';
@@ -99,7 +99,7 @@ test('an enrolment during the hand-back wins, and the guard goes back into servi
   state.onGuardStart = () => {
     state.lease = makeLease();
   };
-  await expect(handBack(machine, noOptions)).rejects.toThrow(snapshotted('GuardRefused'));
+  await expect(handBack(machine, noOptions)).rejects.toThrow(wording('GuardRefused'));
   expect([signsAlone(), readMarker(config.paths.stateDir)]).toEqual([false, null]);
 });
 
@@ -125,7 +125,7 @@ test.each([
 ])('a bad %s is refused before anything stops', async (name, text, data) => {
   const { machine, state, write } = createNode();
   write(`.gaia/${name}`, text);
-  await expect(handOver(machine, noOptions)).rejects.toThrow(snapshotted('GuardRefused', ...data));
+  await expect(handOver(machine, noOptions)).rejects.toThrow(wording('GuardRefused', ...data));
   expect(state.running).not.toBeNull();
 });
 
@@ -191,7 +191,7 @@ describe('the hand-back', () => {
     write('.gaia/config/config.toml', settings.replace('""', address));
     removeMarker(config.paths.stateDir);
     await handOver(machine, noOptions);
-    await expect(handBack(machine, noOptions)).rejects.toThrow(snapshotted('GuardRefused'));
+    await expect(handBack(machine, noOptions)).rejects.toThrow(wording('GuardRefused'));
     expect(signsAlone()).toBe(false);
   });
 
@@ -199,7 +199,7 @@ describe('the hand-back', () => {
     const { machine, config, signsAlone } = createNode();
     await handOver(machine, noOptions);
     persistTerm(config.paths.stateDir, 1 as Term);
-    await expect(handBack(machine, noOptions)).rejects.toThrow(snapshotted('GuardRefused'));
+    await expect(handBack(machine, noOptions)).rejects.toThrow(wording('GuardRefused'));
     expect(signsAlone()).toBe(false);
   });
 
@@ -215,7 +215,7 @@ describe('the hand-back', () => {
         `priv_validator_${kind}_file = "${file}"\n${readFiles()[0]}`,
       );
       const asAnotherUser = { ...machine, findUid: async () => 4_321 };
-      await expect(handBack(asAnotherUser, noOptions)).rejects.toThrow(snapshotted('GuardRefused'));
+      await expect(handBack(asAnotherUser, noOptions)).rejects.toThrow(wording('GuardRefused'));
       expect(existsSync(file)).toBe(false);
     },
   );

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import type { GuardConfig } from '../config.ts';
 import {
   findMount,
@@ -109,12 +109,12 @@ test.each<[string, Changes, string[]]>([
   [
     'folder above the keys',
     { files: { '/run/baton': folder(0o775) } },
-    [snapshotted('PathUnsafe paths.keyDir', '/run/baton', '0775')],
+    [wording('PathUnsafe paths.keyDir', '/run/baton', '0775')],
   ],
   [
     'folder above the watermark',
     { files: { '/var/lib': folder(0o777) } },
-    [snapshotted('PathUnsafe paths.stateDir', '/var/lib', '0777')],
+    [wording('PathUnsafe paths.stateDir', '/var/lib', '0777')],
   ],
   [
     'folder that a link above the keys leads to',
@@ -122,42 +122,42 @@ test.each<[string, Changes, string[]]>([
       files: { '/run/baton': { kind: 'link', mode: 0o777, uid: 0 }, '/run/d': folder(0o722) },
       real: { '/run/baton/hub-1': '/run/d/hub-1' },
     },
-    [snapshotted('PathUnsafe paths.keyDir', '/run/d', '0722')],
+    [wording('PathUnsafe paths.keyDir', '/run/d', '0722')],
   ],
   [
     'folder of another user',
     { files: { '/etc/baton': folder(0o755, 1_000) } },
-    [snapshotted('PathUnsafe config', '/etc/baton', '1000')],
+    [wording('PathUnsafe config', '/etc/baton', '1000')],
   ],
   [
     'configuration',
     { files: { '/etc/baton/hub-1.json': file(0o620) } },
-    [snapshotted('PathUnsafe config', '/etc/baton/hub-1.json', '0620')],
+    [wording('PathUnsafe config', '/etc/baton/hub-1.json', '0620')],
   ],
   [
     'configuration of another user',
     { files: { '/etc/baton/hub-1.json': file(0o600, 1_000) } },
-    [snapshotted('PathUnsafe config', '/etc/baton/hub-1.json', '1000')],
+    [wording('PathUnsafe config', '/etc/baton/hub-1.json', '1000')],
   ],
   [
     'key folder that others may list',
     { files: { '/run/baton/hub-1': folder(0o750) } },
-    [snapshotted('PathUnsafe paths.keyDir', '/run/baton/hub-1', '0750')],
+    [wording('PathUnsafe paths.keyDir', '/run/baton/hub-1', '0750')],
   ],
   [
     'key folder that is a link',
     { files: { '/run/baton/hub-1': { kind: 'link', mode: 0o777, uid: 0 } } },
-    [snapshotted('PathUnsafe paths.keyDir', '/run/baton/hub-1')],
+    [wording('PathUnsafe paths.keyDir', '/run/baton/hub-1')],
   ],
   [
     'key that others could read',
     { list: ['key'], files: { '/run/baton/hub-1/key': file(0o440) } },
-    [snapshotted('PathUnsafe key file', '/run/baton/hub-1/key', '0440')],
+    [wording('PathUnsafe key file', '/run/baton/hub-1/key', '0440')],
   ],
   [
     'watermark',
     { files: { '/var/lib/baton/hub-1/watermark.json': file(0o606) } },
-    [snapshotted('PathUnsafe paths.stateDir', '/var/lib/baton/hub-1/watermark.json', '0606')],
+    [wording('PathUnsafe paths.stateDir', '/var/lib/baton/hub-1/watermark.json', '0606')],
   ],
 ])('%s that others could change', async (_, changes, expected) => {
   expect(await refusals(changes)).toEqual(expected);
@@ -175,14 +175,14 @@ test('a sticky folder protects its files from being replaced', async () => {
   };
   expect(
     await refusals({ files: linked, real: { '/etc/baton/hub-1.json': '/srv/hub-1.json' } }),
-  ).toEqual([snapshotted('PathUnsafe config', '/srv', '0777')]);
+  ).toEqual([wording('PathUnsafe config', '/srv', '0777')]);
 });
 
 test.each<[string, Changes, string[]]>([
   [
     'a disk',
     { kernel: { '/proc/self/mountinfo': mounts() } },
-    [snapshotted('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1', 'ext4')],
+    [wording('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1', 'ext4')],
   ],
   [
     'a disk mounted over the tmpfs',
@@ -191,23 +191,23 @@ test.each<[string, Changes, string[]]>([
         '/proc/self/mountinfo': mounts(run('tmpfs'), '3 2 8:2 / /run/baton rw - xfs /dev/sdb rw'),
       },
     },
-    [snapshotted('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1', 'xfs')],
+    [wording('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1', 'xfs')],
   ],
   [
     'an unknown file system',
     { kernel: { '/proc/self/mountinfo': null } },
-    [snapshotted('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1')],
+    [wording('KeyStorageUnsafe paths.keyDir', '/run/baton/hub-1')],
   ],
 ])('keys on %s', async (_, changes, expected) => {
   expect(await refusals(changes)).toEqual(expected);
 });
 
 test.each<[string, Changes, string | null]>([
-  ['a tmpfs', { kernel: { ...swapOn, ...ownLimit } }, snapshotted('/run/baton/hub-1')],
+  ['a tmpfs', { kernel: { ...swapOn, ...ownLimit } }, wording('/run/baton/hub-1')],
   [
     'a tmpfs with noswap, but a guard that is swapped',
     { kernel: { ...swapOn, ...noswap } },
-    snapshotted(),
+    wording(),
   ],
   [
     'a tmpfs with noswap and a guard that stays in memory',
@@ -222,7 +222,7 @@ test.each<[string, Changes, string | null]>([
   [
     'cgroups of version 1',
     { kernel: { ...swapOn, ...noswap, '/proc/self/cgroup': '1:name=systemd:/x\n' } },
-    snapshotted(),
+    wording(),
   ],
   [
     'a kernel that cannot',
@@ -231,7 +231,7 @@ test.each<[string, Changes, string | null]>([
       release: '6.3.9',
       kernel: { ...swapOn, '/sys/fs/cgroup/cgroup.controllers': 'cpu memory' },
     },
-    snapshotted('/run/baton/hub-1'),
+    wording('/run/baton/hub-1'),
   ],
   [
     'a kernel that can',
@@ -242,7 +242,7 @@ test.each<[string, Changes, string | null]>([
     },
     null,
   ],
-  ['no list of swaps', { kernel: { '/proc/swaps': null } }, snapshotted('/proc/swaps')],
+  ['no list of swaps', { kernel: { '/proc/swaps': null } }, wording('/proc/swaps')],
 ])('swap on a disk, and %s', async (_, changes, reason) => {
   const found = await refusals(changes);
   expect(found.map((item) => item.split(' ')[0])).toEqual(reason === null ? [] : ['SwapUnsafe']);
@@ -309,7 +309,7 @@ test.each<[string, Changes, string[]]>([
   for (const as of ['guard', 'check'] as const) {
     const kernelFiles = { ...changes.kernel, '/sys/fs/cgroup/cgroup.controllers': 'memory' };
     expect(await refusals({ ...changes, as, kernel: kernelFiles })).toEqual([
-      snapshotted('HibernationUnsafe', ...data),
+      wording('HibernationUnsafe', ...data),
     ]);
   }
 });
@@ -400,7 +400,7 @@ test.each([
 ])('%s', async (_, clocks, data) => {
   const found = await refusals({ clocks });
   expect(found).toHaveLength(1);
-  expect(found[0]).toEqual(snapshotted('ClockUnsafe', ...data));
+  expect(found[0]).toEqual(wording('ClockUnsafe', ...data));
 });
 
 test('a suspend between clock samples is not a fault', async () => {
@@ -414,8 +414,8 @@ test('all faults are reported together, each with its fix', async () => {
   const refused = requireSafeMachine(buildInput(changes));
   await expect(refused).rejects.toMatchObject({
     code: 'SwapUnsafe',
-    message: snapshotted('/dev/dm-1', 'paths.keyDir', '/run/baton', '0777'),
-    fix: snapshotted('swapoff -a', 'chmod go-w', '/run/baton'),
+    message: wording('/dev/dm-1', 'paths.keyDir', '/run/baton', '0777'),
+    fix: wording('swapoff -a', 'chmod go-w', '/run/baton'),
   });
   await expect(requireSafeMachine(buildInput())).resolves.toBeUndefined();
 });
@@ -476,7 +476,7 @@ test('the checks run on the real machine', async () => {
     machine: thisMachine,
   });
   expect(found.map(({ message }) => message)).toContainEqual(
-    snapshotted('config', join(dir, 'open'), '0777'),
+    wording('config', join(dir, 'open'), '0777'),
   );
   expect(found.filter(({ code }) => code === 'ClockUnsafe')).toEqual([]);
 });
@@ -492,7 +492,7 @@ test.each<[string, Changes]>([
   ],
   ['chain.healthCommand', { files: { '/usr/bin/h': file(0o775) } }],
 ])('only root may be able to change what root runs: %s', async (field, changes) => {
-  expect(await refusals(changes)).toEqual([snapshotted(`PathUnsafe ${field}`)]);
+  expect(await refusals(changes)).toEqual([wording(`PathUnsafe ${field}`)]);
 });
 
 const agave = '/home/sol/.local/share/solana/install/active_release/bin/agave-validator';
@@ -519,7 +519,7 @@ test.each([
   ["root's group can write", file(0o775)],
 ])('a program in a home that %s is refused', async (_, program) => {
   expect(await refusals({ chain: solana, files: { ...solHome, [agave]: program } })).toEqual([
-    snapshotted('PathUnsafe', 'chain.command', agave, '1001'),
+    wording('PathUnsafe', 'chain.command', agave, '1001'),
   ]);
 });
 
@@ -545,7 +545,7 @@ test.each(['/dev/shm/p.sock', '/dev/shm/not-yet/p.sock'])(
       rpc: 'http://127.0.0.1:1',
     };
     expect(await refusals({ chain, files: { '/dev/shm': folder(0o1777) } })).toEqual([
-      snapshotted('PathUnsafe', 'chain.socket', '/dev/shm', '01777'),
+      wording('PathUnsafe', 'chain.socket', '/dev/shm', '01777'),
     ]);
   },
 );

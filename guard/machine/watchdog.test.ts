@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { monotonicMs } from '../../core/safety/time.ts';
 import { birch, makeLease, t } from '../../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../../test/support/guard/guard-harness.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { loopLimits, Watchdog, type Loop } from './watchdog.ts';
 
 /** systemd's watchdog is fed only while all loops make progress. */
@@ -51,7 +51,7 @@ describe('the watchdog', () => {
   ])('is no longer fed when "%s" makes no progress', (loop, limitMs) => {
     const { fed, logs } = run(seconds(60, { loop, atS: 10 }));
     expect(fed.at(-1)).toBe(9_000 + limitMs);
-    expect(logs).toEqual([snapshotted(loop)]);
+    expect(logs).toEqual([wording(loop)]);
   });
   test('a loop that never ran is late too', () => {
     expect(run(seconds(60, { loop: 'report', atS: 0 })).fed.at(-1)).toBe(21_000);

@@ -14,7 +14,7 @@ import { MemoryTable } from '../../test/support/memory-table.ts';
 import { amber, t, v } from '../../test/support/core.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { runDuring } from '../../test/support/guard/guard-harness.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { MemberGuard } from './member-guard.ts';
 import type { GateState } from '../companions/supervisor.ts';
 import type { GuardStatus } from '../reporting/metrics.ts';
@@ -203,7 +203,7 @@ describe('a member', () => {
       harness.reachable = false;
       await harness.during(600_000);
       expect(signs(harness)).toBe(true);
-      expect(harness.logs.at(-1)).toEqual(snapshotted('LeaseUnreachable'));
+      expect(harness.logs.at(-1)).toEqual(wording('LeaseUnreachable'));
     });
   });
   test('whose membership is void drops its key, and reports why until it is valid again', async () => {
@@ -214,7 +214,7 @@ describe('a member', () => {
       expect(signs(harness)).toBe(false);
       expect(harness.driver.log.at(-1)).toBe('demote');
       expect(formatDistress(harness.reporter.distress)).toEqual(
-        snapshotted('TableReplaced', 'it is void.', 'baton gate add'),
+        wording('TableReplaced', 'it is void.', 'baton gate add'),
       );
       harness.refusal = undefined;
       await harness.during(4_000);
@@ -331,7 +331,7 @@ test('a node that is not a member opens no key', async () => {
     harness.member = undefined;
     await harness.during(5_000);
     expect(harness.opens).toBe(0);
-    expect(harness.logs).toEqual([snapshotted()]);
+    expect(harness.logs).toEqual([wording()]);
     harness.member = buildMember();
     await harness.during(2_000);
     expect(signs(harness)).toBe(true);

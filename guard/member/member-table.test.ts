@@ -10,7 +10,7 @@ import { timing } from '../../core/safety/timing.ts';
 import { amber, t, v } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { MemberTable } from './member-table.ts';
 
 const original: TableFacts = { id: 'original', restored: null };
@@ -100,7 +100,7 @@ test('a table that the disk cannot record is neither used nor reported', async (
   mkdirSync(join(node.stateDir, 'member-table.json.tmp', 'in-the-way'), { recursive: true });
   const guard = node.start(original);
   await expect(guard.read(never)).rejects.toMatchObject({ code: 'GuardRefused' });
-  await expect(guard.requireRecorded(original.id, never)).rejects.toThrow(snapshotted());
+  await expect(guard.requireRecorded(original.id, never)).rejects.toThrow(wording());
 });
 
 test("the previous table's write counts are dropped on arrival, and only then", async () => {

@@ -23,7 +23,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { requestPromise } from './client.ts';
 import { checkPeers, parseAddress, peers as peersShape, type PeersConfig } from './config.ts';
 import { Peers, type GuardView } from './peers.ts';
@@ -122,7 +122,7 @@ describe('a request', () => {
     const { port, asked: requests } = await serve();
     await expect(
       requestPromise(peerAt(port), makePromiseRequest(), strangerKey.privateKey, soon()),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
     await expect(
       requestPromise(
         peerAt(port),
@@ -130,7 +130,7 @@ describe('a request', () => {
         amberKey.privateKey,
         soon(),
       ),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
     expect(requests).toEqual([]);
   });
   test('from an earlier connection gets no response', async () => {
@@ -179,7 +179,7 @@ describe('a request', () => {
     await systemClock.sleep(durationMs(100));
     await expect(
       requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
     await Promise.all(flood);
     expect(
       await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
@@ -236,7 +236,7 @@ describe('a response', () => {
     const port = await fake(respond);
     await expect(
       requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
   });
   test('that never arrives or never ends is abandoned', async () => {
     const short = (): AbortSignal => systemClock.timeout(durationMs(100));
@@ -247,7 +247,7 @@ describe('a response', () => {
         amberKey.privateKey,
         short(),
       ),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
     await expect(
       requestPromise(
         peerAt(await fake(() => 'x'.repeat(5_000))),
@@ -255,10 +255,10 @@ describe('a response', () => {
         amberKey.privateKey,
         soon(),
       ),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
     await expect(
       requestPromise(peerAt(1), makePromiseRequest(), amberKey.privateKey, soon()),
-    ).rejects.toThrow(snapshotted());
+    ).rejects.toThrow(wording());
   });
 });
 
@@ -341,17 +341,17 @@ describe('two guards', () => {
   test('a guard that is not idle promises nothing', async () => {
     const { rounds, logs } = await pair({ birchIdle: false });
     expect(rounds).toEqual([]);
-    expect(logs).toContainEqual(snapshotted(birch));
+    expect(logs).toContainEqual(wording(birch));
   });
   test('a guard whose last report names a later term than it has read promises nothing', async () => {
     const { rounds, logs } = await pair({ reportedTerm: 2 });
     expect(rounds).toEqual([]);
-    expect(logs).toContainEqual(snapshotted(birch));
+    expect(logs).toContainEqual(wording(birch));
   });
   test('a declared peer that cannot be reached fails the round', async () => {
     const { rounds, logs } = await pair({ asks: [birch, cedar] });
     expect(rounds).toEqual([]);
-    expect(logs).toContainEqual(snapshotted(cedar));
+    expect(logs).toContainEqual(wording(cedar));
   });
 });
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { parseCompatible } from '../../core/other-builds.ts';
 import { promiseResponse, promiseRequest } from '../../core/safety/peer-promises.ts';
 import { makePromiseRequest } from '../../test/support/core.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { hasValidSignature, signedLineSchema, encodeSignedLine } from './wire.ts';
 
 /** Two guards of different builds. */
@@ -49,7 +49,7 @@ describe('a line from a newer guard', () => {
     };
     const line = JSON.parse(encodeSignedLine('answer', challenge, given, privateKey)) as unknown;
     expect(() => parseCompatible(signedLineSchema(promiseResponse), line, parseOptions)).toThrow(
-      snapshotted('InputInvalid'),
+      wording('InputInvalid'),
     );
   });
   test('with an invalid value is refused', () => {

@@ -8,7 +8,7 @@ import { checkClients } from '../../cli/operations/checks/check-client.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
 import { amber, makeConfig } from '../../test/support/core.ts';
 import { tempDirForFile } from '../../test/support/temp-dir.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 
 const folder = tempDirForFile('baton-client-');
@@ -132,8 +132,8 @@ test('doctor fails with the fix when the node cannot prove a stop, and passes on
         check: 'stop-proof',
         node: 'amber',
         state: 'fail',
-        sentence: snapshotted('tmux'),
-        next: snapshotted('launches'),
+        sentence: wording('tmux'),
+        next: wording('launches'),
       },
     ],
     [],

@@ -8,7 +8,7 @@ import { amber } from '../../test/support/core.ts';
 import { captureFailures } from '../../test/support/failure-log.ts';
 import { guardFiles, makeGuardFile } from '../../test/support/guard/guard-files.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { getListenAddress, parseGuardConfig } from '../config.ts';
 import { maxConnections, runListener } from './listener.ts';
 import type { GuardStatus } from './metrics.ts';
@@ -141,7 +141,7 @@ test('responds during a flood of slow connections, and closes them', async () =>
   while (sockets.length < 3 * maxConnections) sockets.push(await openIdle(port));
   expect(await send('GET /holder HTTP/1.1')).toContain(' 503 ');
   await expect.poll(countOpen).toBe(maxConnections - 1);
-  expect(failures[0]?.error).toEqual(snapshotted(maxConnections));
+  expect(failures[0]?.error).toEqual(wording(maxConnections));
   expireTimers();
   await expect.poll(countOpen).toBe(0);
 });
@@ -187,8 +187,6 @@ describe("listen in the guard's file", () => {
   test('rejects the port of the peers', () => {
     const config = makeGuardConfig({ listen: 7000 });
     const peers = { listen: '[::]:7000', keyFile: '/k', nodes: [] };
-    expect(() => getListenAddress({ ...config, peers })).toThrow(
-      snapshotted('ConfigInvalid', '7000'),
-    );
+    expect(() => getListenAddress({ ...config, peers })).toThrow(wording('ConfigInvalid', '7000'));
   });
 });

@@ -6,7 +6,7 @@ import type { TableFacts } from '../../core/safety/table-identity.ts';
 import { birch, makeLease, makeReport, t } from '../../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { identifyHomeTable, type HomeTable } from './table-file.ts';
 
 const original: TableFacts = { id: 'table-a', restored: null };
@@ -37,7 +37,7 @@ describe('the table that a guard uses', () => {
     for (const facts of [original, copy]) {
       const { home, logs, published } = await identify(dir, facts);
       expect(home.moved).toBe(facts === copy);
-      expect(logs).toEqual(facts === copy ? [snapshotted()] : []);
+      expect(logs).toEqual(facts === copy ? [wording()] : []);
       expect((await identify(dir, facts)).home.moved).toBe(facts === copy);
       await home.commit();
       await home.commit();
@@ -157,7 +157,7 @@ describe('a table that is restored while a guard runs', () => {
         expect(signs(harness)).toBe(false);
         expect(harness.rollbackExits).toBe(1);
         expect(harness.rivalMarks).toEqual([]);
-        expect(harness.logLines.join(' ')).toEqual(snapshotted('TableReplaced'));
+        expect(harness.logLines.join(' ')).toEqual(wording('TableReplaced'));
         expect(harness.logLines.join(' ')).not.toContain('NodeCloned');
       });
     },

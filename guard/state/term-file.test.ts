@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { t } from '../../test/support/core.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { persistTerm } from './term-file.ts';
 
 let dir = '';
@@ -22,7 +22,7 @@ test.each([null, '1 fenced\n', '2 rejoined\n', '3 held\n', 'nonsense\n'])(
 );
 test('a term does not open after a newer one has fenced the node', () => {
   writeFileSync(file(), '10 fenced\n');
-  expect(() => persistTerm(dir, t(9))).toThrow(snapshotted('GuardRefused', '10'));
+  expect(() => persistTerm(dir, t(9))).toThrow(wording('GuardRefused', '10'));
   expect(readFileSync(file(), 'utf8')).toBe('10 fenced\n');
 });
 test('a term does not open if the disk write fails', () => {

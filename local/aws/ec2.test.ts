@@ -6,7 +6,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { amber, birch, fencing, t, v } from '../../test/support/core.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { localEc2, type Launched } from './ec2.ts';
 import { startAwsServer, type AwsServer } from './server.ts';
 
@@ -94,7 +94,7 @@ describe('a stop order', () => {
     expect(await power.state(amber)).toBe('stopped');
     expect(await fence(power)).toEqual({
       outcome: 'none',
-      reason: snapshotted(),
+      reason: wording(),
     });
   });
   test('leaves the memory of a hibernated instance intact', async () => {
@@ -104,7 +104,7 @@ describe('a stop order', () => {
     );
     expect((await fence(power)).outcome).toBe('none');
     await expect(ec2Switch(power, systemClock).off(request, signal)).rejects.toThrow(
-      snapshotted('PowerFailed'),
+      wording('PowerFailed'),
     );
   });
   test('for a terminated instance is refused, and that state is proof', async () => {
@@ -124,7 +124,7 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toEqual({
       works: true,
       code: 'works',
-      how: snapshotted(),
+      how: wording(),
     });
     expect(await power.test(birch)).toMatchObject({ works: false, code: 'PowerUnreachable' });
     expect(log).toEqual([]);
@@ -149,7 +149,7 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: snapshotted(...data),
+      how: wording(...data),
     });
   });
   test.each<[string, Launched]>([
@@ -163,7 +163,7 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: snapshotted(),
+      how: wording(),
     });
   });
   test('refuses a terminated instance', async () => {
@@ -171,7 +171,7 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toMatchObject({
       works: false,
       code: 'PowerUnusable',
-      how: snapshotted(),
+      how: wording(),
     });
   });
   test('accepts a stoppable Spot instance, and warns about an Auto Scaling group', async () => {
@@ -181,7 +181,7 @@ describe('the fence test', () => {
     });
     expect(await power.test(amber)).toMatchObject({
       works: true,
-      how: snapshotted(),
+      how: wording(),
     });
   });
 });

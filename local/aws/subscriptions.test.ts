@@ -5,7 +5,7 @@ import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { loadDeployment, type Deployment } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
-import { snapshotted } from '../../test/support/snapshotted.ts';
+import { wording } from '../../test/support/message-matchers.ts';
 import { startAwsServer } from './server.ts';
 import { localSns, type Published } from './sts-sns.ts';
 import {
@@ -118,9 +118,7 @@ describe('a published message', () => {
       [event, event, event].map((each) => ({ name: 'baton-relay', event: each })),
     );
     expect(slept).toEqual([60_000, 120_000]);
-    expect(deliveries.letters).toEqual([
-      { name: 'baton-relay', event, errorMessage: snapshotted() },
-    ]);
+    expect(deliveries.letters).toEqual([{ name: 'baton-relay', event, errorMessage: wording() }]);
   });
   test('is no dead letter if a retry succeeds', async () => {
     const { deliveries, got } = deliveriesTo(

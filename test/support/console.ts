@@ -92,6 +92,8 @@ export const makeSnapshot = (change: SnapshotOverrides = {}): ValidatorSnapshot 
     watchAlive: true,
     restored: false,
     attempts: [],
+    drains: {},
+    loads: {},
     outage: rest.verdict === 'failing' ? makeOutage() : undefined,
     running: [
       ...(rest.open ? [rest.open.execution] : []),

@@ -1,24 +1,30 @@
 import { expect, onTestFinished } from 'vitest';
+import { toStableText } from './wording.ts';
 
 /**
  * Matchers that stand for a message within an expected value, so that a test asserts codes and
  * fields exactly and leaves the wording to its snapshot:
  *
  *     expect(result).toEqual({ code: 'Paused', message: wording('hub-1') });
+ *     expect(read).toThrow(wording('StateBroken', file));
  *
  * They do not work under `.not` or in concurrent tests.
  */
 
 type Datum = string | number;
 
-/** The messages that the running test has matched, in order. */
-const matched: string[] = [];
+/** The messages that the running test has matched. Vitest may try a matcher several times. */
+const matched = new Set<string>();
 
 const addToSnapshot = (message: string): void => {
-  if (matched.push(message) > 1) return;
+  const isFirst = matched.size === 0;
+  matched.add(message);
+  if (!isFirst) return;
   onTestFinished((context) => {
-    const messages = matched.splice(0).join('\n');
-    if (context.task.result?.state !== 'fail') context.expect(messages).toMatchSnapshot('wording');
+    // A column in a temporary file depends on the length of the paths that the file holds.
+    const text = toStableText([...matched]).replace(/(<tmp>\S+:\d+):\d+/g, '$1:<column>');
+    matched.clear();
+    if (context.task.result?.state !== 'fail') context.expect(text).toMatchSnapshot('wording');
   });
 };
 
@@ -31,9 +37,11 @@ class Wording {
   }
 
   asymmetricMatch(actual: unknown): boolean {
-    if (typeof actual !== 'string' || actual === '') return false;
-    if (!this.data.every((datum) => actual.includes(datum))) return false;
-    addToSnapshot(actual);
+    const text = actual instanceof Error ? `${actual.name}: ${actual.message}` : actual;
+    // A single word is a code or a state, such as `ok`, and must not pass for a message.
+    if (typeof text !== 'string' || !text.includes(' ')) return false;
+    if (!this.data.every((datum) => text.includes(datum))) return false;
+    addToSnapshot(text);
     return true;
   }
 
@@ -43,7 +51,7 @@ class Wording {
 }
 
 /**
- * Matches a message that names all of `data`, and adds it to the test's snapshot. Another
+ * Matches a message or error that names all of `data`, and adds it to the test's snapshot. Another
  * `wording` in `data` contributes its own. The type is that of the text that it stands for.
  */
 export const wording = (...data: Datum[]): string => new Wording(data) as unknown as string;

@@ -24,7 +24,9 @@ const commonWord = new RegExp(`(?<= )(${words})(?=[ .,:;'"\`])|(?<=^['"\`])(${wo
 /** Text that is searched for comes from another program. */
 const isSearchText = ({ parent }: ts.Node): boolean =>
   (ts.isCallExpression(parent) || ts.isNewExpression(parent)) &&
-  /(RegExp|\.includes|\.startsWith|\.endsWith)$/.test(parent.expression.getText());
+  /(RegExp|isValidationError|\.includes|\.startsWith|\.endsWith)$/.test(
+    parent.expression.getText(),
+  );
 
 const reword = (file: string, source: string): string => {
   let reworded = '';

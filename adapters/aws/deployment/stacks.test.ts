@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { captureFailures } from '../../../test/support/failure-log.ts';
 import { SkippingClock } from '../../../test/support/skipping-clock.ts';
 import { createWire } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Stacks } from './stacks.ts';
 
 const awsError = (name: string, message = '') => Object.assign(new Error(message), { name });
@@ -48,7 +48,7 @@ const update = (input: object) =>
   });
 const setupFailed = (...data: string[]) => ({
   code: 'SetupFailed',
-  message: snapshotted('prod', ...data),
+  message: wording('prod', ...data),
   fix: expect.stringContaining(
     'describe-stack-events --stack-name prod --region us-east-1',
   ) as unknown,
@@ -229,6 +229,6 @@ describe('a failed operation', () => {
     const failures = captureFailures();
     const { stacks } = stacksWith(created, {}, inStatus('DELETE_FAILED'), awsError('AccessDenied'));
     await expect(stacks.delete('prod')).rejects.toMatchObject(setupFailed('DELETE_FAILED'));
-    expect(failures).toEqual([{ action: snapshotted(), error: 'AccessDenied' }]);
+    expect(failures).toEqual([{ action: wording(), error: 'AccessDenied' }]);
   });
 });

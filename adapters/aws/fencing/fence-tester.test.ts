@@ -1,6 +1,6 @@
 import type { LambdaClient } from '@aws-sdk/client-lambda';
 import { expect, test } from 'vitest';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { FenceTester } from './fence-tester.ts';
 
 const testerWith = (answer: unknown) => {
@@ -44,7 +44,7 @@ test.each([
 ])('%s', async (_, answer, data) => {
   await expect(testerWith(answer).tester.run(request)).rejects.toMatchObject({
     code: 'CommandFailed',
-    message: snapshotted(...data),
+    message: wording(...data),
     fix: 'baton doctor',
   });
 });

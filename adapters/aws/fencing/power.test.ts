@@ -8,7 +8,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Power } from './power.ts';
 
 const powerWith = (answer: FakeResponse) => {
@@ -66,7 +66,7 @@ describe('off', () => {
       powerWith(new Refusal('IncorrectInstanceState')).power.off(amber),
     ).rejects.toMatchObject({
       code: 'PowerFailed',
-      message: snapshotted(amber, 'IncorrectInstanceState'),
+      message: wording(amber, 'IncorrectInstanceState'),
       fix: `aws ec2 stop-instances --force --instance-ids ${amber}`,
       cause: { name: 'IncorrectInstanceState' },
     });
@@ -156,7 +156,7 @@ describe('the test', () => {
     expect(await tested).toEqual({
       works: true,
       code: 'works',
-      how: snapshotted(),
+      how: wording(),
     });
     expect(sent.map(({ action, input }) => [action, input])).toEqual([
       [
@@ -181,7 +181,7 @@ describe('the test', () => {
     ['a long error briefly', new Refusal('E'.repeat(101)), ['E'.repeat(100)]],
     ['a missing instance', new Refusal('DryRunOperation'), [amber]],
   ])('explains %s', async (_, dry, data) => {
-    expect((await testWith(dry, describeResponse()).tested).how).toEqual(snapshotted(...data));
+    expect((await testWith(dry, describeResponse()).tested).how).toEqual(wording(...data));
   });
   test('does not warn of other tags', async () => {
     const response = describeResponse([{ id: amber, state: 'running' }]).replace(
@@ -202,7 +202,7 @@ describe('the test', () => {
     expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toEqual({
       works: true,
       code: 'works',
-      how: snapshotted(),
+      how: wording(),
     });
   });
   test('an instance that EC2 would not stop is a failure', async () => {
@@ -246,8 +246,8 @@ describe('on', () => {
       powerWith(new Refusal(name)).power.on(amber, undefined, site),
     ).rejects.toMatchObject({
       code: 'PowerFailed',
-      message: snapshotted(amber, name),
-      fix: snapshotted(...data),
+      message: wording(amber, name),
+      fix: wording(...data),
       cause: { name },
     });
   });

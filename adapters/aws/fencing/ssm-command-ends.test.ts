@@ -2,7 +2,7 @@ import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
 import { amber } from '../../../test/support/core.ts';
 import { createWire } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Command, type CommandResult } from './ssm-command.ts';
 
 /**
@@ -33,7 +33,7 @@ describe('the end of a command', () => {
     const StandardOutputContent = '{"ok":true}';
     expect(await getResult({ Status, StatusDetails, StandardOutputContent })).toEqual({
       outcome: 'unknown',
-      reason: snapshotted(StatusDetails),
+      reason: wording(StatusDetails),
     });
   });
   test('a command that is being cancelled may still succeed', async () => {

@@ -9,7 +9,7 @@ import {
   type FakeResponse,
   type Sent,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Command } from './ssm-command.ts';
 
 const nonce = 'a'.repeat(32);
@@ -108,20 +108,15 @@ describe('sending', () => {
       { name: 'InvalidInstanceId' },
     ],
     ['an order without an answer', {}, lost, 'Error', { message: 'socket hang up' }],
-    ['an answer without a command', {}, {}, 'Error', { message: snapshotted() }],
-    ['an answer without a command id', {}, { Command: {} }, 'Error', { message: snapshotted() }],
+    ['an answer without a command', {}, {}, 'Error', { message: wording() }],
+    ['an answer without a command id', {}, { Command: {} }, 'Error', { message: wording() }],
   ])(
     '%s is reported with the node and a command to check it',
     async (_, listed, ordered, name, cause) => {
       await expect(serving(() => listed, ordered).command.sendOnce(send)).rejects.toMatchObject({
         code: 'CommandFailed',
-        message: snapshotted(amber, name),
-        fix: snapshotted(
-          'aws ssm describe-instance-information',
-          '--filters',
-          'InstanceIds',
-          amber,
-        ),
+        message: wording(amber, name),
+        fix: wording('aws ssm describe-instance-information', '--filters', 'InstanceIds', amber),
         cause,
       });
     },
@@ -131,7 +126,7 @@ describe('sending', () => {
     async (failure) => {
       const logged = captureFailures();
       expect(await serving(() => failure).command.sendOnce(send)).toBe(id);
-      expect(logged).toMatchObject([{ action: snapshotted() }]);
+      expect(logged).toMatchObject([{ action: wording() }]);
     },
   );
   test('a document may take other parameters and no term', async () => {
@@ -238,7 +233,7 @@ describe('the result', () => {
     ['success in words', invocation('Success', { StandardOutputContent: 'all fine' }), []],
     ['success without output', invocation('Success'), []],
   ])('%s is unknown', async (_, answer, data) => {
-    expect(await getResult(answer)).toEqual({ outcome: 'unknown', reason: snapshotted(...data) });
+    expect(await getResult(answer)).toEqual({ outcome: 'unknown', reason: wording(...data) });
   });
   test('a refusal is unknown', async () => {
     const reason = 'AccessDeniedException';
@@ -253,7 +248,7 @@ describe('the result', () => {
     const answer = { ...target, Status: 'Success', StandardOutputContent: '{"ok":true}' };
     expect(await getResult(answer)).toEqual({
       outcome: 'unknown',
-      reason: snapshotted(),
+      reason: wording(),
     });
   });
 });

@@ -2,7 +2,7 @@ import { EC2Client } from '@aws-sdk/client-ec2';
 import { expect, test } from 'vitest';
 import { amber } from '../../../test/support/core.ts';
 import { Refusal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import type { DescribedInstance } from './ec2-instance.ts';
 import { findStopObstacle } from './stoppable.ts';
 
@@ -31,7 +31,7 @@ test.each<[string, FakeResponse, string, string[]]>([
 ])('%s leaves stop protection unknown', async (_, answer, code, data) => {
   expect(await check(running, { DescribeInstanceAttribute: answer })).toEqual({
     code,
-    how: snapshotted(...data),
+    how: wording(...data),
   });
 });
 
@@ -65,13 +65,13 @@ test.each<[string, DescribedInstance, string[]]>([
   ['has no disk of its own', { ...running, RootDeviceType: 'instance-store' }, [amber]],
   ['may keep its memory', { ...running, HibernationOptions: { Configured: true } }, [amber]],
 ])('an instance that %s is refused without further queries', async (_, options, data) => {
-  expect(await check(options, {})).toEqual({ code: 'PowerUnusable', how: snapshotted(...data) });
+  expect(await check(options, {})).toEqual({ code: 'PowerUnusable', how: wording(...data) });
 });
 
 test('stop protection is refused, with the command that turns it off', async () => {
   expect(await check(running, { DescribeInstanceAttribute: protects(true) })).toEqual({
     code: 'PowerUnusable',
-    how: snapshotted(
+    how: wording(
       amber,
       'aws ec2 modify-instance-attribute',
       '--instance-id',
@@ -81,8 +81,8 @@ test('stop protection is refused, with the command that turns it off', async () 
 });
 
 test.each<[string, string, string | null]>([
-  ['one-time', 'terminate', snapshotted(amber)],
-  ['persistent', 'hibernate', snapshotted(amber)],
+  ['one-time', 'terminate', wording(amber)],
+  ['persistent', 'hibernate', wording(amber)],
   ['persistent', 'stop', null],
 ])('a Spot request that is %s, with %s', async (type, interruption, how) => {
   const answers = {

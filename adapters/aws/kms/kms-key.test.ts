@@ -10,7 +10,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { KmsKey, KmsKeys, readKmsKey } from './kms-key.ts';
 
 const arn = kmsKeyArn.parse(
@@ -31,7 +31,7 @@ const keyResponse = {
   KeySpec: 'ECC_NIST_EDWARDS25519',
   KeyUsage: 'SIGN_VERIFY',
 };
-const serviceFix = snapshotted('docs/advanced/active-active.md');
+const serviceFix = wording('docs/advanced/active-active.md');
 
 const keyWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);
@@ -45,7 +45,7 @@ const signed = (hex: string): FakeResponse => ({
 });
 const invalid = {
   code: 'KeyInvalid',
-  message: snapshotted(),
+  message: wording(),
 };
 
 describe('a signature', () => {
@@ -91,7 +91,7 @@ describe('a signature', () => {
   ])('that KMS does not return is reported: %s', async (name, answer) => {
     await expect(keyWith(answer).key.sign(rfc.message)).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: snapshotted(name),
+      message: wording(name),
       fix: serviceFix,
     });
   });
@@ -103,7 +103,7 @@ describe('a signature', () => {
   ])('over %d bytes is requested: %s', async (length, isSent) => {
     const { sent, key } = keyWith(new Refusal('DisabledException'));
     await expect(key.sign(Buffer.alloc(length))).rejects.toThrow(
-      isSent ? snapshotted('KeyServiceFailed', 'DisabledException') : snapshotted('4096', length),
+      isSent ? wording('KeyServiceFailed', 'DisabledException') : wording('4096', length),
     );
     expect(sent.length).toBe(isSent ? 1 : 0);
   });
@@ -165,14 +165,14 @@ describe('the key itself', () => {
     await expect(keyWith(answer).key.check()).rejects.toMatchObject({
       code: 'KeyInvalid',
       field: 'kmsKey',
-      fix: snapshotted(),
-      message: snapshotted(arn, ...data),
+      fix: wording(),
+      message: wording(arn, ...data),
     });
   });
   test('that KMS does not return is an error', async () => {
     await expect(keyWith(new Refusal('DisabledException')).key.check()).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: snapshotted('DisabledException'),
+      message: wording('DisabledException'),
       fix: serviceFix,
     });
   });
@@ -181,7 +181,7 @@ describe('the key itself', () => {
 test('a message that is too long for KMS needs a sealed key', async () => {
   await expect(keyWith({}).key.sign(Buffer.alloc(4_097))).rejects.toMatchObject({
     code: 'KeyServiceFailed',
-    fix: snapshotted(),
+    fix: wording(),
   });
 });
 
@@ -207,7 +207,7 @@ describe('inspecting a key', () => {
   ])('reports an unreadable policy: %s', async (name, response) => {
     await expect(keysWith(response).keys.policy(arn)).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: snapshotted(name),
+      message: wording(name),
       fix: serviceFix,
       cause: { name },
     });

@@ -7,7 +7,7 @@ import {
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Notify } from './notify.ts';
 
 const topic = 'arn:aws:sns:us-east-1:123456789012:people';
@@ -72,7 +72,7 @@ test.each<[string, FakeResponse]>([
   expect(await notify.send({ kind: 'test', subject: 's', message: 'm' })).toBe(false);
   expect(failures).toEqual([
     {
-      action: snapshotted(),
+      action: wording(),
       error: expect.stringMatching(/NotFound|socket hang up/) as string,
     },
   ]);

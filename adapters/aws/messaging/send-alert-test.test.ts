@@ -3,7 +3,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { robin } from '../../../test/support/core.ts';
 import { SkippingClock } from '../../../test/support/skipping-clock.ts';
 import { someSignal } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { type AlertTestDeps, sendAlertTest } from './send-alert-test.ts';
 
 const createDeps = () => ({
@@ -18,13 +18,13 @@ describe('an alert test', () => {
     const deps = createDeps();
     const signal = someSignal();
     const id = 'a8a8a8a8a8a8a8a8';
-    const message: unknown = snapshotted('baton alert-test --ack a4a4a4a4');
+    const message: unknown = wording('baton alert-test --ack a4a4a4a4');
     expect(await sendAlertTest(robin, deps, signal)).toEqual({ id });
     expect(deps.alertTests.begin.mock.calls).toEqual([
       [{ id, code: 'a4a4a4a4', sentAtMs: deps.clock.epochMs(), by: robin }, signal],
     ]);
     expect(deps.notify.send.mock.calls).toEqual([
-      [{ kind: 'test', subject: snapshotted(), message, test: id }, signal],
+      [{ kind: 'test', subject: wording(), message, test: id }, signal],
     ]);
   });
   test('is not sent if it cannot be recorded', async () => {
@@ -40,8 +40,8 @@ describe('an alert test', () => {
     await expect(sendAlertTest(robin, deps)).rejects.toMatchObject({
       code: 'AlertFailed',
       field: 'BATON_TOPIC',
-      message: snapshotted(),
-      fix: snapshotted(),
+      message: wording(),
+      fix: wording(),
     });
   });
 });

@@ -12,7 +12,7 @@ import {
   team,
 } from '../../../test/support/alerts/slack.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Slack } from './slack.ts';
 import type { SlackSettings } from '../secrets/slack-settings.ts';
 
@@ -148,8 +148,8 @@ describe('when Slack fails', () => {
     await slack.post(message, newSignal());
     await slack.post(message, newSignal());
     expect(failures).toEqual([
-      { action: snapshotted(), error: 'Error: status 404' },
-      { action: snapshotted('chat.postMessage'), error: 'invalid_auth' },
+      { action: wording(), error: 'Error: status 404' },
+      { action: wording('chat.postMessage'), error: 'invalid_auth' },
     ]);
   });
   test.each([429, 500, 503])('%i is retried twice', async (status) => {

@@ -9,11 +9,11 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { SecretParameter } from './parameter.ts';
 
 const name = '/baton/relay';
-const fix = snapshotted('docs/guides/alerts.md');
+const fix = wording('docs/guides/alerts.md');
 const schema = z.strictObject({ all: z.array(z.strictObject({ key: z.string().length(8) })) });
 const good = { all: [{ key: 'SECRET00' }] };
 const holding = (value: unknown): FakeResponse => ({
@@ -56,7 +56,7 @@ describe('the parameter', () => {
     const { sent, parameter } = parameterWith((index) => (index === 0 ? answer : holding(good)));
     await expect(parameter.read()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: snapshotted('/baton/relay', kind),
+      message: wording('/baton/relay', kind),
       field: name,
       fix,
       cause: expect.objectContaining({ name: kind }) as Error,
@@ -83,7 +83,7 @@ describe('an invalid value', () => {
       .catch((error: unknown) => error);
     expect(failure).toMatchObject({
       code: 'ConfigInvalid',
-      message: snapshotted(...data),
+      message: wording(...data),
       field: name,
       fix,
     });

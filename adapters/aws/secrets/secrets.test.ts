@@ -7,7 +7,7 @@ import {
   someSignal,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { StackSecrets } from './secrets.ts';
 
 const alias = 'alias/prod-secrets';
@@ -193,7 +193,7 @@ describe('locking the secrets', () => {
       expect(String(failure)).not.toContain('hunter2');
       expect(failure).toMatchObject({
         code: 'CommandFailed',
-        message: snapshotted(...operation.split(' '), 'ValidationException'),
+        message: wording(...operation.split(' '), 'ValidationException'),
         cause: { name: 'ValidationException' },
         fix: expect.stringContaining('baton lock-secrets') as unknown,
       });

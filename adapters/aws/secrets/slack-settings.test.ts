@@ -13,7 +13,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { SlackParameter } from './slack-settings.ts';
 
 const name = '/baton/slack';
@@ -74,8 +74,8 @@ describe('the parameter', () => {
     );
     await expect(parameter.read()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: snapshotted('/baton/slack', kind),
-      fix: snapshotted('baton approve', 'baton deny'),
+      message: wording('/baton/slack', kind),
+      fix: wording('baton approve', 'baton deny'),
       cause: expect.objectContaining({ name: kind }) as Error,
     });
     expect([await parameter.read(), sent.length]).toEqual([settings, 2]);
@@ -83,14 +83,14 @@ describe('the parameter', () => {
 });
 
 describe('its value', () => {
-  const fix = snapshotted('docs/guides/slack.md');
+  const fix = wording('docs/guides/slack.md');
   const withSecret = (secret: string) => ({ ...settings, signingSecrets: [secret] });
-  const invalid = (field: string): string => snapshotted(name, field);
+  const invalid = (field: string): string => wording(name, field);
   test.each<[string, unknown, string]>([
-    ['no JSON', `xoxb-${'s'.repeat(30)}`, snapshotted('/baton/slack')],
-    ['nothing', '', snapshotted('/baton/slack')],
-    ['a text', JSON.stringify(`xoxb-${'s'.repeat(30)}`), snapshotted(name)],
-    ['one field more', { ...settings, xoxb: 1 }, snapshotted(name)],
+    ['no JSON', `xoxb-${'s'.repeat(30)}`, wording('/baton/slack')],
+    ['nothing', '', wording('/baton/slack')],
+    ['a text', JSON.stringify(`xoxb-${'s'.repeat(30)}`), wording(name)],
+    ['one field more', { ...settings, xoxb: 1 }, wording(name)],
     ['no secret', { ...settings, signingSecrets: [] }, invalid('signingSecrets')],
     [
       'three secrets',
@@ -133,7 +133,7 @@ describe('its value', () => {
   });
   test('is refused when the response has no parameter', async () => {
     await expect(parameterWith(() => ({})).parameter.read()).rejects.toMatchObject({
-      message: snapshotted('/baton/slack'),
+      message: wording('/baton/slack'),
     });
   });
 });

@@ -2,7 +2,7 @@ import type { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { expect, test, vi } from 'vitest';
 import { durationMs } from '../../../core/safety/time.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { resolveFromParameters } from './vantage-secrets.ts';
 
 const setUp = (values: Record<string, string>) => {
@@ -39,13 +39,13 @@ test('keeps the last value while Parameter Store is down, but not after a deleti
   expect(await read()).toBe('key');
   Object.assign(store, { failure: '', values: {} });
   await wait(10_000);
-  await expect(read()).rejects.toThrow(snapshotted('/baton/vantage/a'));
+  await expect(read()).rejects.toThrow(wording('/baton/vantage/a'));
 });
 
 test('names the cause of a failure, and tries again after ten seconds', async () => {
   const { store, read, wait } = setUp({ '/baton/vantage/a.moving': 'key' });
   store.failure = 'AccessDeniedException';
-  await expect(read()).rejects.toThrow(snapshotted('/baton/vantage/a', 'AccessDeniedException'));
+  await expect(read()).rejects.toThrow(wording('/baton/vantage/a', 'AccessDeniedException'));
   store.failure = '';
   await expect(read()).rejects.toThrow();
   await wait(10_000);
@@ -55,7 +55,7 @@ test('names the cause of a failure, and tries again after ten seconds', async ()
 test('never reads the environment, which holds the credentials of AWS', async () => {
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
   await expect(setUp({}).resolve({ env: 'AWS_SECRET_ACCESS_KEY' })).rejects.toThrow(
-    snapshotted('baton watch'),
+    wording('baton watch'),
   );
   vi.unstubAllEnvs();
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { alex, robin, sam } from '../../../test/support/core.ts';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { AlertTests, type AlertTest } from './alert-test.ts';
 import { toItem } from './items.ts';
 
@@ -120,7 +120,7 @@ describe('a new test', () => {
   test('throws if the table does not respond', async () => {
     await expect(testsWith(new Error('socket hang up')).tests.begin(sent)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted(),
+      message: wording(),
       cause: { message: 'socket hang up' },
     });
   });
@@ -154,7 +154,7 @@ describe("the relay's results", () => {
       testsWith(new Error('socket hang up')).tests.recordRelayResults(id, relays),
     ).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted(),
+      message: wording(),
     });
   });
 });
@@ -202,9 +202,9 @@ describe('an acknowledgement', () => {
   ])('%s is refused', async (_, found) => {
     await expect(testsWith(refused(found)).tests.acknowledge(acknowledged)).rejects.toMatchObject({
       code: 'AlertTestUnknown',
-      message: snapshotted(),
+      message: wording(),
       field: '--ack',
-      fix: snapshotted('baton alert-test'),
+      fix: wording('baton alert-test'),
     });
   });
   test('on a malformed item is not reported as a wrong code', async () => {
@@ -217,7 +217,7 @@ describe('an acknowledgement', () => {
       testsWith(new Error('socket hang up')).tests.acknowledge(acknowledged),
     ).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted(),
+      message: wording(),
     });
   });
 });

@@ -3,7 +3,7 @@ import { alex, makeApproval, v } from '../../../test/support/core.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { captureFailures } from '../../../test/support/failure-log.ts';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 
@@ -113,5 +113,5 @@ test.each([
   const failures = captureFailures();
   const { approvals } = approvalsWith(new Refusal('AccessDeniedException'));
   expect(await approvals[read](id)).toBeUndefined();
-  expect(failures).toMatchObject([{ action: snapshotted() }]);
+  expect(failures).toMatchObject([{ action: wording() }]);
 });

@@ -8,7 +8,7 @@ import {
   type Sent,
 } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 
@@ -130,7 +130,7 @@ describe('the newest record', () => {
       Item: stored(makeApproval({ id: 'b'.repeat(32) })),
     }));
     await expect(approvals.read(id)).rejects.toMatchObject({
-      message: snapshotted(id),
+      message: wording(id),
     });
   });
 });
@@ -188,7 +188,7 @@ describe("the operators' view of the newest record", () => {
   ])('%s is rejected', async (_, item, data) => {
     await expect(seeing(item).approvals.waiting(v)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: snapshotted(...data),
+      message: wording(...data),
     });
   });
   test.each(['A'.repeat(32), 'b'.repeat(31)])(
@@ -238,7 +238,7 @@ describe('a decision', () => {
       approvalsWith(() => ({})).approvals.decide(id, approve(alex)),
     ).rejects.toMatchObject({
       code: 'ApprovalUnknown',
-      message: snapshotted(),
+      message: wording(),
       fix: 'baton status',
     });
   });
@@ -260,7 +260,7 @@ describe('a decision', () => {
     const { sent, approvals } = approvalsWith(() => ({ Item: stored(record) }));
     await expect(approvals.decide(id, given)).rejects.toMatchObject({
       code,
-      message: snapshotted(),
+      message: wording(),
       fix: 'baton status hub-1',
     });
     expect(getKeys(sent)).toEqual([`GetItem approval#${id}`]);
@@ -287,8 +287,8 @@ describe('a decision', () => {
     );
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted('11'),
-      fix: snapshotted(),
+      message: wording('11'),
+      fix: wording(),
     });
     expect(sent.filter(({ action }) => action === 'PutItem').length).toBe(11);
   });

@@ -1,6 +1,6 @@
 import type { BatchGetItemCommandInput, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { BatchReads, type Item } from './batch.ts';
 import { readItem, type Table } from './items.ts';
 import { ParseCache } from './parse-cache.ts';
@@ -92,11 +92,11 @@ describe('reads of many items', () => {
     expect(found).toMatchObject([
       {
         status: 'rejected',
-        reason: { code: 'LeaseUnreachable', message: snapshotted() },
+        reason: { code: 'LeaseUnreachable', message: wording() },
       },
       {
         status: 'rejected',
-        reason: { code: 'LeaseUnreachable', message: snapshotted() },
+        reason: { code: 'LeaseUnreachable', message: wording() },
       },
     ]);
   });

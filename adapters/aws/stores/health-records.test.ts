@@ -4,7 +4,7 @@ import { v } from '../../../test/support/core.ts';
 import { get, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { HealthRecords } from './health-records.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -50,7 +50,7 @@ describe('a health record', () => {
   ])('is refused if it %s', async (_, response, cause) => {
     await expect(setUp(response).records.read(v)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: snapshotted(pk),
+      message: wording(pk),
       cause,
     });
   });

@@ -4,7 +4,7 @@ import { amber, birch, run, t, v } from '../../../test/support/core.ts';
 import { get, ifAbsent, ifEqual, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Incidents } from './incidents.ts';
 
 const incidentsWith = (...responses: FakeResponse[]) => {
@@ -33,7 +33,7 @@ describe("a machine's incident", () => {
       amber,
     );
     await expect(read).rejects.toMatchObject({ code: 'LeaseInvalid' });
-    await expect(read).rejects.toThrow(snapshotted('LeaseInvalid', amber));
+    await expect(read).rejects.toThrow(wording('LeaseInvalid', amber));
   });
   test.each([
     [1, ifAbsent],

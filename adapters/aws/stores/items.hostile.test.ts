@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { lease } from '../../../core/safety/lease.ts';
 import { nodeReport } from '../../../core/safety/report.ts';
 import { makeLease, makeReport } from '../../../test/support/core.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { fromItem, toItem } from './items.ts';
 
 /**
@@ -37,7 +37,7 @@ describe('an item that cannot be trusted', () => {
       expect.objectContaining({ code: 'LeaseInvalid' }),
     );
     expect(() => fromItem({ ...item, list: { L: [{ M: hidden }] } }, nodeReport, 'node')).toThrow(
-      snapshotted('LeaseInvalid'),
+      wording('LeaseInvalid'),
     );
   });
   test('integers and fractions that fit in a double are read unchanged', () => {
@@ -58,10 +58,10 @@ test("the reason why an item cannot be read is the error's cause", () => {
       return (error as Error).cause;
     }
   };
-  expect(getCause('term', { N: '9007199254740993' })).toEqual(snapshotted());
+  expect(getCause('term', { N: '9007199254740993' })).toEqual(wording());
   expect(
     getCause('evidence', {
       M: JSON.parse('{"__proto__":{"N":"1"}}') as Record<string, AttributeValue>,
     }),
-  ).toEqual(snapshotted('__proto__'));
+  ).toEqual(wording('__proto__'));
 });

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import {
   fromItem,
   invalid,
@@ -18,8 +18,8 @@ import {
 
 const schema = z.strictObject({ validator: z.string(), term: z.number() });
 const stored = { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } };
-const malformedItemFix = snapshotted('docs/runbooks/TableUnsafe.md');
-const checkTable = snapshotted();
+const malformedItemFix = wording('docs/runbooks/TableUnsafe.md');
+const checkTable = wording();
 const failures: [string, FakeResponse, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['a throttle', new Refusal('ThrottlingException'), 'ThrottlingException'],
@@ -82,7 +82,7 @@ test('unreachable and invalid are distinct errors, each with a cause and a fix',
   });
   expect(unreachable('read fleet', cause)).toMatchObject({
     code: 'LeaseUnreachable',
-    message: snapshotted(),
+    message: wording(),
     fix: checkTable,
     cause,
   });
@@ -120,7 +120,7 @@ describe('an item', () => {
     expect(read).toThrow(
       expect.objectContaining({
         code: 'LeaseInvalid',
-        message: snapshotted(...data),
+        message: wording(...data),
         fix: malformedItemFix,
         field,
       }) as Error,
@@ -148,7 +148,7 @@ describe('a read', () => {
   test.each(failures)('%s is not mistaken for a missing item', async (_, answer, name) => {
     await expect(readItem(tableWith(answer).table, 'x#1')).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted('x#1'),
+      message: wording('x#1'),
       cause: { name },
     });
   });
@@ -195,13 +195,13 @@ describe('a write', () => {
     const unreadable = { ...stored, term: { N: '9007199254740993.5' } };
     await expect(putItem(refusedWith(unreadable), 'x#1', value, condition)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: snapshotted('x#1'),
+      message: wording('x#1'),
     });
   });
   test.each(failures)('%s is neither done nor refused', async (_, answer, name) => {
     await expect(putItem(tableWith(answer).table, 'x#1', value, condition)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted('x#1'),
+      message: wording('x#1'),
       cause: { name },
     });
   });

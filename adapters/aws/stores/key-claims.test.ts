@@ -4,7 +4,7 @@ import { v } from '../../../test/support/core.ts';
 import { get, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { Refusal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { toItem } from './items.ts';
 import { KeyClaims } from './key-claims.ts';
 
@@ -73,8 +73,8 @@ describe('listing the validators', () => {
     await expect(setUp(new Refusal(name)).records.listValidators()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       reason,
-      message: snapshotted(...data),
-      fix: snapshotted(),
+      message: wording(...data),
+      fix: wording(),
       cause: { name },
     });
   });

@@ -3,7 +3,7 @@ import { amber, birch, robin, v } from '../../../test/support/core.ts';
 import { get, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { MemberStore } from './members.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -33,7 +33,7 @@ test.each([
   const { records } = setUp(stored(pk, { ...member, [field]: value }));
   await expect(records.read(v, amber)).rejects.toMatchObject({
     code: 'LeaseInvalid',
-    message: snapshotted(pk, field),
+    message: wording(pk, field),
   });
 });
 
@@ -44,7 +44,7 @@ test('a malformed member never reaches the table', async () => {
     reason: 'OutputInvalid',
     field: 'version',
     message: containing('member: version'),
-    fix: snapshotted(),
+    fix: wording(),
   });
   expect(sent).toEqual([]);
 });

@@ -5,7 +5,7 @@ import { makeConfig, v } from '../../../test/support/core.ts';
 import { get, onlyIf, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { MonitoredRecords } from './monitored-records.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -58,7 +58,7 @@ describe('reading a validator', () => {
     const { records } = setUp(stored(copy, makeItems().monitored));
     await expect(records.read('hub-2' as ValidatorId)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: snapshotted(copy, 'hub-1'),
+      message: wording(copy, 'hub-1'),
     });
   });
 });

@@ -1,6 +1,6 @@
 import { ConditionalCheckFailedException, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect, test, vi } from 'vitest';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const conflict = new ConditionalCheckFailedException({ message: 'conflict', $metadata: {} });
@@ -37,7 +37,7 @@ test('reports contention under the code that the workflow retries, with its own 
   await expect(run()).rejects.toMatchObject({
     name: 'LeaseUnreachable',
     reason: 'WriteContention',
-    message: snapshotted(),
+    message: wording(),
   });
   expect(send).toHaveBeenCalledTimes(3);
 });

@@ -8,7 +8,7 @@ import type { Quarantine } from '../../../core/failover/fencing/quarantine.ts';
 import { amber, t, v } from '../../../test/support/core.ts';
 import type { FakeResponse, Sent } from '../../../test/support/chains/wire.ts';
 import { conditionFailed, getPuts, recordsWith } from '../../../test/support/aws/dynamo-wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { toItem } from './items.ts';
 
 /**
@@ -118,8 +118,8 @@ describe('the circuit breaker', () => {
     await expect(records.suspect(suspicion)).rejects.toThrow(
       expect.objectContaining({
         name: 'LeaseUnreachable',
-        message: snapshotted(),
-        fix: snapshotted(),
+        message: wording(),
+        fix: wording(),
       }) as Error,
     );
     expect(getPuts(sent)).toHaveLength(8);

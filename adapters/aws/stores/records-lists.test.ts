@@ -3,7 +3,7 @@ import { validatorId } from '../../../core/safety/ids.ts';
 import { v } from '../../../test/support/core.ts';
 import { Refusal, someSignal } from '../../../test/support/chains/wire.ts';
 import { getPuts, recordsWith } from '../../../test/support/aws/dynamo-wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import type { History } from './failover-records.ts';
 import { toItem } from './items.ts';
 
@@ -61,8 +61,8 @@ describe('the fleet', () => {
     const { written, records } = tableWithList(9, undefined);
     await expect(records.writeFleet([v])).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted(),
-      fix: snapshotted(),
+      message: wording(),
+      fix: wording(),
     });
     expect(written().length).toBe(8);
   });
@@ -107,8 +107,8 @@ describe('the history', () => {
     const { written, records } = tableWithList(9, failovers(old(1)));
     await expect(records.addHistory(v, item)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted('hub-1'),
-      fix: snapshotted(),
+      message: wording('hub-1'),
+      fix: wording(),
     });
     expect(written().length).toBe(8);
   });

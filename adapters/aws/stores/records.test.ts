@@ -14,7 +14,7 @@ import {
 } from '../../../test/support/core.ts';
 import { someSignal } from '../../../test/support/chains/wire.ts';
 import { conditionFailed, recordsWith } from '../../../test/support/aws/dynamo-wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { toItem } from './items.ts';
 import type { Records } from './records.ts';
 import type { WatchRecord } from './watch-records.ts';
@@ -196,7 +196,7 @@ describe('reads', () => {
     ['another validator', { validator: validatorId.parse('hub-2') }, 'validator', 'hub-1'],
   ])('a report of %s is not trusted', async (_, other, field, expected) => {
     await expect(holding(makeReport(other)).readReport(v, amber)).rejects.toMatchObject({
-      message: snapshotted('node#hub-1#', amber, field, expected),
+      message: wording('node#hub-1#', amber, field, expected),
     });
   });
 });
@@ -228,7 +228,7 @@ describe('the configuration', () => {
   ])('%s is not trusted', async (_, stored, data) => {
     await expect(holding(stored).readConfig(v)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: snapshotted('config#hub-1', ...data),
+      message: wording('config#hub-1', ...data),
     });
   });
   test('whose read fails is not mistaken for a missing one', async () => {
@@ -248,7 +248,7 @@ describe('writes', () => {
   ])('no response to "%s" is reported', async (what, write) => {
     await expect(write(recordsWith(() => lost).records)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted(what),
+      message: wording(what),
       cause: { message: 'socket hang up' },
     });
   });
@@ -294,7 +294,7 @@ describe('an intent to fence', () => {
     const { records } = recordsWith(() => conditionFailed(found));
     await expect(records.writeFenceIntent(v, t(2), intent)).rejects.toMatchObject({
       code: 'StaleTerm',
-      message: snapshotted('fence#hub-1#2'),
+      message: wording('fence#hub-1#2'),
       fix: 'baton status hub-1',
     });
   });

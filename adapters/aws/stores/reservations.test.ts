@@ -3,7 +3,7 @@ import { amber, run, t, v } from '../../../test/support/core.ts';
 import { get, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Reservations } from './reservations.ts';
 
 const setUp = (...responses: FakeResponse[]) => {
@@ -56,7 +56,7 @@ describe('reserving a place', () => {
     const { records } = setUp(new Error('socket hang up'));
     await expect(records.add(amber, entry, seen)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted(pk),
+      message: wording(pk),
     });
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Refusal, someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
 import { tableWith } from '../../../test/support/aws/dynamo-wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { toItem } from './items.ts';
 import { SlackThreads } from './slack-threads.ts';
 
@@ -212,8 +212,8 @@ describe('a dedupe key', () => {
     const { sent, threads } = threadsWith((action) => (action === 'PutItem' ? refused() : {}));
     await expect(threads.claim(execution, 'sns/1')).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted(),
-      fix: snapshotted(),
+      message: wording(),
+      fix: wording(),
     });
     expect(sent.length).toBe(12);
   });

@@ -11,7 +11,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { toItem } from './items.ts';
 import { TableCheck, describeRestore } from './table.ts';
 
@@ -29,7 +29,7 @@ test('the table itself is described, and the request is abortable', async () => 
   const signal = someSignal();
   expect(await check.safety(signal)).toEqual({
     state: 'safe',
-    sentence: snapshotted(),
+    sentence: wording(),
   });
   expect(sent).toEqual([{ action: 'DescribeTable', input: { TableName: 'baton' }, signal }]);
 });
@@ -41,7 +41,7 @@ test.each<[string, Record<string, unknown>]>([
 ])('with %s it is safe', async (_, options) => {
   expect(await checkWith(described(options)).check.safety()).toEqual({
     state: 'safe',
-    sentence: snapshotted(),
+    sentence: wording(),
   });
 });
 
@@ -59,7 +59,7 @@ test.each<[string, Record<string, unknown>]>([
     await checkWith(described({ ...options, MultiRegionConsistency: 'STRONG' })).check.safety(),
   ).toEqual({
     state: 'safe',
-    sentence: snapshotted(),
+    sentence: wording(),
   });
 });
 
@@ -80,7 +80,7 @@ test.each<[string, Record<string, unknown>, string[]]>([
 ])('with %s it is not a safe lock', async (_, options, data) => {
   expect(await checkWith(described(options)).check.safety()).toEqual({
     state: 'unsafe',
-    sentence: snapshotted(...data),
+    sentence: wording(...data),
   });
 });
 
@@ -92,7 +92,7 @@ test.each<[string, FakeResponse, string]>([
 ])('a response that is %s gives an unknown state', async (_, answer, name) => {
   expect(await checkWith(answer).check.safety()).toEqual({
     state: 'unknown',
-    sentence: snapshotted('DescribeTable', name),
+    sentence: wording('DescribeTable', name),
   });
 });
 
@@ -149,14 +149,14 @@ describe("the table's identity", () => {
     const adopted = { table: 'id-2', validators: ['hub-1'], without: [], by: 'me', atMs: 1 };
     const unsafe = {
       state: 'unsafe',
-      sentence: snapshotted('old', '1970-01-01 00:00:01'),
+      sentence: wording('old', '1970-01-01 00:00:01'),
       next: 'baton adopt-table validators.yaml',
     };
     expect(await safety(undefined)).toEqual(unsafe);
     expect(await safety({ ...adopted, table: 'id-1' })).toEqual(unsafe);
     expect(await safety(adopted)).toEqual({
       state: 'safe',
-      sentence: snapshotted(),
+      sentence: wording(),
     });
   });
 });
@@ -182,11 +182,11 @@ test('a restore may name neither its source nor its time', async () => {
   const { check } = checkWith(described({ TableId: 'id', RestoreSummary: {} }));
   const restored = { from: null, atMs: 0 };
   expect(await check.identity()).toEqual({ id: 'id', restored });
-  expect(describeRestore(restored)).toEqual(snapshotted());
+  expect(describeRestore(restored)).toEqual(wording());
 });
 
 test('a source that is not an ARN is shown whole', () => {
-  expect(describeRestore({ from: 'old', atMs: 0 })).toEqual(snapshotted(' old '));
+  expect(describeRestore({ from: 'old', atMs: 0 })).toEqual(wording(' old '));
 });
 
 test('adoption is not offered for a restored table that cannot serve as a lock', async () => {
@@ -194,14 +194,14 @@ test('adoption is not offered for a restored table that cannot serve as a lock',
   const { check } = checkWith(described({ TableId: 'id', RestoreSummary, ...replicas }));
   expect(await check.safety()).toEqual({
     state: 'unsafe',
-    sentence: snapshotted(),
+    sentence: wording(),
   });
 });
 
 test.each(['safety', 'identity'] as const)('a failed query of its %s is logged', async (query) => {
   const failures = captureFailures();
   await checkWith(new Error('socket hang up')).check[query]();
-  expect(failures).toEqual([{ action: snapshotted(), error: 'Error: socket hang up' }]);
+  expect(failures).toEqual([{ action: wording(), error: 'Error: socket hang up' }]);
 });
 
 test.each([

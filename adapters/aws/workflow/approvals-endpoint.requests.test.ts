@@ -3,7 +3,7 @@ import type { OperatorRequest } from '../../../core/failover/requests/request.ts
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { amber, robin, v } from '../../../test/support/core.ts';
 import { someSignal } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { ApprovalsEndpoint } from './approvals-endpoint.ts';
 
 const url = 'https://approvals.invalid';
@@ -54,7 +54,7 @@ test.each<[OperatorRequest, string]>([
   await expect(endpointWith([403]).endpoint.request(request)).rejects.toMatchObject({
     code,
     reason: 'AccessDenied',
-    fix: snapshotted(),
+    fix: wording(),
   });
 });
 
@@ -63,7 +63,7 @@ test('a request without a response may have taken effect', async () => {
   await expect(endpointWith(repeat(3, cause)).endpoint.request(undo)).rejects.toMatchObject({
     code: 'WorkflowFailed',
     reason: 'ServiceUnreachable',
-    fix: snapshotted(),
+    fix: wording(),
     cause,
   });
 });

@@ -4,7 +4,7 @@ import type { DecisionResponse, DecisionRequest } from '../../../core/approvals/
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { run, v } from '../../../test/support/core.ts';
 import { computeAuthorization } from '../../../test/support/aws/sigv4.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { ApprovalsEndpoint, type EndpointOptions } from './approvals-endpoint.ts';
 
 const url = 'https://abc123.execute-api.eu-central-1.amazonaws.com';
@@ -32,7 +32,7 @@ const failure = {
   fix: 'Read the plan.',
   field: 'plan',
 };
-const retryFix = snapshotted();
+const retryFix = wording();
 
 interface Sent {
   readonly url: string;
@@ -134,7 +134,7 @@ describe('a request', () => {
     const cause = Object.assign(new Error('no credentials'), { name: 'CredentialsProviderError' });
     await expect(submit({ credentials: () => Promise.reject(cause) })).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: snapshotted('CredentialsProviderError'),
+      message: wording('CredentialsProviderError'),
       fix: expect.stringContaining('aws sts get-caller-identity') as string,
       cause,
     });
@@ -157,9 +157,9 @@ describe('the endpoint', () => {
     expect(() => new ApprovalsEndpoint({ url: text, region: 'x-1', clock })).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
-        message: snapshotted('BATON_APPROVALS_URL'),
+        message: wording('BATON_APPROVALS_URL'),
         field: 'BATON_APPROVALS_URL',
-        fix: snapshotted('BATON_APPROVALS_URL', 'ApprovalsUrl'),
+        fix: wording('BATON_APPROVALS_URL', 'ApprovalsUrl'),
       }) as Error,
     );
   });
@@ -199,9 +199,9 @@ describe('the endpoint', () => {
     ).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
-        message: snapshotted('approvals.example.com'),
+        message: wording('approvals.example.com'),
         field: 'AWS_REGION',
-        fix: snapshotted('AWS_REGION'),
+        fix: wording('AWS_REGION'),
       }) as Error,
     );
   });
@@ -240,7 +240,7 @@ describe('a retry', () => {
     respondWith(() => lost);
     await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted('TypeError'),
+      message: wording('TypeError'),
       fix: retryFix,
       cause: lost,
     });
@@ -280,42 +280,36 @@ describe('a refusal', () => {
       fix: 'Read the plan.',
     });
   });
-  const allowed = snapshotted('aws sts get-caller-identity');
-  const urlFix = snapshotted('BATON_APPROVALS_URL', 'ApprovalsUrl');
+  const allowed = wording('aws sts get-caller-identity');
+  const urlFix = wording('BATON_APPROVALS_URL', 'ApprovalsUrl');
   test.each<[number, unknown, string, string, string]>([
-    [401, { message: 'Unauthorized' }, 'ApproverNotAllowed', snapshotted('401'), allowed],
-    [403, { message: 'Forbidden' }, 'ApproverNotAllowed', snapshotted('403'), allowed],
-    [403, { message: 7 }, 'ApproverNotAllowed', snapshotted('403'), allowed],
-    [
-      404,
-      { message: 'Not Found' },
-      'InputInvalid',
-      snapshotted('BATON_APPROVALS_URL', '404'),
-      urlFix,
-    ],
-    [500, { message: 'Internal Server Error' }, 'WorkflowFailed', snapshotted('500'), retryFix],
-    [502, '<html>', 'WorkflowFailed', snapshotted('502'), retryFix],
-    [302, '', 'WorkflowFailed', snapshotted('302'), retryFix],
+    [401, { message: 'Unauthorized' }, 'ApproverNotAllowed', wording('401'), allowed],
+    [403, { message: 'Forbidden' }, 'ApproverNotAllowed', wording('403'), allowed],
+    [403, { message: 7 }, 'ApproverNotAllowed', wording('403'), allowed],
+    [404, { message: 'Not Found' }, 'InputInvalid', wording('BATON_APPROVALS_URL', '404'), urlFix],
+    [500, { message: 'Internal Server Error' }, 'WorkflowFailed', wording('500'), retryFix],
+    [502, '<html>', 'WorkflowFailed', wording('502'), retryFix],
+    [302, '', 'WorkflowFailed', wording('302'), retryFix],
     [
       500,
       { message: '\u001b[2J' },
       'WorkflowFailed',
-      snapshotted('500', String.raw`"\u001b[2J"`),
+      wording('500', String.raw`"\u001b[2J"`),
       retryFix,
     ],
     [
       500,
       { message: 'x'.repeat(301) },
       'WorkflowFailed',
-      snapshotted('500', `"${'x'.repeat(300)}"`),
+      wording('500', `"${'x'.repeat(300)}"`),
       retryFix,
     ],
-    [500, { ...failure, message: '' }, 'WorkflowFailed', snapshotted('500'), retryFix],
-    [201, reply, 'WorkflowFailed', snapshotted('201'), retryFix],
-    [200, '', 'WorkflowFailed', snapshotted('200'), retryFix],
-    [200, { ...reply, state: 'parked' }, 'WorkflowFailed', snapshotted('200'), retryFix],
-    [200, { ...reply, validator: 'hub-2' }, 'WorkflowFailed', snapshotted('200'), retryFix],
-    [200, failure, 'WorkflowFailed', snapshotted('200'), retryFix],
+    [500, { ...failure, message: '' }, 'WorkflowFailed', wording('500'), retryFix],
+    [201, reply, 'WorkflowFailed', wording('201'), retryFix],
+    [200, '', 'WorkflowFailed', wording('200'), retryFix],
+    [200, { ...reply, state: 'parked' }, 'WorkflowFailed', wording('200'), retryFix],
+    [200, { ...reply, validator: 'hub-2' }, 'WorkflowFailed', wording('200'), retryFix],
+    [200, failure, 'WorkflowFailed', wording('200'), retryFix],
   ])('%i %j from another server is reported briefly', async (status, body, code, message, fix) => {
     respondWith(() => json(status, body));
     await expect(submit()).rejects.toMatchObject({ code, message, fix });
@@ -325,7 +319,7 @@ describe('a refusal', () => {
     respondWith(() => new Response(null, { status: 500 }));
     await expect(submit()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: snapshotted('500'),
+      message: wording('500'),
     });
   });
 });
@@ -358,7 +352,7 @@ describe('the response size is limited', () => {
     respondWith(() => toStream(30_000, 2_769));
     await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: snapshotted('32768'),
+      message: wording('32768'),
     });
   });
 });

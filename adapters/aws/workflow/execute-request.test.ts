@@ -3,7 +3,7 @@ import { createOperatorStop, frozenEffectMessage } from '../../../core/failover/
 import { alex, birch, robin, run, v } from '../../../test/support/core.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { someSignal } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { executeRequest, type RequestDeps } from './execute-request.ts';
 
 const setUp = (frozenBy: readonly string[] = []) => {
@@ -61,8 +61,8 @@ describe('announcing a stop', () => {
     const { deps, send, readBreaker, signal } = setUp(['survey', robin]);
     expect(await executeRequest(robin, request, deps, signal)).toEqual({ by: robin });
     expect(readBreaker.mock.calls).toEqual([[signal]]);
-    const subject = snapshotted();
-    const message = snapshotted(frozenEffectMessage, 'baton breaker');
+    const subject = wording();
+    const message = wording(frozenEffectMessage, 'baton breaker');
     expect(send.mock.calls).toEqual([[{ kind: 'trouble', subject, message }, signal]]);
   });
   test.each([
@@ -73,7 +73,7 @@ describe('announcing a stop', () => {
     const { deps, send } = setUp(frozenBy);
     await expect(executeRequest(by, request, deps)).rejects.toMatchObject({
       code: 'BreakerChanged',
-      message: snapshotted(by),
+      message: wording(by),
       fix: 'baton breaker',
     });
     expect(send).not.toHaveBeenCalled();
@@ -84,8 +84,8 @@ describe('announcing a stop', () => {
     const result = executeRequest(robin, request, deps);
     await expect(result).rejects.toMatchObject({
       code: 'AlertFailed',
-      fix: snapshotted(),
+      fix: wording(),
     });
-    await expect(result).rejects.toThrow(snapshotted('AlertFailed'));
+    await expect(result).rejects.toThrow(wording('AlertFailed'));
   });
 });

@@ -8,7 +8,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { DecisionSender, TaskCanceller } from './task-tokens.ts';
 
 const tasksWith = (answer: FakeResponse) => {
@@ -45,7 +45,7 @@ describe('a decision', () => {
         tasksWith(new Refusal(code)).tasks.sendAnswer('token-1', {}),
       ).rejects.toMatchObject({
         code: 'ApprovalExpired',
-        message: snapshotted(),
+        message: wording(),
         fix: 'baton status',
         cause: { name: code },
       });
@@ -56,8 +56,8 @@ describe('a decision', () => {
     async (_, answer, cause) => {
       await expect(tasksWith(answer).tasks.sendAnswer('token-1', {})).rejects.toMatchObject({
         code: 'WorkflowFailed',
-        message: snapshotted(cause),
-        fix: snapshotted(),
+        message: wording(cause),
+        fix: wording(),
         cause: { name: cause },
       });
     },
@@ -114,6 +114,6 @@ describe.each<[string, string, Cancel]>([
   test('only logs a refusal', async () => {
     const logged = captureFailures();
     await cancelWith(new Refusal('TaskTimedOut'), 'token-1');
-    expect(logged).toMatchObject([{ action: snapshotted(error.toLowerCase()) }]);
+    expect(logged).toMatchObject([{ action: wording(error.toLowerCase()) }]);
   });
 });

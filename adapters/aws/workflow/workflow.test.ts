@@ -7,7 +7,7 @@ import {
   createWire,
   type FakeResponse,
 } from '../../../test/support/chains/wire.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { Workflow } from './workflow.ts';
 
 const stateMachine = 'arn:aws:states:us-east-1:123456789012:stateMachine:baton';
@@ -35,8 +35,8 @@ describe('starting', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.start({ name, input: {} })).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: snapshotted('hub-1.t2.e1', cause),
-      fix: snapshotted(),
+      message: wording('hub-1.t2.e1', cause),
+      fix: wording(),
       cause: { name: cause },
     });
   });
@@ -93,8 +93,8 @@ describe('describing', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.describe(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: snapshotted('hub-1.t2.e1', cause),
-      fix: snapshotted('baton history'),
+      message: wording('hub-1.t2.e1', cause),
+      fix: wording('baton history'),
       cause: { name: cause },
     });
   });
@@ -191,8 +191,8 @@ describe('the history', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.history(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: snapshotted('hub-1.t2.e1', cause),
-      fix: snapshotted(),
+      message: wording('hub-1.t2.e1', cause),
+      fix: wording(),
       cause: { name: cause },
     });
   });
@@ -220,8 +220,8 @@ describe('the running executions', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.running()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: snapshotted(cause),
-      fix: snapshotted(),
+      message: wording(cause),
+      fix: wording(),
     });
   });
 });
@@ -261,7 +261,7 @@ describe('the whole history', () => {
   test('reports a failure', async () => {
     await expect(workflowWith(lost).workflow.fullHistory(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      fix: snapshotted(),
+      fix: wording(),
     });
   });
 });
@@ -317,8 +317,8 @@ describe('the list of executions', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.list({ running: true })).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: snapshotted(cause),
-      fix: snapshotted(),
+      message: wording(cause),
+      fix: wording(),
     });
   });
 });

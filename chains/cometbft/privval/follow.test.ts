@@ -9,7 +9,7 @@ import type { MemberKey } from '../../member-driver.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { ArbiterHarness } from '../../../test/support/chains/arbiter-harness.ts';
 import { createMemberSigner, dir, seed, useFolder } from '../../../test/support/chains/privval.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import type { MemberSigner } from './member-signer.ts';
 import type { Vote } from './read.ts';
 
@@ -91,7 +91,7 @@ describe('a follower', () => {
     await signVote(first, vote(6n));
     await signVote(second, vote(6n));
     restore();
-    expect(await signVote(again(), vote(6n, 8))).toEqual(snapshotted());
+    expect(await signVote(again(), vote(6n, 8))).toEqual(wording());
   });
   test('does not use its key', async () => {
     const key = {
@@ -122,7 +122,7 @@ describe('a follower', () => {
   test('is refused by a read just as by a claim, and signs nothing', async () => {
     const { first, second } = await loseFirstRace();
     await signVote(first, vote(6n));
-    expect(await signVote(second, vote(6n, 9))).toEqual(snapshotted('i-0a11ce0000000001'));
+    expect(await signVote(second, vote(6n, 9))).toEqual(wording('i-0a11ce0000000001'));
     expect(counts).toMatchObject({ claims: 3, looks: 1 });
     // Its disk now blocks that height, so nothing can be repeated for it.
     expect(second.watermark()).toMatchObject({ height: 6 });
@@ -137,10 +137,10 @@ describe('a follower', () => {
   test('reports a closed arbiter', async () => {
     const { second } = await loseFirstRace();
     await arbiter.close();
-    expect(await signVote(second, vote(6n))).toEqual(snapshotted());
+    expect(await signVote(second, vote(6n))).toEqual(wording());
     expect(second.fault).toEqual({
       code: 'ArbiterClosed',
-      message: snapshotted(),
+      message: wording(),
     });
   });
   test('releases no signature that does not match the message', async () => {
@@ -151,7 +151,7 @@ describe('a follower', () => {
       const signature = Buffer.alloc(64, 1).toString('base64');
       arbiter.item().set({ ...item, claimed: { ...item.claimed, signature } });
     }
-    expect(await signVote(second, vote(6n))).toEqual(snapshotted());
+    expect(await signVote(second, vote(6n))).toEqual(wording());
     expect(second.watermark()).toMatchObject({ height: 5 });
   });
 });

@@ -21,7 +21,7 @@ import {
 } from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { ArbiterHarness } from '../../../test/support/chains/arbiter-harness.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import type { MemberSigner, MemberSignerOptions } from './member-signer.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
@@ -97,7 +97,7 @@ describe('the released signature', () => {
     const other = signerOn(table, { node: birch });
     expect(await refused(other, vote({ blockId: block(2) }))).toEqual([
       2,
-      snapshotted('i-0a11ce0000000001'),
+      wording('i-0a11ce0000000001'),
     ]);
     const third = signerOn(table, { node: 'mi-0ceda00000000003' as NodeId });
     expect((await refused(third, vote({ height: 4n })))?.[0]).toBe(2);
@@ -106,22 +106,22 @@ describe('the released signature', () => {
     const table = await new ArbiterHarness().open(floor);
     expect(await refused(signerOn(table), vote({ height: 3n }))).toEqual([
       2,
-      snapshotted('2147483647'),
+      wording('2147483647'),
     ]);
     const signer = signerOn(table);
     requireSigned(await signer.sign(vote(), 'c'));
     expect(signer.fault).toBe(null);
     await table.close();
-    expect(await refused(signer, vote())).toEqual([5, snapshotted()]);
+    expect(await refused(signer, vote())).toEqual([5, wording()]);
     expect(signer.fault).toEqual({
       code: 'ArbiterClosed',
-      message: snapshotted(),
+      message: wording(),
     });
     table.item().set(undefined);
-    expect(await refused(signer, vote({ height: 6n }))).toEqual([5, snapshotted()]);
+    expect(await refused(signer, vote({ height: 6n }))).toEqual([5, wording()]);
     expect(signer.fault).toEqual({
       code: 'ArbiterClosed',
-      message: snapshotted(),
+      message: wording(),
     });
   });
   test.each<[string, (outcome: ClaimOutcome) => ClaimOutcome]>([
@@ -180,11 +180,11 @@ describe('without a response from the arbiter', () => {
         sleep: async () => undefined,
       },
     });
-    expect(await refused(signer, vote())).toEqual([5, snapshotted()]);
+    expect(await refused(signer, vote())).toEqual([5, wording()]);
     expect(signals).toEqual([400, 400]);
     expect(signer.fault).toEqual({
       code: 'ArbiterSilent',
-      message: snapshotted('TypeError'),
+      message: wording('TypeError'),
     });
     table.tamper = (outcome) => outcome;
     requireSigned(await signer.sign(vote({ height: 6n }), 'c'));
@@ -222,7 +222,7 @@ describe('without a response from the arbiter', () => {
     table.tamper = () => unknown;
     const signer = signerOn(table);
     await signer.sign(vote(), 'c');
-    expect(await refused(signer, vote({ blockId: block(2) }))).toEqual([2, snapshotted()]);
+    expect(await refused(signer, vote({ blockId: block(2) }))).toEqual([2, wording()]);
     expect((await refused(signer, vote({ height: 4n })))?.[0]).toBe(2);
     expect(table.asked.length).toBe(2);
   });
@@ -230,9 +230,9 @@ describe('without a response from the arbiter', () => {
 
 describe('requests that never reach the arbiter', () => {
   test.each<[string, Vote, string, () => boolean, [number, string]]>([
-    ['closed', vote(), 'c', () => false, [1, snapshotted()]],
-    ['another chain', vote(), 'd', () => true, [3, snapshotted()]],
-    ['no such type', vote({ type: 7 }), 'c', () => true, [3, snapshotted()]],
+    ['closed', vote(), 'c', () => false, [1, wording()]],
+    ['another chain', vote(), 'd', () => true, [3, wording()]],
+    ['no such type', vote({ type: 7 }), 'c', () => true, [3, wording()]],
   ])('%s', async (_, duty, chainId, isOpen, expected) => {
     const table = await new ArbiterHarness().open(floor);
     expect(await refused(signerOn(table, { isOpen }), duty, chainId)).toEqual(expected);
@@ -247,7 +247,7 @@ describe('requests that never reach the arbiter', () => {
     expect((await refused(signer, vote()))?.[0]).toBe(1);
     expect(() => {
       signer.load(Buffer.alloc(31));
-    }).toThrow(snapshotted('31', '32'));
+    }).toThrow(wording('31', '32'));
   });
 });
 
@@ -267,7 +267,7 @@ describe('during a claim', () => {
       meanwhile(signer, open);
       return outcome;
     };
-    expect(await refused(signer, vote())).toEqual([1, snapshotted()]);
+    expect(await refused(signer, vote())).toEqual([1, wording()]);
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
   test('the next duty waits', async () => {
@@ -298,7 +298,7 @@ describe('during a claim', () => {
     state.save = () => {
       throw new Error('ENOSPC');
     };
-    expect(await refused(signer, vote({ height: 6n }))).toEqual([4, snapshotted()]);
+    expect(await refused(signer, vote({ height: 6n }))).toEqual([4, wording()]);
     expect(table.asked.length).toBe(1);
     expect(signer.loaded).toBe(false);
   });

@@ -15,7 +15,7 @@ import {
 } from '../../../test/support/chains/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { ArbiterHarness } from '../../../test/support/chains/arbiter-harness.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { extensionBytes, signBytes } from './write.ts';
 
 /**
@@ -102,11 +102,11 @@ describe('a failing key', () => {
     expect(await signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 6,
-      reason: snapshotted(),
+      reason: wording(),
     });
     expect(signer.fault).toEqual({
       code: 'KeyServiceFailed',
-      message: snapshotted('TimeoutError'),
+      message: wording('TimeoutError'),
     });
     expect(claims).toEqual([]);
     expect(existsSync(file)).toBe(false);
@@ -121,14 +121,14 @@ describe('a failing key', () => {
     expect(await signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 6 });
     expect(signer.fault).toEqual({
       code: 'KeyServiceFailed',
-      message: snapshotted('TypeError'),
+      message: wording('TypeError'),
     });
     expect(claims).toEqual([]);
   });
 });
 
 describe('while KMS is signing', () => {
-  test.each<[string, (options: ReturnType<typeof setUp>) => void]>([
+  test.each<[string, (options: Awaited<ReturnType<typeof setUp>>) => void]>([
     ['the key was taken away', ({ signer }) => signer.unload()],
     ['the key was loaded again', ({ signer, key }) => (signer.unload(), signer.load(key))],
     ['the gate was closed', ({ open }) => (open.now = false)],
@@ -138,7 +138,7 @@ describe('while KMS is signing', () => {
     expect(await fixture.signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 1,
-      reason: snapshotted(),
+      reason: wording(),
     });
     expect(fixture.claims).toEqual([]);
     expect(existsSync(fixture.file)).toBe(false);

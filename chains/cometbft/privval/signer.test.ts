@@ -15,7 +15,7 @@ import {
   createSigner,
   useFolder,
 } from '../../../test/support/chains/privval.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { StateFile } from '../../watermark-file.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { Signer } from './signer.ts';
@@ -103,7 +103,7 @@ describe('the signer', () => {
     expect(signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 1,
-      reason: snapshotted(),
+      reason: wording(),
     });
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hex, nil, goZero, vote, proposal } from '../../../test/support/chains/privval.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { FrameReader, maxFrameBytes } from './frames.ts';
 import { readRequest, type Vote } from './read.ts';
 import { delimited, extensionBytes, signBytes } from './write.ts';
@@ -89,7 +89,7 @@ describe('frames', () => {
   });
   test('over the limit end the connection', () => {
     expect(() => new FrameReader().push(Buffer.from([0xff, 0xff, 0xff, 0xff, 0x0f]))).toThrow(
-      snapshotted(maxFrameBytes),
+      wording(maxFrameBytes),
     );
   });
   test('a varint of more than ten bytes is rejected, even in an unknown field', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import oracle from '../fixtures/roots.json' with { type: 'json' };
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { hashDuty, signRequest, computeSigningRoot } from './duties.ts';
 import { bitlistRoot, toHex, merkleize, uint64Root, vectorRoot } from './ssz.ts';
 
@@ -193,11 +193,9 @@ describe('a request that cannot be verified is rejected', () => {
 
 describe('roots', () => {
   test('a bit list is rejected without its end bit, or if it is too long', () => {
-    expect(() => bitlistRoot('0x0100', 2048)).toThrow(snapshotted('RangeError'));
+    expect(() => bitlistRoot('0x0100', 2048)).toThrow(wording('RangeError'));
     expect(() => bitlistRoot('0x0101', 7)).toThrow('8 bits');
-    expect(() => merkleize([Buffer.alloc(32), Buffer.alloc(32)], 1)).toThrow(
-      snapshotted('RangeError'),
-    );
+    expect(() => merkleize([Buffer.alloc(32), Buffer.alloc(32)], 1)).toThrow(wording('RangeError'));
   });
   test('an empty bit list has the zero root mixed with its length', () => {
     // sha256 of the root of 8 zero chunks and of zero.

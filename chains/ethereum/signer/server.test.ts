@@ -7,7 +7,7 @@ import {
   useEthereumFolder,
   makeVoteRequest,
 } from '../../../test/support/chains/ethereum.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { serveSigner } from './server.ts';
 
 useEthereumFolder();
@@ -48,7 +48,7 @@ describe('the Web3Signer API', () => {
       const refused = await post(url, first, JSON.stringify(makeVoteRequest(1, 3, '09')));
       expect(refused.status).toBe(412);
       expect(await refused.json()).toEqual({
-        message: snapshotted(),
+        message: wording(),
       });
       expect((await post(url, first, JSON.stringify(makeSelectionRequest(30)))).status).toBe(200);
     });

@@ -21,7 +21,7 @@ import {
   makeVoteRequest,
   type TestVote,
 } from '../../../test/support/chains/ethereum.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { findBundledBlst, loadBlstFile, loadBls } from './bls.ts';
 import type { EthereumSigner, BlsOutcome } from './signer.ts';
 
@@ -157,7 +157,7 @@ describe('the signer', () => {
     expect(signer.sign(first, makeVoteRequest(1, 3))).toEqual({
       ok: false,
       status: 412,
-      reason: snapshotted(),
+      reason: wording(),
     });
     expect(trySign(signer, makeVoteRequest(1, 3, '09'))).toBe(412);
     expect(signer.watermark()).toEqual({ kind: 'eip3076', slot: 10, source: 1, target: 3 });
@@ -214,7 +214,7 @@ describe('the keys', () => {
     const bls = await loadBls();
     expect(() => {
       signer.load(Buffer.from(text), startingWatermark, bls);
-    }).toThrow(snapshotted());
+    }).toThrow(wording());
     expect(signer.loaded).toBe(false);
   });
   test('may be written with 0x and blank lines', async () => {

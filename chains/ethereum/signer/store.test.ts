@@ -12,7 +12,7 @@ import {
   useEthereumFolder,
   makeVoteRequest,
 } from '../../../test/support/chains/ethereum.ts';
-import { snapshotted } from '../../../test/support/snapshotted.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
 import { HistoryStore, parseHistories, storeDisk as real, type StoreDisk } from './store.ts';
 
 /** The history on disk: the order of calls, what a crash leaves, and what stops the signer. */
@@ -196,23 +196,23 @@ describe('a corrupt history stops the signer', () => {
   ])('%s', (_, text) => {
     writeFileSync(storePath(), text);
     const store = new HistoryStore({ file: storePath(), chain: chainRoot });
-    expect(() => store.load()).toThrow(snapshotted('GuardRefused'));
+    expect(() => store.load()).toThrow(wording('GuardRefused'));
     expect(() => {
       store.open({ keys: publicKeys, floor: startingWatermark, unknown: startingWatermark });
-    }).toThrow(snapshotted('GuardRefused'));
+    }).toThrow(wording('GuardRefused'));
     expect(store.get(first)).toBe(undefined);
   });
   test('an unreadable file is not treated as a missing one', () => {
     const store = new HistoryStore({ file: storePath(), chain: chainRoot });
     expect(store.load()).toBe(null);
     mkdirSync(storePath());
-    expect(() => store.load()).toThrow(snapshotted('GuardRefused'));
+    expect(() => store.load()).toThrow(wording('GuardRefused'));
   });
   test('a closed store accepts no write', () => {
     const store = new HistoryStore({ file: storePath(), chain: chainRoot });
     expect(() => {
       store.advance(first, { block: null, vote: null });
-    }).toThrow(snapshotted());
+    }).toThrow(wording());
     store.open({ keys: publicKeys, floor: startingWatermark, unknown: startingWatermark });
     store.close();
     appendFileSync(storePath(), '');

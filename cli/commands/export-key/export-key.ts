@@ -1,4 +1,4 @@
-import * as z from 'zod';
+import type * as z from 'zod';
 import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { kmsKeyArn } from '../../../core/config/kms-key.ts';
@@ -24,7 +24,7 @@ import { writeAtomically, readOptionalText } from '../../io/files.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { readFinalWatermark } from '../../operations/final-watermark.ts';
 import type { exportKeyJson } from './json.ts';
-import { exportedKey } from '../../operations/exported-key.ts';
+import { type exportedKey } from '../../operations/exported-key.ts';
 
 const readMs = durationMs(10_000);
 

@@ -31,7 +31,7 @@ const drainStatusJson = z.object({
   obstacles,
 });
 
-const fleetJson = z.object({
+export const fleetJson = z.object({
   /** Why the whole fleet is frozen; null if it is not. */
   frozen: text.nullable(),
   /** Set if the stack lets one person approve their own requests. */

@@ -35,6 +35,7 @@ const recoveryState = (options: Partial<RecoveryState> = {}): RecoveryState => (
   ],
   changes: [],
   notReady: null,
+  blocked: null,
   ...options,
 });
 const withoutProof = {

@@ -28,7 +28,7 @@ import { stackPolls, throttlePolls } from '../../../local/aws/throttle.ts';
 import type { LocalMachine, Machines } from '../../../local/machines.ts';
 import { yaml } from '../../support/core.ts';
 import { SkippingClock } from '../../support/skipping-clock.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 import { CloudFormation } from './cloudformation.ts';
 import { Inventory } from './inventory.ts';
 
@@ -157,7 +157,7 @@ test('agents that sleep for 30 minutes are awaited together, after the restart c
   );
   expect(beforeRoles.filter((line) => line.includes('restart amazon-ssm-agent'))).toHaveLength(2);
   const progress = lines.filter((line) => line.includes('hub-1/amber, hub-1/birch'));
-  expect(progress[0]).toEqual(snapshotted('hub-1/amber', 'hub-1/birch', '31'));
+  expect(progress[0]).toEqual(wording('hub-1/amber', 'hub-1/birch', '31'));
   expect(progress).toHaveLength(30);
 });
 
@@ -167,7 +167,7 @@ test('a restarted agent gets its guard at once, although an earlier machine neve
   unreachable.add(amber);
   await expect(add()).rejects.toMatchObject({
     code: 'SetupFailed',
-    message: snapshotted('31', 'hub-1/amber'),
+    message: wording('31', 'hub-1/amber'),
     fix: expect.stringContaining('sudo systemctl restart amazon-ssm-agent') as string,
   });
   expect(getMinute(birch)).toBe(0);
@@ -184,8 +184,8 @@ test('a machine takes 16 validators, and a 17th only after one has left', async 
   await requireRoomInRoles(admin, entries);
   const refusal = {
     code: 'SetupFailed',
-    message: snapshotted('amber', 17, 16),
-    fix: snapshotted(),
+    message: wording('amber', 17, 16),
+    fix: wording(),
   };
   await expect(requireRoomInRoles(admin, [last])).rejects.toMatchObject(refusal);
   await expect(addToRole(admin, last)).rejects.toMatchObject(refusal);
@@ -198,7 +198,7 @@ test('a stack whose policies read four tags refuses a fifth validator, and names
   const older = { ...admin, stack: { ...admin.stack, outputs: {} } };
   await requireRoomInRoles(older, await listEntries(4));
   await expect(requireRoomInRoles(older, await listEntries(5))).rejects.toMatchObject({
-    message: snapshotted(),
+    message: wording(),
     fix: expect.stringContaining('baton upgrade') as string,
   });
 });
@@ -238,7 +238,7 @@ test('a wait whose polls keep failing ends at its deadline, and names the last f
     }
   });
   await expect(add()).rejects.toThrow(
-    snapshotted('SetupFailed', 31, 'ThrottlingException: Rate exceeded'),
+    wording('SetupFailed', 31, 'ThrottlingException: Rate exceeded'),
   );
 });
 
@@ -248,7 +248,7 @@ test('a job whose status stays unreadable names the failure, and how to look at 
   });
   inventory.restartsAgent.add(amber);
   await expect(add()).rejects.toMatchObject({
-    message: snapshotted('hub-1/amber', 'ThrottlingException'),
+    message: wording('hub-1/amber', 'ThrottlingException'),
     fix: expect.stringContaining('aws ssm get-command-invocation') as string,
   });
 });
@@ -262,7 +262,7 @@ test.each(['DescribeStacks', 'DescribeInstanceInformation'])(
     inventory.restartsAgent.add(amber).add(birch);
     await expect(add()).rejects.toMatchObject({
       message: expect.stringContaining('AccessDeniedException') as string,
-      fix: snapshotted(),
+      fix: wording(),
     });
     expect(clock.monotonicMs()).toBeLessThan(minuteMs / 2);
   },

@@ -19,7 +19,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { alex, makeApproval, sam, v } from '../../support/core.ts';
 import { toFactories, FakeWorld } from '../../support/deps.ts';
 import { computeAuthorization } from '../../support/aws/sigv4.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /** The client, the gateway that verifies its signature, and the real handler behind the gateway. */
 
@@ -179,7 +179,7 @@ describe('a request without a valid signature never reaches the function', () =>
   ])('%s', async (_, keys) => {
     await expect(createClient(keys).submit(request)).rejects.toMatchObject({
       code: 'ApproverNotAllowed',
-      message: snapshotted('403'),
+      message: wording('403'),
     });
     expect(events).toEqual([]);
   });
@@ -305,7 +305,7 @@ test('a client that gets no response times out on each try, and reports that the
   };
   await expect(createClient(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
     code: 'LeaseUnreachable',
-    message: snapshotted('TimeoutError'),
+    message: wording('TimeoutError'),
   });
   expect(attempts).toBe(3);
 });

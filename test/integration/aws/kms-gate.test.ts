@@ -27,7 +27,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, birch, cedar, v } from '../../support/core.ts';
 import { block, dir, useFolder, vote } from '../../support/chains/privval.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /**
  * Three members sign with a key held in KMS, through the real SDK client and a fake KMS that
@@ -171,7 +171,7 @@ describe("the guard accepts a membership's key", () => {
     });
     await expect(open(publicKey, arn, nodeArn('other'))).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: snapshotted('AccessDeniedException'),
+      message: wording('AccessDeniedException'),
     });
     await expect(open(null, arn)).rejects.toMatchObject({ code: 'KeyMissing' });
   });
@@ -286,7 +286,7 @@ test('a member without kms:Sign, or with the wrong public key, signs nothing and
   const { distress } = await denied.driver.health(true, new AbortController().signal);
   expect(distress).toEqual({
     code: 'KeyServiceFailed',
-    message: snapshotted('AccessDeniedException'),
+    message: wording('AccessDeniedException'),
   });
   const wrong = await startMember(birch, { arn, publicKey: other.publicKey, arbiter });
   expect(await wrong.sign(vote())).toMatchObject({ ok: false, code: 6 });

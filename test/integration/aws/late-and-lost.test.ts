@@ -13,7 +13,7 @@ import {
 } from '../../support/alerts/announce-fixtures.ts';
 import { client, useCli } from '../../support/cli/cli-harness.ts';
 import { toFormBody, makeClickPayload } from '../../support/alerts/slack.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /** Messages between Baton and other services that arrive late, twice or never. */
 
@@ -64,7 +64,7 @@ test('a request that Slack missed is posted once, at the next minute', async () 
   world.executions = [execution];
   await invokeAnnounce(world, { refresh: true });
   await invokeAnnounce(world, { refresh: true });
-  expect(listPosts(world)).toEqual([snapshotted('hub-1')]);
+  expect(listPosts(world)).toEqual([wording('hub-1')]);
 });
 
 test('a decision counts even if its first try already closed the task', async () => {

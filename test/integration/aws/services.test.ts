@@ -26,7 +26,7 @@ import type { LocalMachine } from '../../../local/machines.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { amber, birch, cedar, t, v } from '../../support/core.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /** The adapters with real SDK clients, against fake services that enforce AWS's rules. */
 
@@ -241,12 +241,12 @@ describe('the command', () => {
     [
       'an output that is not JSON',
       { exitCode: 0, stdout: 'all fine\n', stderr: '' },
-      { outcome: 'unknown', reason: snapshotted() },
+      { outcome: 'unknown', reason: wording() },
     ],
     [
       'no output',
       { exitCode: 0, stdout: '', stderr: '' },
-      { outcome: 'unknown', reason: snapshotted() },
+      { outcome: 'unknown', reason: wording() },
     ],
   ])('%s proves nothing', async (_, result, expected) => {
     const machine = machines.get(birch) as TestMachine;

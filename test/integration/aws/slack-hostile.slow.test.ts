@@ -14,7 +14,7 @@ import {
 } from '../../support/alerts/slack.ts';
 import { SlackGateway, type RawRequest } from '../../support/alerts/slack-gateway.ts';
 import { makeBaselines } from '../../support/cli/stop-signing.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /**
  * Anyone who knows the endpoint's URL can send anything to it. These tests check the response, and
@@ -146,8 +146,8 @@ describe('a request that the gateway rejects', () => {
 
 const unsigned = {
   code: 'ApproverNotAllowed',
-  message: snapshotted(),
-  fix: snapshotted(),
+  message: wording(),
+  fix: wording(),
 };
 const now = (): string => String(Math.floor(systemClock.epochMs() / 1_000));
 
@@ -344,7 +344,7 @@ describe('a signed but unexpected request: 400', () => {
   });
 });
 
-const notApproverReply = (user: string): string => snapshotted(user);
+const notApproverReply = (user: string): string => wording(user);
 
 describe('a click that does not count: 200, with the reason for the user', () => {
   test.each<[string, RawRequest, string]>([
@@ -359,31 +359,19 @@ describe('a click that does not count: 200, with the reason for the user', () =>
       click({ more: { user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
       notApproverReply('T0BATON/U0ALEX'),
     ],
-    ['the requester', click({ user: 'U0ROBIN' }), snapshotted('baton status hub-1')],
-    [
-      'one person in two identities',
-      click({ value: value('1') }),
-      snapshotted('baton status hub-5'),
-    ],
-    [
-      'another plan',
-      click({ value: value('a', '0') }),
-      snapshotted('0'.repeat(64), 'f'.repeat(12)),
-    ],
-    ['an unknown approval', click({ value: value('9') }), snapshotted('baton status')],
-    ['an expired request', click({ value: value('c') }), snapshotted('baton status hub-3')],
-    ['an approved request', click({ value: value('d') }), snapshotted('baton status hub-4')],
+    ['the requester', click({ user: 'U0ROBIN' }), wording('baton status hub-1')],
+    ['one person in two identities', click({ value: value('1') }), wording('baton status hub-5')],
+    ['another plan', click({ value: value('a', '0') }), wording('0'.repeat(64), 'f'.repeat(12))],
+    ['an unknown approval', click({ value: value('9') }), wording('baton status')],
+    ['an expired request', click({ value: value('c') }), wording('baton status hub-3')],
+    ['an approved request', click({ value: value('d') }), wording('baton status hub-4')],
     [
       'a denial of an approved request',
       click({ value: value('d'), action: 'baton_deny' }),
-      snapshotted('baton status hub-4'),
+      wording('baton status hub-4'),
     ],
-    [
-      'Approve on an attestation',
-      click({ value: value('b', 'e') }),
-      snapshotted('baton status hub-2'),
-    ],
-    ['Attest on an approval', click({ action: 'baton_attest' }), snapshotted('baton status hub-1')],
+    ['Approve on an attestation', click({ value: value('b', 'e') }), wording('baton status hub-2')],
+    ['Attest on an approval', click({ action: 'baton_attest' }), wording('baton status hub-1')],
     [
       'Attest by a stranger',
       click({ action: 'baton_attest', value: value('b', 'e'), user: 'U0EVE' }),
@@ -392,12 +380,12 @@ describe('a click that does not count: 200, with the reason for the user', () =>
     [
       'Attest by the requester',
       click({ action: 'baton_attest', value: value('b', 'e'), user: 'U0ROBIN' }),
-      snapshotted('baton status hub-2'),
+      wording('baton status hub-2'),
     ],
     [
       'Attest too late',
       click({ action: 'baton_attest', value: value('2') }),
-      snapshotted('baton status hub-6'),
+      wording('baton status hub-6'),
     ],
   ])('%s', async (_, request, reply) => {
     expect(await sendExpectingNoChange(request)).toEqual({ status: 200, body: '' });
@@ -416,9 +404,9 @@ describe('a click that does not count: 200, with the reason for the user', () =>
 });
 
 describe('a dialog that does not count: 200, with the reason in the dialog', () => {
-  const name = { validator: snapshotted('amber', amber) };
+  const name = { validator: wording('amber', amber) };
   const example = {
-    statement: snapshotted(),
+    statement: wording(),
   };
   test.each<[string, RawRequest, Record<string, string>]>([
     ['another node', dialog({ node: 'birch' }), name],
@@ -429,7 +417,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
       'a statement that is too short',
       dialog({ statement: 'Off.' }),
       {
-        statement: snapshotted(),
+        statement: wording(),
       },
     ],
     ['a statement of spaces', dialog({ statement: ' '.repeat(500) }), example],
@@ -437,7 +425,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
     [
       'a statement that is too long',
       dialog({ statement: 'x'.repeat(1_001) }),
-      { statement: snapshotted() },
+      { statement: wording() },
     ],
   ])('%s', async (_, request, errors) => {
     const { status, body } = await sendExpectingNoChange(request);
@@ -455,11 +443,11 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
       dialog({ more: { user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
       notApproverReply('T0BATON/U0ALEX'),
     ],
-    ['the requester', dialog({ user: 'U0ROBIN' }), snapshotted('baton status hub-2')],
-    ['another approval', dialog(metadata('a', 'e')), snapshotted('hub-1', 'baton status hub-1')],
-    ['an unknown approval', dialog(metadata('9', 'e')), snapshotted('baton status')],
-    ['another plan', dialog(metadata('b', 'f')), snapshotted('f'.repeat(64))],
-    ['an expired request', dialog(metadata('2', 'f')), snapshotted('baton status hub-6')],
+    ['the requester', dialog({ user: 'U0ROBIN' }), wording('baton status hub-2')],
+    ['another approval', dialog(metadata('a', 'e')), wording('hub-1', 'baton status hub-1')],
+    ['an unknown approval', dialog(metadata('9', 'e')), wording('baton status')],
+    ['another plan', dialog(metadata('b', 'f')), wording('f'.repeat(64))],
+    ['an expired request', dialog(metadata('2', 'f')), wording('baton status hub-6')],
   ])('%s', async (_, request, reason) => {
     const { status, body } = await sendExpectingNoChange(request);
     expect([status, JSON.parse(body)]).toMatchObject([
@@ -468,7 +456,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
         response_action: 'update',
         view: {
           type: 'modal',
-          title: { text: snapshotted() },
+          title: { text: wording() },
           blocks: [{ text: { text: reason } }],
         },
       },
@@ -516,7 +504,7 @@ describe('a decision is counted once', () => {
     const other = dialog({ statement: 'I did something else.', ...metadata('4', 'f') });
     expect(JSON.parse((await sendExpectingNoChange(other)).body)).toMatchObject({
       response_action: 'update',
-      view: { blocks: [{ text: { text: snapshotted('alex', 'baton status hub-8') } }] },
+      view: { blocks: [{ text: { text: wording('alex', 'baton status hub-8') } }] },
     });
     expect(
       (await gateway.approvals.read('4'.repeat(32)))?.decisions.map(({ statement }) => statement),

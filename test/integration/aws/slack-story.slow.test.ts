@@ -18,7 +18,7 @@ import {
 } from '../../support/alerts/slack.ts';
 import { SlackGateway } from '../../support/alerts/slack-gateway.ts';
 import { makeBaselines } from '../../support/cli/stop-signing.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /**
  * An approval in Slack from start to end: the request, decisions by button, dialog or command line,
@@ -183,7 +183,7 @@ describe('an attestation', () => {
     expect(gateway.world.sentDecisions.map(({ token }) => token)).toEqual([
       'task-token-attestation',
     ]);
-    expect([buttons(), getDecisions()]).toEqual([[], snapshotted('alex')]);
+    expect([buttons(), getDecisions()]).toEqual([[], wording('alex')]);
     expect(await submit('U0SAM', 'I looked at the dark rack.', 'amber')).toMatchObject({
       response_action: 'update',
     });
@@ -201,7 +201,7 @@ describe('an execution has one thread', () => {
       await gateway.approvals.decide(first, { by, answer: 'approve', atMs: systemClock.epochMs() });
     }
     expect(await notice('answered', 'm-1')).toMatchObject({ edited: 1, posted: 0 });
-    expect([buttons(), getDecisions()]).toEqual([[], snapshotted('sam')]);
+    expect([buttons(), getDecisions()]).toEqual([[], wording('sam')]);
     await requestDecision('attestation');
     expect(await notice('ended', 'm-2')).toMatchObject({ posted: 1 });
     expect(await notice('ended', 'm-2')).toMatchObject({ posted: 0 });
@@ -220,14 +220,14 @@ describe('an execution has one thread', () => {
       getHeader(1),
       getMessageJson(3).includes('Nobody attested.'),
       fakeSlack().messages.size,
-    ]).toEqual([snapshotted('hub-1'), true, 4]);
+    ]).toEqual([wording('hub-1'), true, 4]);
   });
   test('a click in an unrecorded message counts, and edits that message', async () => {
     const id = await requestDecision();
     const [button] = buttons();
     gateway.forgetThreads = true;
     expect(await click('U0ALEX', button)).toEqual(done);
-    expect(getDecisions()).toEqual(snapshotted(1, 2));
+    expect(getDecisions()).toEqual(wording(1, 2));
     gateway.forgetThreads = false;
     expect(await click('U0SAM', buttons()[0])).toEqual(done);
     expect([(await record(id))?.state, buttons()]).toEqual(['approved', []]);
@@ -247,7 +247,7 @@ describe('when Slack', () => {
     fakeSlack().script = [];
     gateway.world.executions = [execution];
     await sendToAnnounce({ refresh: true });
-    expect(getDecisions()).toEqual(snapshotted(1, 2));
+    expect(getDecisions()).toEqual(wording(1, 2));
   });
   test('is slow, a click counts and gets a response within three seconds', async () => {
     const id = await requestDecision();
@@ -266,7 +266,7 @@ describe('when Slack', () => {
     expect(await click('U0ALEX', button)).toEqual(done);
     expect([(await record(id))?.decisions.length, getDecisions()]).toEqual([
       1,
-      snapshotted(1, 2, 'alex'),
+      wording(1, 2, 'alex'),
     ]);
     fakeSlack().script = [{ status: 429, headers: { 'retry-after': '600' } }];
     expect(await click('U0SAM', button)).toEqual(done);
@@ -286,7 +286,7 @@ describe('when Slack', () => {
     await expect(ended('ABORTED')).rejects.toMatchObject({ code: 'AlertFailed' });
     fakeSlack().script = [];
     expect(await ended('ABORTED')).toMatchObject({ posted: 1, edited: 1 });
-    expect(getHeader()).toEqual(snapshotted('hub-1'));
+    expect(getHeader()).toEqual(wording('hub-1'));
   });
 });
 

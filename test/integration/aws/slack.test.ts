@@ -21,7 +21,7 @@ import {
   FakeSlack,
   team,
 } from '../../support/alerts/slack.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /**
  * A fake Slack, the gateway, the real functions and the real client: from the approval request to
@@ -169,7 +169,7 @@ test("two approvers approve with the buttons; the requester's click and a double
   const [approve] = buttons();
   expect(await click('U0ROBIN', approve)).toBe(200);
   expect(await click('U0ALEX', approve)).toBe(200);
-  expect(getDecisions()).toEqual(snapshotted(1, 2, 'alex'));
+  expect(getDecisions()).toEqual(wording(1, 2, 'alex'));
   expect(await click('U0ALEX', approve)).toBe(200);
   expect(world.sentDecisions).toEqual([]);
   expect(await click('U0SAM', buttons()[0])).toBe(200);
@@ -178,10 +178,10 @@ test("two approvers approve with the buttons; the requester's click and a double
   ).toEqual([['task-token', 'approved', ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']]]);
   expect([buttons(), getDecisions(), getMessagesJson().includes('task-token')]).toEqual([
     [],
-    snapshotted('alex', 'sam'),
+    wording('alex', 'sam'),
     false,
   ]);
-  expect(fakeSlack.replies).toEqual([snapshotted()]);
+  expect(fakeSlack.replies).toEqual([wording()]);
   expect(await click('U0SAM', approve)).toBe(200);
   expect(fakeSlack.messages.size).toBe(1);
 });
@@ -192,7 +192,7 @@ test('one approver denies', async () => {
   expect([world.sentDecisions[0]?.answer['answer'], buttons(), getDecisions()]).toEqual([
     'denied',
     [],
-    snapshotted('sam'),
+    wording('sam'),
   ]);
 });
 

@@ -26,7 +26,7 @@ test('a large fleet shows a count and the validators that are down, and the rest
   expect(text.split('\n').slice(0, 3).join('\n')).toMatchSnapshot();
   expect(text.split('\n').length).toBeLessThan(16);
   await batonText('status', '--all');
-  const ids = text.match(/^hub-\d+/gm) ?? [];
+  const ids: string[] = text.match(/^hub-\d+/gm) ?? [];
   expect(ids).toHaveLength(30);
   expect(ids.indexOf('hub-30')).toBeLessThan(ids.indexOf('hub-1'));
   expect(await baton('status')).toBe(0);

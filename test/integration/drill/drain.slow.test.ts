@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { root } from '../../../adapters/os/installation.ts';
 import { parseConfig } from '../../../chains/systemd/config.ts';
 import { cliJson } from '../../../cli/program/json.ts';
-import { statusJson } from '../../../cli/commands/status/json.ts';
+import { fleetJson } from '../../../cli/commands/status/json.ts';
 import { exitCodes } from '../../../cli/io/exit-codes.ts';
 import { parseValidatorsText } from '../../../cli/io/validators-text.ts';
 import {
@@ -41,7 +41,7 @@ const readApproval = async (command: Command): Promise<string> =>
   (await waitUntilPrinted(command, /baton (approve \S+ --plan \w+)/))[1] ?? '';
 
 const readStatus = async () =>
-  statusJson.parse(JSON.parse(await terminal.run('status --json'))).validators;
+  fleetJson.parse(JSON.parse(await terminal.run('status --json'))).validators;
 
 /** How many validators each machine holds, with a lease that has settled. */
 const countHolders = async (): Promise<Record<string, number>> => {

@@ -8,7 +8,7 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 import { NodeUnits } from '../../system/chains/fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
@@ -100,6 +100,6 @@ test('starts nothing if the gate closes during the wait', async () => {
   starting.catch(() => undefined);
   await systemClock.sleep(durationMs(100));
   driver.closeGate();
-  await expect(starting).rejects.toThrow(snapshotted());
+  await expect(starting).rejects.toThrow(wording());
   expect(units.starts).toBe(0);
 });

@@ -10,7 +10,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl } from '../../../adapters/os/commands.ts';
 import { amber } from '../../support/core.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /** The generic driver against units of a sandbox node. */
 
@@ -80,7 +80,7 @@ describe('activation', () => {
     expect(readdirSync(keyDir())).toEqual([]);
     expect(await driver.watermark()).toEqual({ kind: 'slot', slot: 41 });
     expect(await driver.health(true, never)).toMatchObject({
-      distress: { code: 'ValidatorDown', message: snapshotted('v.service', 'inactive') },
+      distress: { code: 'ValidatorDown', message: wording('v.service', 'inactive') },
     });
   });
   test('the stale watermark record is removed while the daemon signs, and rewritten after the stop', async () => {
@@ -96,7 +96,7 @@ describe('activation', () => {
       chain: { ...(json()['chain'] as object), stateCheckCommand: ['false'] },
     });
     await expect(driver.activate({ key: key(), floor: startingWatermark }, never)).rejects.toThrow(
-      snapshotted(),
+      wording(),
     );
     expect(existsSync(join(keyDir(), 'key'))).toBe(false);
   });
@@ -104,7 +104,7 @@ describe('activation', () => {
     await node.systemctl('mask', 'v.service');
     const driver = createDriver();
     await expect(driver.activate({ key: key(), floor: startingWatermark }, never)).rejects.toThrow(
-      snapshotted('v.service'),
+      wording('v.service'),
     );
     await driver.demote();
     expect(readdirSync(keyDir())).toEqual([]);
@@ -117,7 +117,7 @@ describe('activation', () => {
     activating.catch(() => undefined);
     await systemClock.sleep(100 as never);
     driver.closeGate();
-    await expect(activating).rejects.toThrow(snapshotted());
+    await expect(activating).rejects.toThrow(wording());
     await driver.demote();
     expect(await new Systemctl({ timeoutMs: 1_500 }).isDown('v.service')).toBe(true);
   });
@@ -161,14 +161,14 @@ describe('the configuration', () => {
     });
   });
   test('stops the guard if it is writable by others, missing, or not JSON', () => {
-    expect(() => load(json(), 0o666)).toThrow(snapshotted());
-    expect(() => load('{')).toThrow(snapshotted());
-    expect(() => loadGuardConfig(join(root, 'nothing'))).toThrow(snapshotted());
+    expect(() => load(json(), 0o666)).toThrow(wording());
+    expect(() => load('{')).toThrow(wording());
+    expect(() => loadGuardConfig(join(root, 'nothing'))).toThrow(wording());
   });
   test('stops the guard if it has unsafe timing or an unknown field', () => {
     expect(() => load(json({ timing: { leaseMs: 3_000 } }))).toThrow(
-      snapshotted('3000', '2000', '10000'),
+      wording('3000', '2000', '10000'),
     );
-    expect(() => load(json({ force: true }))).toThrow(snapshotted());
+    expect(() => load(json({ force: true }))).toThrow(wording());
   });
 });

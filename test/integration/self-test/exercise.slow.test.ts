@@ -10,7 +10,7 @@ import type { SelfTestCheck } from '../../../core/self-test/check.ts';
 import { createThrowawayId } from '../../../core/self-test/ids.ts';
 import { rootArn, ServiceError } from '../../../local/aws/server.ts';
 import type { Policy } from '../../infra/iam/stack.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 import { startExerciseCloud, type ExerciseCloud } from './exercise-cloud.ts';
 
 /** The self-test's failover on the local cloud: real bundles, state machine and policies. */
@@ -157,7 +157,7 @@ describe('on a new stack', () => {
 
     const checks = await stack.run();
 
-    expect(checks['cleanup']?.message).toEqual(snapshotted(1));
+    expect(checks['cleanup']?.message).toEqual(wording(1));
     expect(await listItemKeys()).toEqual(['self-test', itemKeys.vault(recent)]);
     expect(await items.list()).toEqual([recent]);
     expect(stack.cloud.kms.grants.map(({ name }) => name)).toEqual([recent]);

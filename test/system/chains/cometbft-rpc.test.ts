@@ -19,7 +19,7 @@ import {
 import { makeConfig, v } from '../../support/core.ts';
 import { never, FakeWorld } from '../../support/deps.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 
 /**
  * Watch and Assess against realistic public endpoints: load balancers, lagging vantages, slow
@@ -138,9 +138,7 @@ test.each(['ByzantineValidators', 'byzantine_validators'])(
       [{ evidence: { [field]: [{ address: own }] } }, {}],
       () => true,
     );
-    expect((await chains.probe(config, 'v0', null, never)).result.slashed).toEqual(
-      snapshotted(own),
-    );
+    expect((await chains.probe(config, 'v0', null, never)).result.slashed).toEqual(wording(own));
   },
 );
 
@@ -169,9 +167,7 @@ test('a wrong port and a wrong scheme give different errors', async () => {
     urls: [url = ''],
   } = await startChain(6_000, [{}, {}], () => true);
   await expect(getJson(`http://127.0.0.1:${await freePort()}`, '/status', never)).rejects.toThrow(
-    snapshotted(),
+    wording(),
   );
-  await expect(getJson(url.replace('http', 'https'), '/status', never)).rejects.toThrow(
-    snapshotted(),
-  );
+  await expect(getJson(url.replace('http', 'https'), '/status', never)).rejects.toThrow(wording());
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createCosmosChain } from '../../support/chains/cosmos/chain.ts';
 import { firstHeight } from '../../support/chains/cosmos/ledger.ts';
-import { snapshotted } from '../../support/snapshotted.ts';
+import { wording } from '../../support/message-matchers.ts';
 import { readRecording, replayScene } from './cosmos-recording.ts';
 import { findUnexpected } from './shape.ts';
 
@@ -29,14 +29,14 @@ test('one reading of a stopped validator predicts its jailing', async () => {
 test('a jailed validator has no duty', async () => {
   const { health, probe } = await replayScene('jailed');
   expect(probe.noDuty).toBe('inactive');
-  expect(health.conditions.Jailed?.message).toEqual(snapshotted());
+  expect(health.conditions.Jailed?.message).toEqual(wording());
 });
 
 test('a plan is read before its height, and at it', async () => {
   const planned = (await replayScene('planned')).health;
   const { health, probe } = await replayScene('halted');
   expect(planned.gauges.upgradeHeight).toBe(health.height);
-  expect(health.conditions.UpgradePlanned?.message).toEqual(snapshotted());
+  expect(health.conditions.UpgradePlanned?.message).toEqual(wording());
   expect(probe).toMatchObject({ observation: 'halted', upgrade: true, upgradeName: 'v2-cedar' });
 });
 
