@@ -15,7 +15,8 @@ const isolated = ['test/safety/fuzz/fuzz.test.ts', 'test/safety/sim/**/*.test.ts
 /** Slow tests that repeat the searches and the drills at length. Only `.ci/run --full` runs them. */
 const long = [
   'test/{safety/model,safety/sim,integration/drill,integration/accounts,system/chains}/**/*.slow.test.ts',
-  'test/integration/cli/recover*.slow.test.ts',
+  'test/integration/cli/{recover*,gate-restore}.slow.test.ts',
+  'test/integration/self-test/planted-faults.slow.test.ts',
 ];
 
 /** Its 24 guards and their functions need two cores to themselves. */

@@ -17,7 +17,8 @@ export interface CiPart extends JobGroup {
 const npm = (script: string, args = ''): string =>
   `npm run --silent ${script} -- ${args}`.trimEnd();
 const alone = (command: string): CiJob => ({ command, cores: Infinity });
-const explore = (args: string): CiJob => ({ command: npm('explore', args) });
+/** It has no time limits, so it yields to the tests that run beside it. */
+const explore = (args: string): CiJob => ({ command: `nice ${npm('explore', args)}` });
 const sim = (args: string): CiJob => ({ command: npm('sim', args) });
 
 /** A crash exits with 1 too, so the violation must be in the output. */
@@ -82,15 +83,6 @@ export const defaultParts: readonly CiPart[] = [
     jobs: [{ command: npm('types') }, { command: npm('types:node20') }],
   },
   {
-    name: 'explore',
-    description: 'every scope and control of the explorer',
-    needs: [],
-    jobs: [
-      ...scopes.map(({ name }) => explore(`--scope ${name}`)),
-      ...controls.map(({ name }) => explore(`--control ${name}`)),
-    ],
-  },
-  {
     name: 'sim',
     description:
       '300 simulator seeds, 150 operator runs and 9 on shared machines; 50 seeds of active-active, and its controls',
@@ -141,15 +133,25 @@ export const defaultParts: readonly CiPart[] = [
     needs: [...rigNeeds, 'cometbft'],
     jobs: [{ command: npm('rig', "--only 'validator dies'"), output: /"controlsFired":1,/ }],
   },
+  { name: 'drill', description: "the README's drill", needs: [], jobs: [drill('')] },
   {
     name: 'hand-over',
     description: 'a sample of the interrupted hand-overs on real systemd',
     needs: [...rigNeeds, 'cometbft'],
     jobs: [
-      { ...alone(`env BATON_RIG_SAMPLE=1 ${npm('test:rig', 'hand-over-cases')}`), vitest: true },
+      { command: `env BATON_RIG_SAMPLE=1 ${npm('test:rig', 'hand-over-cases')}`, vitest: true },
     ],
   },
-  { name: 'drill', description: "the README's drill", needs: [], jobs: [drill('')] },
+  // Its many short jobs fill the cores while the parts above finish.
+  {
+    name: 'explore',
+    description: 'every scope and control of the explorer',
+    needs: [],
+    jobs: [
+      ...scopes.map(({ name }) => explore(`--scope ${name}`)),
+      ...controls.map(({ name }) => explore(`--control ${name}`)),
+    ],
+  },
   {
     name: 'tarball',
     description: 'the tarball on the oldest Node: drill, watch and local, outside the checkout',
