@@ -1,6 +1,12 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
-import { fleetScope, formatFailoverCount, liftedUntil, listRecentStarts, getNotifiedCause } from '../../core/failover/limits/hourly-limit.ts';
+import {
+  fleetScope,
+  formatFailoverCount,
+  liftedUntil,
+  listRecentStarts,
+  getNotifiedCause,
+} from '../../core/failover/limits/hourly-limit.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from './context.ts';
 
@@ -186,4 +192,3 @@ export const formatHourlyLimits = ({ chains, fleet }: HourlyLimits): string[] =>
       })
     : []),
 ];
-

@@ -1,6 +1,14 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { findFreeze, isOperatorStop, createOperatorStop, type Frozen, frozenEffectMessage, suspicion, formatFrozen } from '../../../core/failover/limits/breaker.ts';
+import {
+  findFreeze,
+  isOperatorStop,
+  createOperatorStop,
+  type Frozen,
+  frozenEffectMessage,
+  suspicion,
+  formatFrozen,
+} from '../../../core/failover/limits/breaker.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
 import { readFreeze } from '../../../functions/queries/breaker.ts';
@@ -11,6 +19,7 @@ import { readFreeText } from '../../operations/free-text.ts';
 import { formatHourlyLimits, readHourlyLimits } from '../../operations/hourly-limit.ts';
 import { liftHourlyLimit } from './lift.ts';
 import type { breakerJson } from './json.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 
 export interface BreakerOptions {
   /** The number of the newest suspicion that the operator has investigated, as typed. */
@@ -196,7 +205,7 @@ const trip = async (
   return {
     lines: [
       ...(isNew ? [] : ['All failovers were already stopped.']),
-      `${frozen.sentence} ${frozenEffectMessage}`,
+      `${endWithPeriod(frozen.sentence)} ${frozenEffectMessage}`,
       ...(notified || !isNew ? [] : ['No alert was sent. Tell the on-call engineer.']),
       ...formatInterrupted(halfway, true),
       ...formatNextSteps(frozen),

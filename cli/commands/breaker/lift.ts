@@ -7,7 +7,6 @@ import type { CommandResult } from '../../io/output.ts';
 import { readFreeText } from '../../operations/free-text.ts';
 import type { breakerJson } from './json.ts';
 
-
 /**
  * Lifts a limit for an hour. Each failover is still assessed, approved and fenced as usual.
  * @param name a validator of the chain, or null for the fleet's limit.

@@ -13,7 +13,7 @@ import {
   type FenceTestRecord,
 } from '../../../core/fleet/fence-test.ts';
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../../core/fleet/survey.ts';
-import { pluralize } from '../../../core/format.ts';
+import { pluralize, endWithPeriod } from '../../../core/format.ts';
 import { areBuildsCompatible, formatBuild } from '../../../core/guard/builds.ts';
 import { awaitsHandOver } from '../../../core/failover/readiness/own-key.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
@@ -431,7 +431,7 @@ const checkPause = ({ validator }: ValidatorReading, state: StoredState): Diagno
     found
       ? diagnose(
           'warn',
-          `Paused by ${found.by}: ${found.reason}. No failover starts.`,
+          `Paused by ${found.by}: ${endWithPeriod(found.reason)} No failover starts.`,
           `baton resume ${validator}`,
         )
       : ok('Not paused.'),

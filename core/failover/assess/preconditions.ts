@@ -14,7 +14,7 @@ import {
   type Refusal,
 } from './check-result.ts';
 import { isOnwardMoveDue, listUnsettledMoves, maxEpochWaitMs, needsSettling } from './unsettled.ts';
-import { pluralize } from '../../format.ts';
+import { pluralize, endWithPeriod } from '../../format.ts';
 
 /** The preconditions that Assess checks for a request. */
 
@@ -259,7 +259,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
   const pause = paused
     ? refuse(
         'Paused',
-        `${config.id} is paused by ${getPrincipalName(paused.by)}: ${paused.reason}.`,
+        `${config.id} is paused by ${getPrincipalName(paused.by)}: ${endWithPeriod(paused.reason)}`,
         `baton resume ${config.id}`,
       )
     : null;

@@ -4,6 +4,7 @@ import { getPrincipalName } from '../../safety/approval.ts';
 import { validatorId, type ValidatorId } from '../../safety/ids.ts';
 import { toOneLine } from '../../safety/text.ts';
 import { formatUtc } from '../../safety/time.ts';
+import { endWithPeriod } from '../../format.ts';
 
 /**
  * The fleet's circuit breaker.
@@ -192,4 +193,6 @@ export const mayFenceWhileFrozen = (
 
 /** For `baton status`. Empty while the breaker is closed. */
 export const formatFrozen = (frozen: { readonly sentence: string } | null): string[] =>
-  frozen === null ? [] : [`${frozen.sentence} ${frozenEffectMessage}`, '  next: baton breaker'];
+  frozen === null
+    ? []
+    : [`${endWithPeriod(frozen.sentence)} ${frozenEffectMessage}`, '  next: baton breaker'];

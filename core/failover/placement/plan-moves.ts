@@ -15,6 +15,7 @@ import {
   type PlacementFacts,
 } from './placement.ts';
 import { getReadiness, moveKinds } from '../readiness/standby.ts';
+import { endWithPeriod } from '../../format.ts';
 
 /**
  * Plans a list of moves, with the readiness checks and the ranking of Assess. Each move is still
@@ -115,7 +116,7 @@ const findObstruction = (subject: MoveSubject, source: NodeId): Obstruction | nu
     return { code: 'NotEnrolled', message, next: `baton doctor ${id}` };
   }
   if (paused) {
-    const message = `${id} is paused by ${getPrincipalName(paused.by)}: ${paused.reason}.`;
+    const message = `${id} is paused by ${getPrincipalName(paused.by)}: ${endWithPeriod(paused.reason)}`;
     return { code: 'Paused', message, next: `baton resume ${id}` };
   }
   if (lease.phase !== 'HELD') {
