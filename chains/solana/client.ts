@@ -3,8 +3,7 @@ import type { SolanaNode } from './config.ts';
 import type { SolanaConsensus } from './saved-votes.ts';
 
 /**
- * The admin commands of Agave and Firedancer. Each has a timeout, and returns true only on exit
- * code 0.
+ * The admin commands of Agave and Firedancer. Each has a timeout, and succeeds only on exit code 0.
  */
 
 export interface EarlierVotes {
@@ -23,12 +22,34 @@ export interface Client {
     key: Buffer,
     options: { earlierVotes: EarlierVotes; timeoutMs: number },
   ): Promise<boolean>;
+  /**
+   * Makes an admin call that changes nothing. Resolves with null, or with the reason why it failed.
+   * Like `set-identity`, it fails until the validator has finished its start.
+   */
+  rehearse(timeoutMs: number): Promise<string | null>;
 }
 
-const towerFlags = ({ consensus, isSaved }: EarlierVotes): string[] =>
-  consensus === 'tower' && isSaved ? ['--require-tower'] : [];
-const historyFlags = ({ consensus, isSaved }: EarlierVotes): string[] =>
-  consensus === 'alpenglow' && !isSaved ? ['--do-not-require-vote-history'] : [];
+const maxOutputLength = 300;
+
+const findFailure = async (
+  run: RunProgram,
+  argv: readonly string[],
+  timeoutMs: number,
+): Promise<string | null> => {
+  const { exitCode, stdout } = await run(argv, { timeoutMs });
+  if (exitCode === 0) return null;
+  const outcome = exitCode === 127 ? 'did not start or timed out' : `exited with ${exitCode}`;
+  const output = stdout
+    .replaceAll(/[^!-~]+/g, ' ')
+    .trim()
+    .slice(-maxOutputLength);
+  return `${argv.join(' ')} ${outcome}${output === '' ? '' : `: ${output}`}`;
+};
+
+const toVoteFlags = ({ consensus, isSaved }: EarlierVotes): string[] => {
+  if (consensus === 'tower') return isSaved ? ['--require-tower'] : [];
+  return isSaved ? [] : ['--do-not-require-vote-history'];
+};
 
 const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): Client => {
   const runAdmin = async (
@@ -51,11 +72,9 @@ const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): 
       (await runAdmin(['authorized-voter', 'remove-all'], timeoutMs / 2)) &&
       runAdmin(['authorized-voter', 'add'], timeoutMs / 2, key),
     toStaked: (key, { earlierVotes, timeoutMs }) =>
-      runAdmin(
-        ['set-identity', ...towerFlags(earlierVotes), ...historyFlags(earlierVotes)],
-        timeoutMs,
-        key,
-      ),
+      runAdmin(['set-identity', ...toVoteFlags(earlierVotes)], timeoutMs, key),
+    rehearse: (timeoutMs) =>
+      findFailure(run, [...command, '-l', ledger, 'contact-info'], timeoutMs),
   };
 };
 
@@ -79,8 +98,10 @@ const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: RunP
     // Firedancer reads its voters from its configuration file.
     addVoter: async () => true,
     toStaked: async (key, { earlierVotes, timeoutMs }) =>
-      (await setIdentity([...towerFlags(earlierVotes), '-'], timeoutMs / 2, key)) ||
-      setIdentity([...towerFlags(earlierVotes), '--force', '-'], timeoutMs / 2, key),
+      (await setIdentity([...toVoteFlags(earlierVotes), '-'], timeoutMs / 2, key)) ||
+      setIdentity([...toVoteFlags(earlierVotes), '--force', '-'], timeoutMs / 2, key),
+    rehearse: (timeoutMs) =>
+      findFailure(run, [...command, 'get-identity', '--config', configFile ?? ''], timeoutMs),
   };
 };
 
