@@ -1,5 +1,6 @@
 import type { ChainConfig } from '../core/config/config.ts';
 import type { Distress } from '../core/guard/distress.ts';
+import type { ClientStatus, KeyMode } from '../core/guard/next-action.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
@@ -13,11 +14,8 @@ export interface Health {
   readonly distress: Distress | null;
   /** The node holds the term but has stopped signing. It must be demoted and activated again. */
   readonly stalled?: boolean;
-  /**
-   * With `stalled`: the daemon has crashed, and only an activation starts it. The guard resumes the
-   * term with back-off.
-   */
-  readonly crashed?: boolean;
+  /** Absent if the gate does not depend on the client. */
+  readonly client?: ClientStatus;
   /** The result of `declare` has changed, so the guard should report now. */
   readonly wantsReport?: boolean;
   /** The validator's latest duties are missing from this node's own view of the chain. */
@@ -64,6 +62,10 @@ export interface Declaration {
 
 /** How the guard starts and stops signing for one kind of validator. */
 export interface Driver {
+  /** Default: `remote`. */
+  readonly keyMode?: KeyMode;
+  /** Starts the client, after `health` has allowed that. It does not wait for a response. */
+  start?(signal: AbortSignal): Promise<void>;
   /** Runs what both holder and standby need, until the signal aborts. */
   run(signal: AbortSignal): Promise<void>;
   /**
@@ -73,7 +75,7 @@ export interface Driver {
   expectKey?(version: number | null): void;
   /** Persists the starting watermark before the term is declared. */
   prepare(floor: Watermark, term?: Term): void;
-  /** Enables signing. @throws on failure, in which case nothing signs. */
+  /** Enables signing. A demotion follows any failure but a NotReadyError. */
   activate(activation: Activation, signal: AbortSignal): Promise<void>;
   /** Takes effect synchronously: from now on, this process releases no signature. */
   closeGate(): void;
@@ -128,6 +130,8 @@ export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly systemctl: Systemctl;
   /** False if the unit is down but something that it launched may still be running. */
   readonly isStopConfirmed?: (() => boolean) | undefined;
+  /** True if the key inventory has shown that the client has no key of its own. */
+  readonly startsWithoutKey?: (() => boolean) | undefined;
   /** Runs the configured commands, each as its owner. Without it, they run as the guard. */
   readonly run?: typeof runCommand | undefined;
   /**

@@ -101,6 +101,10 @@ export class KeyFolder {
     }
   }
 
+  isEmpty(): boolean {
+    return readdirSync(this.#paths.keyDir).length === 0;
+  }
+
   /** @throws if something remains, such as a mount. The guard's own files go first. */
   empty(): void {
     const { keyDir, stateDir } = this.#paths;

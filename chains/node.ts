@@ -9,6 +9,7 @@ import {
 } from '../core/safety/time.ts';
 import { runCommand } from '../adapters/os/commands.ts';
 import type { Activation, DriverOptions } from './driver.ts';
+import { NotReadyError } from '../core/guard/distress.ts';
 
 /**
  * Building blocks for drivers: the node's systemd, programs and folders. The guard passes real
@@ -25,6 +26,7 @@ export interface Units {
   kill(unit: string): Promise<void>;
   isDown(unit: string): Promise<boolean>;
   property(unit: string, name: string): Promise<string>;
+  properties(unit: string, names: readonly string[]): Promise<ReadonlyMap<string, string>>;
 }
 
 /**
@@ -43,6 +45,7 @@ export interface NodeDeps {
   readonly clock: Clock;
   readonly units: Units;
   readonly run: RunProgram;
+  readonly startsWithoutKey: () => boolean;
   /**
    * Deletes the stored watermark, which would be mistaken for exact while the daemon signs on its
    * own.
@@ -56,6 +59,7 @@ export const buildNodeDeps = ({
   clock,
   systemctl,
   run = runCommand,
+  startsWithoutKey = () => false,
 }: Omit<DriverOptions, 'maySign'>): NodeDeps => ({
   unit: config.unit,
   stopMs: config.timing.stopMs,
@@ -63,6 +67,7 @@ export const buildNodeDeps = ({
   clock,
   units: systemctl,
   run,
+  startsWithoutKey,
   clearWatermark: () => {
     state.remove();
   },
@@ -133,90 +138,6 @@ export const ensureStopped = async ({
   if (!(await units.isDown(unit))) throw new Error(`${unit} did not stop`);
 };
 
-const keepUpIntervalMs = durationMs(1_000);
-
-/**
- * The lifecycle of a node that runs on both holder and standby, and that only the guard starts.
- * Actions are serialized, so that a pending start cannot follow a demotion that saw the unit down.
- */
-export class NodeLifecycle {
-  #queue: Promise<unknown> = Promise.resolve();
-  #closing = false;
-  #demoted = false;
-  #opened = false;
-  #activationRequested = false;
-
-  /** Marks the start of an activation. */
-  begin(): void {
-    this.#closing = this.#demoted = this.#opened = false;
-    this.#activationRequested = true;
-  }
-
-  /** Marks the activation as successful. */
-  open(): void {
-    this.#opened = true;
-  }
-
-  close(): void {
-    this.#closing = true;
-  }
-
-  /** True if an activation in progress must abort. */
-  get isClosing(): boolean {
-    return this.#closing;
-  }
-
-  /** The last demotion succeeded, and no activation has begun since. */
-  get isDemoted(): boolean {
-    return this.#demoted;
-  }
-
-  /** True from the start of an activation until the next demotion. */
-  get isActivationRequested(): boolean {
-    return this.#activationRequested;
-  }
-
-  /** The node counts as demoted only if `action` succeeds. */
-  async demote(action: () => Promise<void>): Promise<void> {
-    this.#closing = true;
-    this.#activationRequested = this.#demoted = this.#opened = false;
-    await this.#enqueue(action);
-    this.#demoted = true;
-  }
-
-  /**
-   * Keeps the unit running until the signal aborts, except during an activation or demotion, or
-   * while `mayStart` returns false. A masked unit does not start.
-   */
-  async keepUp(
-    options: Pick<NodeDeps, 'unit' | 'units' | 'clock'> & {
-      readonly mayStart: () => boolean;
-      readonly start?: () => Promise<boolean>;
-    },
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { unit, units, clock } = options;
-    const mayStart = (): boolean =>
-      (this.#demoted || (this.#opened && !this.#closing)) && options.mayStart();
-    while (!signal.aborted) {
-      if (mayStart()) {
-        await this.#enqueue(async () => {
-          if (mayStart() && (await units.isDown(unit)) && mayStart()) {
-            await (options.start?.() ?? units.start(unit));
-          }
-        });
-      }
-      await clock.sleep(keepUpIntervalMs, signal).catch(() => undefined);
-    }
-  }
-
-  #enqueue<T>(action: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(action);
-    this.#queue = result.catch(() => undefined);
-    return result;
-  }
-}
-
 /**
  * The starting watermark for a daemon that signs on its own, in a term that an earlier guard on
  * this node already activated. The daemon may have signed up to the head, and a power cut may have
@@ -277,7 +198,8 @@ export class StartupDelay {
       return leftMs() <= 0;
     });
     if (!ended) {
-      throw new Error(
+      throw new NotReadyError(
+        null,
         `the validator may have signed just before it stopped, so it stays down for another ${Math.ceil(leftMs() / 1_000)} s`,
       );
     }

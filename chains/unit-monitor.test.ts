@@ -35,6 +35,8 @@ test.each<[string, (number | string)[], (string | null)[]]>([
 const failed = (result: string, status: number): string =>
   `ActiveState=failed\nLoadState=loaded\nResult=${result}\nExecMainStatus=${status}`;
 const stopping = 'ActiveState=deactivating\nJob=812';
+const times = (exited: number, deactivated: number, started = 1): string =>
+  `\nExecMainExitTimestampMonotonic=${exited}\nActiveExitTimestampMonotonic=${deactivated}\nInactiveExitTimestampMonotonic=${started}`;
 
 test.each<[string, string[], boolean]>([
   ['it exits with an error', [failed('exit-code', 1)], true],
@@ -42,6 +44,12 @@ test.each<[string, string[], boolean]>([
   ['it runs out of memory', [failed('oom-kill', 9)], true],
   ['its children outlive it', ['ActiveState=deactivating\nJob=', failed('core-dump', 11)], true],
   ['it fails after a restart by hand', [stopping, 'ActiveState=active', failed('signal', 9)], true],
+  ['it exits with 0 on a stray SIGTERM', [`ActiveState=inactive${times(5, 6)}`], true],
+  ['a JVM exits on a stray SIGTERM', [failed('exit-code', 143) + times(5, 6)], true],
+  ['its watchdog ends it', [failed('watchdog', 6) + times(6, 5)], true],
+  ['it fails before it is active', [failed('exit-code', 1) + times(9, 5, 8)], true],
+  ['it exits after the request to stop', [failed('exit-code', 1) + times(6, 5)], false],
+  ['its launcher had exited', [`ActiveState=inactive\nRemainAfterExit=yes${times(2, 6)}`], false],
   ['an operator stops it', ['ActiveState=inactive\nResult=success'], false],
   ['the stop times out', [failed('timeout', 9)], false],
   ['the stop makes a JVM exit', [failed('exit-code', 143)], false],

@@ -16,6 +16,11 @@ const statusProperties = [
   'Job',
   'Result',
   'ExecMainStatus',
+  'InvocationID',
+  'ExecMainExitTimestampMonotonic',
+  'ActiveExitTimestampMonotonic',
+  'InactiveExitTimestampMonotonic',
+  'RemainAfterExit',
 ];
 
 interface UnitStatus {
@@ -24,16 +29,35 @@ interface UnitStatus {
   /** NaN if systemd did not respond. */
   readonly restarts: number;
   readonly isRestartPending: boolean;
-  /** It failed by itself: nobody stopped it, and no fence has masked it. */
+  /** Changes with each start. Null if it is unknown. */
+  readonly run: string | null;
+  /** It ended by itself: nobody stopped it, and no fence has masked it. */
   readonly hasCrashed: boolean;
 }
 
 export interface UnitCheck {
+  /** Null while it runs. */
+  readonly phase: 'failed' | 'stopped' | 'unknown' | null;
   /** Why the unit is not running, or null. */
   readonly distress: Distress | null;
   readonly hasCrashed: boolean;
   readonly isMasked: boolean;
 }
+
+/**
+ * A unit that is stopped on request leaves the active state before its process exits. Null if systemd
+ * has no such times, or if the process is meant to exit early.
+ */
+const hasExitedFirst = (properties: ReadonlyMap<string, string>): boolean | null => {
+  // In these cases systemd stops it, but nobody has asked for that.
+  if (['watchdog', 'oom-kill'].includes(properties.get('Result') ?? '')) return true;
+  const exited = Number(properties.get('ExecMainExitTimestampMonotonic'));
+  const deactivated = Number(properties.get('ActiveExitTimestampMonotonic'));
+  const isKnown = exited > 0 && deactivated > 0 && properties.get('RemainAfterExit') !== 'yes';
+  // A run that failed before it became active still shows the deactivation of the run before.
+  const isSameRun = !(Number(properties.get('InactiveExitTimestampMonotonic')) > deactivated);
+  return isKnown && isSameRun ? exited <= deactivated : null;
+};
 
 /** Follows the state and the restart count of the validator's systemd unit. */
 export class UnitMonitor {
@@ -56,7 +80,7 @@ export class UnitMonitor {
     this.#clock = clock;
   }
 
-  async #read(): Promise<UnitStatus> {
+  async read(): Promise<UnitStatus> {
     const properties = await this.#systemctl.properties(this.#unit, statusProperties);
     const state = properties.get('ActiveState') ?? 'unknown';
     const loadState = properties.get('LoadState') ?? 'unknown';
@@ -69,10 +93,14 @@ export class UnitMonitor {
       this.#wasStopRequested ||
       properties.get('Result') === 'timeout' ||
       properties.get('ExecMainStatus') === terminatedStatus;
+    const isBetweenRuns = properties.get('SubState') === 'dead-before-auto-restart';
+    const hasEnded = state === 'failed' || (state === 'inactive' && !isBetweenRuns);
+    const endedByItself = hasExitedFirst(properties) ?? (state === 'failed' && !wasStopped);
     return {
+      run: properties.get('InvocationID') || null,
       state,
       loadState,
-      hasCrashed: state === 'failed' && loadState !== 'masked' && !wasStopped,
+      hasCrashed: hasEnded && endedByItself && loadState !== 'masked',
       restarts: Number.parseInt(properties.get('NRestarts') ?? '', 10),
       isRestartPending: properties.get('SubState')?.startsWith('auto-restart') === true,
     };
@@ -83,9 +111,16 @@ export class UnitMonitor {
    * recent restarts count as distress too.
    */
   async check(): Promise<UnitCheck> {
-    const status = await this.#read();
-    const { hasCrashed, loadState } = status;
-    return { distress: this.#evaluate(status), hasCrashed, isMasked: loadState === 'masked' };
+    const status = await this.read();
+    const { hasCrashed, loadState, state } = status;
+    let phase: UnitCheck['phase'] = state === 'active' ? null : 'unknown';
+    if (state === 'inactive' || state === 'failed') phase = hasCrashed ? 'failed' : 'stopped';
+    return {
+      phase,
+      distress: this.#evaluate(status),
+      hasCrashed,
+      isMasked: loadState === 'masked',
+    };
   }
 
   /**
@@ -97,7 +132,7 @@ export class UnitMonitor {
     if (this.#standby && elapsedMs(this.#standby.atMs, atMs) < standbyReadMs) {
       return this.#standby.distress;
     }
-    const status = await this.#read();
+    const status = await this.read();
     let distress: Distress | null = null;
     if (status.loadState === 'masked' || status.loadState === 'not-found') {
       const message = `${this.#unit} is ${status.loadState}, so it cannot be started.`;
@@ -127,7 +162,7 @@ export class UnitMonitor {
       this.#restartsWhenLost = null;
       this.#isDead = false;
     } else if (!this.#isDead) {
-      const { hasCrashed, restarts, isRestartPending } = await this.#read();
+      const { hasCrashed, restarts, isRestartPending } = await this.read();
       if (!Number.isNaN(restarts)) this.#restartsWhenLost ??= restarts;
       const crashes = restarts - (this.#restartsWhenLost ?? restarts) + (isRestartPending ? 1 : 0);
       this.#isDead = hasCrashed || crashes >= minCrashes;

@@ -1,7 +1,8 @@
-import { DistressError } from '../core/guard/distress.ts';
+import { DistressError, NotReadyError, starting, type Distress } from '../core/guard/distress.ts';
+import { chooseAction, isDown, type GuardAction } from '../core/guard/next-action.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import { CrashBackoff } from '../chains/crash-backoff.ts';
-import type { Driver } from '../chains/driver.ts';
+import type { Driver, Health } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
@@ -15,13 +16,12 @@ import {
   type HoldState,
   type HoldStep,
 } from '../core/safety/right-to-sign.ts';
-import { durationMs } from '../core/safety/time.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
-import { ActionQueue } from './action-queue.ts';
 import type { GateState } from './companions/supervisor.ts';
 import { KeptKey } from './kept-key.ts';
 import type { GuardStatus } from './reporting/metrics.ts';
-import { describeOpenFailure } from './open-failure.ts';
+import { describeOpenFailure, type OpenFailure } from './open-failure.ts';
 import {
   buildDeclaration,
   readHandover,
@@ -34,12 +34,13 @@ import { runReportLoop } from './reporting/report-loop.ts';
 import { isAcknowledged, type ReportFields } from './reporting/reporter.ts';
 
 /**
- * The guard of a validator with a lease. Each cycle reads the lease, decides with
- * core/safety/right-to-sign.ts, acts, reports, and logs what it did and why.
+ * The guard of a validator with a lease. Its loops only observe: the lease, the deadline and the
+ * client. core/safety/right-to-sign.ts decides whether this node may sign, and
+ * core/guard/next-action.ts what to do about it. One action runs at a time.
  */
 
 const defaultDeadlineTickMs = durationMs(25);
-/** A daemon may take a long time to become ready. */
+/** An activation may wait this long for the chain, before it gives up and is tried again. */
 const maxActionMs = 60_000;
 
 const formatNewTermAdvice = ({ validator }: GuardOptions['config']): string =>
@@ -48,28 +49,30 @@ const formatNewTermAdvice = ({ validator }: GuardOptions['config']): string =>
 export class Guard {
   readonly #options: GuardOptions;
   readonly #driver: Driver;
-  readonly #actions: ActionQueue;
   readonly #pacer: Pacer;
   readonly #keptKey = new KeptKey();
   #hold: HoldState;
-  #isOpen = false;
-  /** The driver's own switch. It closes at once, and `#isOpen` only after a verified demotion. */
-  #gate: 'closed' | 'opening' | 'open' = 'closed';
+  /** It is `closed` only after a verified demotion. */
+  #gate: 'closed' | 'opening' | 'open' | 'closing' = 'closed';
+  #action: { readonly sinceMs: MonotonicMs; readonly done: Promise<void> } | null = null;
+  #actionsEnded = 0;
+  /** The last health check that began after the last action. */
+  #observed: Health | null = null;
+  #openFailure: OpenFailure | null = null;
   #readMs: number | null = null;
-  #relinquishingTerm: number = 0;
+  #termToRelinquish: Term | null = null;
   #lastMessage = '';
   #lastReason = '';
   #readFailed = false;
   /** The last term that this guard process declared, unless the daemon has crashed since. */
   #declaredTerm: Term | null = null;
-  #crashes: { readonly term: Term; readonly backoff: CrashBackoff } | null = null;
+  /** The client's crashes in the lease's current term. */
+  #backoff: CrashBackoff;
 
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#hold = createHoldState(options.config.node, { relinquished: 0, highestTermSeen: 0 });
-    this.#actions = new ActionQueue(options.clock, (message) => {
-      this.#log(message);
-    });
+    this.#backoff = new CrashBackoff(options.config.unit, options.clock);
     this.#driver = options.driver(() => this.#maySignNow());
     this.#pacer = new Pacer(options);
   }
@@ -99,7 +102,7 @@ export class Guard {
   }
 
   #closeGate(): void {
-    this.#gate = 'closed';
+    if (this.#gate !== 'closed') this.#gate = 'closing';
     this.#driver.closeGate();
   }
 
@@ -107,14 +110,18 @@ export class Guard {
   get #isHolder(): boolean {
     const { lease } = this.#pacer;
     const { node, term, relinquished } = this.#hold;
-    return this.#isOpen || term !== null || (lease?.holder === node && lease.term > relinquished);
+    return (
+      this.#gate !== 'closed' ||
+      term !== null ||
+      (lease?.holder === node && lease.term > relinquished)
+    );
   }
 
   #view(): GuardView {
     const { clock, config } = this.#options;
     return {
       hold: () => this.#hold,
-      idle: () => !this.#isOpen && this.#actions.idle,
+      idle: () => this.#gate === 'closed' && this.#action === null,
       readFailed: () => this.#readFailed,
       extend: (round) => {
         this.#hold = onPromises(this.#hold, round, config.timing, clock.monotonicMs());
@@ -168,9 +175,9 @@ export class Guard {
       this.#hold = { ...this.#hold, term: null, deadlineMs: null };
       this.#keptKey.wipe();
     }
-    await this.#actions.drain();
+    await this.#action?.done;
     await this.#driver.demote(this.#options.clock.timeout(durationMs(config.timing.stopMs * 2)));
-    this.#isOpen = false;
+    this.#gate = 'closed';
     await this.#recordClosed().catch(logAndReturn('Confirming the stop', undefined));
     await running;
   }
@@ -207,6 +214,9 @@ export class Guard {
       this.#readMs = clock.epochMs();
       const step = onRead(this.#hold, { sentMs, lease }, config.timing);
       if (step.action !== 'ignore') {
+        if (lease?.term !== this.#pacer.lease?.term) {
+          this.#backoff = new CrashBackoff(config.unit, clock);
+        }
         this.#options.reporter.lease = lease;
         this.#pacer.onLeaseRead(lease);
         this.#driver.expectKey?.(lease?.candidate === config.node ? lease.version : null);
@@ -230,7 +240,9 @@ export class Guard {
     const { clock, config, deadlineTickMs = defaultDeadlineTickMs } = this.#options;
     while (!signal.aborted) {
       this.#enforceDeadline(signal);
-      if (!this.#actions.isStuck(maxActionMs + config.timing.stopMs * 4)) {
+      // An action that hangs blocks all later ones, including a demotion.
+      const busyMs = this.#action ? elapsedMs(this.#action.sinceMs, clock.monotonicMs()) : 0;
+      if (busyMs <= maxActionMs + config.timing.stopMs * 4) {
         this.#options.onCycle?.('gate');
       }
       await clock.sleep(deadlineTickMs, signal).catch(() => undefined);
@@ -258,31 +270,90 @@ export class Guard {
       this.#logReason(unprovenReason);
       return;
     }
-    if (step.action === 'open' && this.#getBackoff(step.state.term)?.isWaiting === true) {
-      this.#hold = { ...step.state, term: null, deadlineMs: null };
-      return;
-    }
     if (step.action !== 'keep' && step.action !== 'ignore') this.#log(step.message);
-    if (step.action === 'close') {
-      this.#closeGate();
-      this.#actions.add('close', () => this.#close());
+    if (step.action === 'close') this.#closeGate();
+    if (step.relinquish !== null && unprovenReason === null) {
+      this.#termToRelinquish = step.relinquish;
     }
-    const { term } = step.state;
+    this.#reconcile(signal);
+  }
+
+  /** @param failed an action that has just failed. Only a new observation repeats it. */
+  #reconcile(signal: AbortSignal, failed?: GuardAction): void {
+    if (this.#action || this.#gate === 'opening' || signal.aborted) return;
+    const { term, relinquished } = this.#hold;
+    const action = chooseAction({
+      keyMode: this.#driver.keyMode ?? 'remote',
+      gate: this.#gate,
+      holdsTerm: (term ?? 0) > relinquished,
+      mustRelinquish: (this.#termToRelinquish ?? 0) > relinquished,
+      client: this.#observed?.client ?? null,
+      isStalled: this.#observed?.stalled === true,
+      isBackingOff: this.#backoff.isWaiting,
+    });
+    if (action === 'wait' || action === failed) return;
+    const end = (hasFailed: boolean): void => {
+      this.#action = this.#observed = null;
+      this.#actionsEnded += 1;
+      this.#reconcile(signal, hasFailed ? action : undefined);
+    };
+    const done = this.#perform(action, signal).then(
+      () => end(false),
+      (error: Error) => {
+        this.#log(`${action} failed: ${error.message}`);
+        end(true);
+      },
+    );
+    this.#action = { sinceMs: this.#options.clock.monotonicMs(), done };
+  }
+
+  async #perform(action: GuardAction, signal: AbortSignal): Promise<void> {
+    const { term } = this.#hold;
     const { lease } = this.#pacer;
-    if (step.action === 'open' && term !== null && lease) {
-      const queued = this.#actions.add('open', () => this.#open(term, lease, signal));
-      if (!queued) this.#dropTerm(term);
+    if (action === 'demote') return this.#close();
+    if (action === 'start') return this.#start(signal);
+    if (action === 'open' && term !== null && lease) return this.#open(term, lease, signal);
+    if (action === 'relinquish' && this.#termToRelinquish !== null) {
+      return this.#relinquish(this.#termToRelinquish, signal);
     }
-    const termToRelinquish = step.relinquish;
-    if (
-      termToRelinquish !== null &&
-      termToRelinquish > this.#relinquishingTerm &&
-      unprovenReason === null
-    ) {
-      const queued = this.#actions.add('relinquish', () =>
-        this.#relinquish(termToRelinquish, signal),
-      );
-      if (queued) this.#relinquishingTerm = termToRelinquish;
+    throw new Error('it names no term');
+  }
+
+  /** Checks the client, acts on the result, and adds what only the guard knows. */
+  async #observe(timeout: AbortSignal, signal: AbortSignal): Promise<Health> {
+    const actionsEnded = this.#actionsEnded;
+    const health = await this.#driver.health(this.#gate === 'open', timeout);
+    if (this.#action === null && actionsEnded === this.#actionsEnded) {
+      this.#observed = health;
+      this.#countCrash(health);
+      this.#reconcile(signal);
+    }
+    const isAwaited = this.#hold.term !== null && this.#gate === 'closed';
+    const behind =
+      isAwaited && health.client?.phase === 'catching-up'
+        ? starting(this.#options.config.unit, 'it gets the key once it has caught up.')
+        : null;
+    return { ...health, distress: this.#backoff.distress ?? health.distress ?? behind };
+  }
+
+  #countCrash({ client }: Health): void {
+    if (!client || client.phase === 'unknown') return;
+    if (!isDown(client)) this.#backoff.onStarted();
+    const isNeeded = client.mayStart || this.#gate === 'open';
+    if (client.phase !== 'failed' || !isNeeded || this.#backoff.isDown) return;
+    this.#backoff.onCrash();
+    // The crash may have erased the daemon's record, so the term continues as a resumed one.
+    if (client.mayHaveKey && !client.mayStart) this.#declaredTerm = null;
+    this.#log(`${this.#options.config.unit} has crashed. The guard will restart it.`);
+  }
+
+  async #start(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#driver.start?.(signal);
+      this.#backoff.onStarted();
+    } catch (error) {
+      this.#backoff.onFailedStart((error as Error).message);
+      throw error;
     }
   }
 
@@ -296,17 +367,25 @@ export class Guard {
     return this.#options.clock.timeout(durationMs(this.#options.config.timing.stopMs * 4));
   }
 
-  async #close(): Promise<void> {
-    this.#closeGate();
+  async #demote(): Promise<void> {
+    const wasClosed = this.#gate === 'closed';
+    this.#gate = 'closing';
+    this.#driver.closeGate();
     await this.#driver.demote(this.#stopSignal());
-    this.#isOpen = false;
-    this.#log('The gate is closed: this node cannot sign, and its key is wiped.');
+    this.#gate = 'closed';
+    if (!wasClosed) this.#log('The gate is closed: this node cannot sign, and its key is wiped.');
+  }
+
+  async #close(): Promise<void> {
+    // If the node still holds the term, the next read opens it again from the state on disk.
+    if (this.#gate === 'open' && this.#hold.term !== null) this.#dropTerm(this.#hold.term);
+    await this.#demote();
     await this.#tryReport();
   }
 
   async #open(term: Term, lease: Lease, signal: AbortSignal): Promise<void> {
     const { config, reporter, peers } = this.#options;
-    const backoff = this.#getBackoff(term);
+    const backoff = this.#backoff;
     try {
       if (this.#options.requireNoOwnKey) await this.#options.requireNoOwnKey();
       const { lastReport } = reporter;
@@ -363,55 +442,43 @@ export class Guard {
       } finally {
         key.fill(0);
       }
-      this.#isOpen = true;
-      if (this.#gate === 'opening') this.#gate = 'open';
-      backoff?.onStarted();
-      if (this.#hold.term !== term || !this.#maySignNow()) {
+      if (this.#driver.keyMode === 'cold') backoff.onStarted();
+      if (this.#gate !== 'opening' || this.#hold.term !== term || !this.#maySignNow()) {
         this.#dropTerm(term);
-        await this.#close();
+        this.#closeGate();
         return;
       }
+      this.#gate = 'open';
+      this.#openFailure = null;
       void this.#options.unit?.audit();
       this.#log(`The gate is open in term ${term}.`);
       await this.#tryReport();
     } catch (error) {
       this.#dropTerm(term);
       // A failed restart is reported only during this term. After a failover, quarantine decides.
-      const isRestart = backoff?.isDown === true;
-      if (isRestart) backoff.onFailedStart((error as Error).message);
-      await this.#close().catch(logAndReturn('Closing after a failed open', undefined));
-      if (!isRestart) reporter.distress = describeOpenFailure(error);
+      if (this.#driver.keyMode === 'cold' && backoff.isDown && !(error instanceof NotReadyError)) {
+        backoff.onFailedStart((error as Error).message);
+      } else {
+        const isRechecked = this.#gate !== 'closed' && this.#driver.keyMode === 'hot';
+        const wasInterrupted = this.#gate === 'closing';
+        this.#openFailure = describeOpenFailure(error, isRechecked || wasInterrupted);
+      }
+      this.#gate = error instanceof NotReadyError ? 'closed' : 'closing';
+      this.#driver.closeGate();
       throw error;
     }
   }
 
-  // The term is still held, so the next read opens it again from the state on disk.
-  #reopen(hasCrashed: boolean): void {
-    const { term } = this.#hold;
-    if (!this.#isOpen || term === null) return;
-    if (hasCrashed) {
-      const { config, clock } = this.#options;
-      const backoff = this.#getBackoff(term) ?? new CrashBackoff(config.unit, clock);
-      backoff.onCrash();
-      this.#crashes = { term, backoff };
-      // The crash may have erased the daemon's record, so the term continues as a resumed one.
-      this.#declaredTerm = null;
-      this.#log(`${config.unit} has crashed. The guard will restart it in term ${term}.`);
-    }
-    this.#dropTerm(term);
-    this.#closeGate();
-    this.#actions.add('close', () => this.#close());
-  }
-
-  /** Null unless the daemon has crashed in this term. */
-  #getBackoff(term: Term | null | undefined): CrashBackoff | null {
-    return this.#crashes !== null && this.#crashes.term === term ? this.#crashes.backoff : null;
+  #getRefusal(): Distress | null {
+    const { lease } = this.#pacer;
+    const isReplaced = lease !== undefined && lease.holder !== this.#options.config.node;
+    if (isReplaced && this.#openFailure?.isTemporary === true) this.#openFailure = null;
+    return this.#openFailure?.distress ?? null;
   }
 
   async #relinquish(term: Term, signal: AbortSignal): Promise<void> {
     try {
-      await this.#driver.demote(this.#stopSignal());
-      this.#isOpen = false;
+      await this.#demote();
       if (this.#options.unit) await this.#options.unit.confirmStop();
       if (this.#options.requireNoOwnKey) await this.#options.requireNoOwnKey();
       const localWatermark: Watermark | null = this.#options.reporter.lostRecord
@@ -434,14 +501,15 @@ export class Guard {
       this.#hold = onRelinquished(this.#hold, term);
       this.#log(`Relinquished term ${term}.`);
     } finally {
-      if (this.#hold.relinquished < term) this.#relinquishingTerm = this.#hold.relinquished;
+      // After a failure, the next read asks for it again.
+      if (this.#termToRelinquish === term) this.#termToRelinquish = null;
     }
   }
 
   async #report(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
     const { reporter } = this.#options;
     const ceiling = this.#driver.declare?.(reporter.lease?.releasedTerm);
-    const signing = this.#isOpen && this.#maySignNow();
+    const signing = this.#gate === 'open' && this.#maySignNow();
     await reporter.write(
       { ...changes, ...ceiling?.reportFields, floor: this.#hold.highestTermSeen, signing },
       signal,
@@ -471,12 +539,11 @@ export class Guard {
         options: this.#options,
         driver: this.#driver,
         pacer: this.#pacer,
-        isOpen: () => this.#isOpen,
+        observe: (timeout) => this.#observe(timeout, signal),
+        shouldSign: () =>
+          this.#gate === 'open' || (this.#isHolder && this.#backoff.distress !== null),
         isHolder: () => this.#isHolder,
-        reopen: (hasCrashed) => {
-          this.#reopen(hasCrashed);
-        },
-        getCrashDistress: () => this.#getBackoff(this.#pacer.lease?.term)?.distress ?? null,
+        getRefusal: () => this.#getRefusal(),
         tryReport: () => this.#tryReport(signal),
       },
       signal,

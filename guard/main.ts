@@ -274,6 +274,7 @@ const createLeaseGuard = (
         clock: systemClock,
         systemctl: unit,
         isStopConfirmed: () => unit.isStopConfirmed(),
+        startsWithoutKey: lifecycle.ownKey.isKeyless,
         maySign,
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),

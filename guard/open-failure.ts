@@ -1,7 +1,11 @@
 import { isKmsOutage } from '../adapters/aws/kms/keys.ts';
 import { BatonError } from '../core/errors.ts';
-import { toDistress, type Distress, type DistressCode } from '../core/guard/distress.ts';
-import type { GuardOptions } from './options.ts';
+import {
+  NotReadyError,
+  toDistress,
+  type Distress,
+  type DistressCode,
+} from '../core/guard/distress.ts';
 
 /**
  * What a guard reports after it has failed to open its gate. The report lasts until the node signs,
@@ -16,16 +20,26 @@ const isDiskFull = (error: unknown): boolean =>
   error instanceof Error &&
   ((error as NodeJS.ErrnoException).code === 'ENOSPC' || isDiskFull(error.cause));
 
-const isTemporary = (error: unknown): boolean =>
+const isOutage = (error: unknown): boolean =>
   isDiskFull(error) ||
   isKmsOutage(error) ||
   (error instanceof BatonError && error.code === 'LeaseUnreachable');
 
-export const describeOpenFailure = (error: unknown): Distress =>
-  isTemporary(error) ? { code: interrupted, message: (error as Error).message } : toDistress(error);
+export interface OpenFailure {
+  readonly distress: Distress;
+  /** It is withdrawn once the key has moved to another node. */
+  readonly isTemporary: boolean;
+}
 
-/** Withdraws the report of a temporary failure once the key has moved to another node. */
-export const clearPastOpenFailure = ({ reporter, config }: GuardOptions): void => {
-  const isReplaced = reporter.lease !== undefined && reporter.lease.holder !== config.node;
-  if (isReplaced && reporter.distress?.code === interrupted) reporter.distress = null;
+/** @param mayPass the activation was interrupted, or a standby's health check covers its steps. */
+export const describeOpenFailure = (error: unknown, mayPass: boolean): OpenFailure => {
+  if (isOutage(error)) {
+    return {
+      distress: { code: interrupted, message: (error as Error).message },
+      isTemporary: true,
+    };
+  }
+  const distress = toDistress(error);
+  const isTemporary = error instanceof NotReadyError || (mayPass && distress.code !== 'KeyInvalid');
+  return { distress, isTemporary };
 };

@@ -40,7 +40,9 @@ test.each([
   ['leaves a masked client down', { state: 'failed', loadState: 'masked' }, 0],
 ])('%s', async (_, fields, starts) => {
   const unit = createUnit(fields);
-  expect((await runKeeper(unit, 10_000)).distress).toBe(null);
+  expect((await runKeeper(unit, 10_000)).distress?.code).toBe(
+    starts === 0 ? 'ValidatorDown' : undefined,
+  );
   expect(unit.starts).toBe(starts);
 });
 

@@ -32,6 +32,7 @@ export class ClientKeeper {
   readonly #monitor: UnitMonitor;
   readonly #backoff: CrashBackoff;
   readonly #markerFile: string;
+  #stopped: Distress | null = null;
 
   constructor(options: ClientKeeperOptions) {
     this.#options = options;
@@ -40,9 +41,9 @@ export class ClientKeeper {
     this.#markerFile = getStartMarker(options.stateDir);
   }
 
-  /** Set while the client is down after a crash, or keeps crashing. */
+  /** Set while the client is down, or keeps crashing. */
   get distress(): Distress | null {
-    return this.#backoff.distress;
+    return this.#backoff.distress ?? this.#stopped;
   }
 
   /** Runs until the signal aborts. */
@@ -62,7 +63,8 @@ export class ClientKeeper {
 
   async #poll(signal: AbortSignal): Promise<void> {
     const { systemctl, unit } = this.#options;
-    const { distress, hasCrashed } = await this.#monitor.check();
+    const { distress, hasCrashed, phase } = await this.#monitor.check();
+    this.#stopped = phase === 'stopped' ? distress : null;
     if (!hasCrashed) {
       this.#backoff.onStarted();
       if (distress === null && !existsSync(this.#markerFile)) writeFileSync(this.#markerFile, '');

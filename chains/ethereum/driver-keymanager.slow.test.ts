@@ -259,7 +259,7 @@ describe('a starting watermark in a client that held the keys before', () => {
     const { url, close } = await serveBeacon(beaconState);
     const driver = await activatedDriver({ beacon: url });
     client.crash();
-    expect(await driver.health(true, signal)).toMatchObject({ stalled: true, crashed: true });
+    expect(await driver.health(true, signal)).toMatchObject({ client: { phase: 'failed' } });
     const restart = async (restartSignal: AbortSignal): Promise<void> => {
       await driver.demote();
       driver.prepare(startingWatermark);

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { pluralize } from '../../core/format.ts';
-import type { Distress } from '../../core/guard/distress.ts';
-import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { NotReadyError, starting, type Distress } from '../../core/guard/distress.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
 import { getSetAsideFolder } from '../../adapters/os/set-aside.ts';
 import {
@@ -45,14 +45,17 @@ export type KeymanagerDriverOptions = Pick<
 };
 
 const pollMs = durationMs(100);
-/** How long a client may take to respond after it starts. */
+/** How long one action waits for a client to respond. */
 const maxStartMs = 45_000;
 /** Fits within the timeout of a health check. */
 const maxKillMs = 1_000;
 /** How far the client may have been ahead of the head that its beacon node reports now. */
 const slotsAhead = 2;
+/** A wiped client is a sound standby, so the wipe is shown only until Survey has seen it. */
+const wipeShownMs = 120_000;
 
 export class KeymanagerDriver implements Driver {
+  readonly keyMode = 'cold';
   readonly #options: KeymanagerDriverOptions;
   readonly #keymanager: Keymanager;
   readonly #settings: NonNullable<EthereumNode['keymanager']>;
@@ -60,6 +63,8 @@ export class KeymanagerDriver implements Driver {
   readonly #monitor: UnitMonitor;
   #closing = false;
   #activating = false;
+  /** The guard has started the client without keys, and it has not responded yet. */
+  #isStarting = false;
   /** Aborts the setting of `proposers`, because a demotion must not wait for it. */
   #proposersAbort = new AbortController();
   /** True from the import until the keys are verified to be gone. */
@@ -67,7 +72,7 @@ export class KeymanagerDriver implements Driver {
   /** What was signed up to the last deletion. Null if unknown, and while the keys are loaded. */
   #exported: EthereumWatermark | null = null;
   /** Why the client was stopped and wiped, or null. */
-  #wipeReason: string | null = null;
+  #wipe: { readonly reason: string; readonly atMs: MonotonicMs } | null = null;
   /** The first `proposers` setting that the client rejected at the last import. */
   #proposerError: string | null = null;
 
@@ -108,9 +113,12 @@ export class KeymanagerDriver implements Driver {
     this.#closing = false;
     this.#activating = true;
     this.#open = true;
-    this.#wipeReason = null;
+    this.#wipe = null;
     try {
       await this.#import(activation, signal);
+    } catch (error) {
+      if (error instanceof NotReadyError) this.#open = false;
+      throw error;
     } finally {
       this.#activating = false;
     }
@@ -130,23 +138,12 @@ export class KeymanagerDriver implements Driver {
   }
 
   async #import({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
-    const { config, systemctl } = this.#options;
+    const { config } = this.#options;
     const { publicKeys, genesisValidatorsRoot, slotsPerEpoch } = config.chain;
     const keys = parseSealedKeys(key, publicKeys, await loadBls());
     try {
       const keystores = await Promise.all(keys.map(sealKeystore));
-      if (await systemctl.isDown(config.unit)) {
-        // The client would sign at once with a key that has been put there since it stopped.
-        await this.#folders.removeKeysAsync();
-        await systemctl.start(config.unit);
-      }
-      const loadedKeys = await this.#waitForKeyList(
-        async () =>
-          this.#isClosing() ||
-          signal.aborted ||
-          (isResumed === true && (await this.#monitor.check()).hasCrashed),
-      );
-      this.#requireNoForeignKey(loadedKeys);
+      this.#requireNoForeignKey(await this.#startWithoutKeys(signal));
       await this.#folders.removeLeftovers();
       const request = { publicKeys, genesisValidatorsRoot, timeoutMs: this.#settings.importMs };
       const histories = await this.#keymanager.readHistories(request);
@@ -174,6 +171,30 @@ export class KeymanagerDriver implements Driver {
       this.#exported = null;
     } finally {
       for (const { secret } of keys) secret.fill(0);
+    }
+  }
+
+  /**
+   * @returns which of the keys the client lists.
+   * @throws NotReadyError if it is still starting. It is left to do so.
+   */
+  async #startWithoutKeys(signal: AbortSignal): Promise<string[]> {
+    const { config, systemctl } = this.#options;
+    if (await systemctl.isDown(config.unit)) {
+      // The client would sign at once with a key that has been put there since it stopped.
+      await this.#folders.removeKeysAsync();
+      this.#isStarting = await systemctl.start(config.unit);
+    }
+    const hasEnded = async (): Promise<boolean> =>
+      this.#isClosing() || signal.aborted || (await this.#monitor.check()).hasCrashed;
+    try {
+      const loadedKeys = await this.#waitForKeyList(hasEnded);
+      this.#isStarting = false;
+      return loadedKeys;
+    } catch (error) {
+      if (!this.#isStarting || (await hasEnded())) throw error;
+      const { code, message } = starting(config.unit, (error as Error).message.slice(0, 300));
+      throw new NotReadyError(code, message);
     }
   }
 
@@ -258,7 +279,8 @@ export class KeymanagerDriver implements Driver {
       result = await this.#deleteImportedKeys();
     } catch (cause) {
       await this.#stopAndRemoveKeys();
-      if (!wasIdle) this.#wipeReason = (cause as Error).message.slice(0, 300);
+      const reason = (cause as Error).message.slice(0, 300);
+      if (!wasIdle) this.#wipe = { reason, atMs: this.#options.clock.monotonicMs() };
       this.#open = false;
       return;
     }
@@ -370,19 +392,20 @@ export class KeymanagerDriver implements Driver {
         };
       }
     }
-    if (this.#wipeReason !== null) {
+    if (this.#wipe && elapsedMs(this.#wipe.atMs, this.#options.clock.monotonicMs()) < wipeShownMs) {
       return {
         synced,
         height,
         distress: {
           code: 'ClientWiped',
-          message: `the guard stopped the client, erased the keys that it had imported, and moved any other copy to ${getSetAsideFolder(config.paths.stateDir)}: ${this.#wipeReason}`,
+          message: `the guard stopped the client, erased the keys that it had imported, and moved any other copy to ${getSetAsideFolder(config.paths.stateDir)}: ${this.#wipe.reason}`,
         },
       };
     }
     const unitCheck = isHolder ? await this.#monitor.check() : null;
-    if (unitCheck?.hasCrashed === true && !this.#closing) {
-      return { synced, height, distress: unitCheck.distress, stalled: true, crashed: true };
+    if (unitCheck?.phase) {
+      const client = { phase: unitCheck.phase, mayHaveKey: true, mayStart: false };
+      return { synced, height, distress: unitCheck.distress, client };
     }
     const unitFault = unitCheck ? unitCheck.distress : await this.#findStandbyDistress(listError);
     if (unitFault !== null) return { synced, height, distress: unitFault };

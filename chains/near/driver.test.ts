@@ -49,6 +49,11 @@ const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[
     kill: async () => undefined,
     isDown: async () => !up,
     property: async () => '',
+    properties: async () =>
+      new Map([
+        ['ActiveState', up ? 'active' : 'inactive'],
+        ['InvocationID', 'a'],
+      ]),
   };
   const driver = new NearDriver({
     ...{
@@ -61,6 +66,7 @@ const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[
       units,
       run: async () => ({ exitCode: 0, stdout: '' }),
       clearWatermark: () => undefined,
+      startsWithoutKey: () => true,
       hangUp: async () => true,
     },
     chain: {
@@ -77,14 +83,16 @@ const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[
 const { signal } = new AbortController();
 
 test('a standby reports that neard would look for the key elsewhere', async () => {
-  const { driver } = createDriver();
-  expect((await driver.health(false, signal)).distress).toBeNull();
+  const { driver, clock } = createDriver();
+  await clock.run(driver.demote(signal));
   writeFileSync(join(home, 'config.json'), JSON.stringify({ validator_key_file: 'own.json' }));
   expect((await driver.health(false, signal)).distress?.message).toContain('validator_key_file');
 });
 
 test('a neard started without its key is not restarted by the next demotion', async () => {
   const { driver, clock, did } = createDriver();
+  await clock.run(driver.demote(signal));
+  await driver.start();
   for (let round = 0; round < 3; round += 1) await clock.run(driver.demote(signal));
   expect(did).toEqual(['stop', 'start']);
 });

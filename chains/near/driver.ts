@@ -1,20 +1,17 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import * as z from 'zod';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import { DistressError, validatorDown, type Distress } from '../../core/guard/distress.ts';
+import { DistressError, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
 import { KeyFolder } from '../key-folder.ts';
 import { replaceForUser } from '../../adapters/os/users-file.ts';
-import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
+import type { Activation, Driver, DriverOptions } from '../driver.ts';
+import { HotDriver, type ClientReply, type HotClientRules } from '../hot-driver.ts';
 import { getJson } from '../http.ts';
 import {
-  ensureStopped,
   RestartWatermark,
   chownToUser,
   buildNodeDeps,
-  NodeLifecycle,
   findUnitUser,
   pollUntil,
   type NodeDeps,
@@ -24,6 +21,7 @@ import { parseNode, type NearNode } from './config.ts';
 import { parseSettings, withShutdownAt } from './config-file.ts';
 import { parseStatus, type Status } from './node-rpc.ts';
 import { readOwnKey } from './own-key.ts';
+import { checkShardTracking } from './shard-tracking.ts';
 import { fetchMaintenanceWindows } from './windows.ts';
 
 /**
@@ -63,81 +61,68 @@ export const createHangUp =
       })
     ).exitCode === 0;
 
-export class NearDriver implements Driver {
-  readonly #options: NearOptions;
-  readonly #keyFolder: KeyFolder;
-  readonly #lifecycle = new NodeLifecycle();
+export class NearDriver extends HotDriver<NearNode> {
+  protected readonly rules: HotClientRules = {
+    keyLost: {
+      code: 'ValidatorLost',
+      message: 'neard no longer reports that it is the validator.',
+    },
+    keyUnasked: {
+      code: 'ValidatorUnasked',
+      message:
+        'neard reported that it is a validator, although the guard had not given it the key.',
+    },
+    // Only a power cut loses writes to its database.
+    onRestart: 'resumes',
+  };
+  protected readonly keyFolder: KeyFolder;
+  readonly #hangUp: NearOptions['hangUp'];
   readonly #restartWatermark = new RestartWatermark(marginBlocks);
-  /** The running neard was started by this guard without a key, and has had none since. */
-  #startedWithoutKey = false;
 
   constructor(options: NearOptions) {
-    this.#options = options;
-    this.#keyFolder = new KeyFolder(options.paths);
+    super(options);
+    this.#hangUp = options.hangUp;
+    this.keyFolder = new KeyFolder(options.paths);
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    // If it were configured with a key file elsewhere, starting it would make it a validator.
-    await this.#lifecycle.keepUp(
-      { ...this.#options, mayStart: () => this.#usesGuardKeyFile(), start: () => this.#start() },
-      signal,
-    );
-  }
-
-  prepare(): void {
-    this.#options.clearWatermark();
-  }
-
-  /** @throws Error unless neard reports that it is the validator. */
-  async activate(activation: Activation, signal: AbortSignal): Promise<void> {
-    this.#lifecycle.begin();
-    const { chain, paths, unit } = this.#options;
+  protected async loadKey(activation: Activation, signal: AbortSignal): Promise<void> {
+    const { chain, paths } = this.options;
     const key = readOwnKey(activation.key, chain);
-    const obstacle = this.#checkKeyFile();
+    const obstacle = await this.checkLaunch();
     if (obstacle) throw new DistressError(obstacle.code, obstacle.message);
     await this.#waitForWatermark(activation, signal);
-    this.#startedWithoutKey = false;
-    this.#keyFolder.write(keyFileName, key);
-    chownToUser(await findUnitUser(this.#options), paths.keyDir, join(paths.keyDir, keyFileName));
-    // If neard cannot be signalled or does not load the key, restart it.
-    if (
-      !(await this.#options.hangUp()) ||
-      !(await this.#waitForRole(true, reloadTimeoutMs, signal))
-    ) {
-      if (this.#lifecycle.isClosing)
-        throw new Error('the gate closed before the activation finished');
-      await ensureStopped(this.#options);
-      if (!(await this.#start())) throw new Error(`${unit} did not start`);
-      if (!(await this.#waitForRole(true, maxStepMs, signal))) {
-        throw new Error('neard does not report that it is the validator');
-      }
-    }
-    this.#lifecycle.open();
+    const user = await findUnitUser(this.options);
+    await this.beforeKey();
+    this.keyFolder.write(keyFileName, key);
+    chownToUser(user, paths.keyDir, join(paths.keyDir, keyFileName));
+    if ((await this.#hangUp()) && (await this.#waitForRole(true, reloadTimeoutMs, signal))) return;
+    // It has missed the signal, and loads the key when it starts.
+    this.requireOpening();
+    await this.unit.stop();
+    this.requireOpening();
+    await this.start();
   }
 
-  /** True if neard's configuration points to the guard's key file. */
-  #usesGuardKeyFile(): boolean {
-    const { chain, paths } = this.#options;
+  #readSettings(): Record<string, unknown> {
     try {
-      const { validator_key_file: file } = z
-        .looseObject({ validator_key_file: z.string() })
-        .parse(parseSettings(readFileSync(this.#configFile(), 'utf8')));
-      return resolve(chain.home, file) === resolve(paths.keyDir, keyFileName);
+      return parseSettings(readFileSync(this.#configFile(), 'utf8'));
     } catch (error) {
       logFailure('Reading the config.json of neard', error);
-      return false;
+      return {};
     }
   }
 
-  #checkKeyFile(): Distress | null {
-    if (this.#usesGuardKeyFile()) return null;
-    const file = join(this.#options.paths.keyDir, keyFileName);
+  protected async checkLaunch(): Promise<Distress | null> {
+    const { chain, paths } = this.options;
+    const configured = this.#readSettings()['validator_key_file'];
+    const file = resolve(paths.keyDir, keyFileName);
+    if (typeof configured === 'string' && resolve(chain.home, configured) === file) return null;
     const message = `validator_key_file in config.json of neard must be ${file}`;
     return { code: 'GuardRefused', message };
   }
 
   #configFile(): string {
-    return join(this.#options.chain.home, 'config.json');
+    return join(this.options.chain.home, 'config.json');
   }
 
   /**
@@ -151,10 +136,9 @@ export class NearDriver implements Driver {
     );
     let lastStatus = 'no response';
     const passed = await pollUntil(
-      { clock: this.#options.clock, timeoutMs: maxStepMs, signal, intervalMs: tickMs },
+      { clock: this.options.clock, timeoutMs: maxStepMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#lifecycle.isClosing)
-          throw new Error('the gate closed before the activation finished');
+        this.requireOpening();
         const sync = (await this.#tryStatus(signal))?.sync_info;
         lastStatus = sync
           ? `${sync.syncing ? 'syncing' : 'synced'} at ${sync.latest_block_height}`
@@ -166,7 +150,7 @@ export class NearDriver implements Driver {
   }
 
   #status(signal: AbortSignal): Promise<Status> {
-    return getJson(this.#options.chain.rpc, '/status', signal).then(parseStatus);
+    return getJson(this.options.chain.rpc, '/status', signal).then(parseStatus);
   }
 
   #tryStatus(signal: AbortSignal): Promise<Status | null> {
@@ -174,12 +158,7 @@ export class NearDriver implements Driver {
   }
 
   #isValidator({ validator_account_id: account, validator_public_key: key }: Status): boolean {
-    return account === this.#options.chain.accountId && key === this.#options.chain.publicKey;
-  }
-
-  async #reportsAnyValidator(signal: AbortSignal): Promise<boolean> {
-    const status = await this.#tryStatus(signal);
-    return (status?.validator_account_id ?? null) !== null;
+    return account === this.options.chain.accountId && key === this.options.chain.publicKey;
   }
 
   /** Waits until two consecutive status reads show the expected role. */
@@ -188,7 +167,7 @@ export class NearDriver implements Driver {
     timeoutMs: number,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { clock } = this.#options;
+    const { clock } = this.options;
     const matches = async (): Promise<boolean> => {
       const status = await this.#tryStatus(signal);
       if (status === null) return false;
@@ -198,105 +177,44 @@ export class NearDriver implements Driver {
             (status.validator_public_key ?? null) === null;
     };
     return pollUntil({ clock, timeoutMs, signal, intervalMs: tickMs }, async () => {
-      if (expectValidator && this.#lifecycle.isClosing) return false;
+      if (expectValidator && this.isClosing) return false;
       if (!(await matches())) return false;
       await clock.sleep(confirmDelayMs, signal).catch(() => undefined);
       return matches();
     });
   }
 
-  // neard has no gate that closes immediately. `demote` follows.
-  closeGate(): void {
-    this.#lifecycle.close();
-  }
-
-  /**
-   * Wipes the key first, so that no restart can bring it back.
-   * @throws if it cannot be verified that neard is no longer a validator.
-   */
-  async demote(signal: AbortSignal): Promise<void> {
-    await this.#lifecycle.demote(() => this.#removeKey(signal));
-  }
-
-  async #removeKey(signal: AbortSignal): Promise<void> {
-    const { stopMs, clock, unit, units } = this.#options;
+  /** Wipes the key first, so that no restart can bring it back. */
+  protected async removeKey(signal: AbortSignal): Promise<void> {
+    const { stopMs, clock, unit, units } = this.options;
     const startedMs = clock.monotonicMs();
     try {
-      this.#keyFolder.empty();
+      this.keyFolder.empty();
     } catch (error) {
-      await ensureStopped(this.#options);
+      await this.unit.stop();
       throw error;
     }
     if (await units.isDown(unit)) return;
-    // Leave a keyless neard alone. It may take minutes to start, and would never come up if each
-    // demotion restarted it.
-    if (
-      this.#startedWithoutKey &&
-      this.#usesGuardKeyFile() &&
-      !(await this.#reportsAnyValidator(signal))
-    )
-      return;
     const leftMs = Math.max(0, stopMs / 2 - elapsedMs(startedMs, clock.monotonicMs()));
     const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs)))]);
-    if ((await this.#options.hangUp()) && (await this.#waitForRole(false, leftMs, deadline)))
-      return;
-    await ensureStopped(this.#options);
-    // A standby must keep up with the chain. But with a key file elsewhere, it would be a validator
-    // again.
-    if (this.#usesGuardKeyFile()) await this.#start();
+    if ((await this.#hangUp()) && (await this.#waitForRole(false, leftMs, deadline))) return;
+    await this.unit.stop();
   }
 
-  /** neard keeps no record of its last duty. */
-  async watermark(): Promise<Watermark | null> {
-    return null;
+  /** A standby must be no validator at all. */
+  protected async hasKey(signal: AbortSignal): Promise<boolean> {
+    const status = await this.#status(signal);
+    if (this.key === 'given') return this.#isValidator(status);
+    return (status.validator_account_id ?? status.validator_public_key ?? null) !== null;
   }
 
-  lostWatermark(): boolean {
-    return false;
-  }
-
-  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
-    this.#keyFolder.preserveForeign();
-    try {
-      const status = await this.#status(signal);
-      const progress = {
-        synced: !status.sync_info.syncing,
-        height: status.sync_info.latest_block_height,
-      };
-      if (isHolder && !this.#isValidator(status)) {
-        return {
-          ...progress,
-          stalled: true,
-          distress: {
-            code: 'ValidatorLost',
-            message: 'neard no longer reports that it is the validator.',
-          },
-        };
-      }
-      if (
-        isHolder ||
-        this.#lifecycle.isActivationRequested ||
-        (status.validator_account_id ?? null) === null
-      ) {
-        return { ...progress, distress: isHolder ? null : this.#checkKeyFile() };
-      }
-      // It got a key from somewhere else. Demote it before reporting.
-      await this.demote(signal).catch(logAndReturn('Demoting an unexpected validator', undefined));
-      return {
-        ...progress,
-        distress: {
-          code: 'ValidatorUnasked',
-          message:
-            'neard reported that it is a validator, although the guard had not given it the key.',
-        },
-      };
-    } catch (error) {
-      return {
-        synced: false,
-        height: null,
-        distress: isHolder ? validatorDown(this.#options.chain.rpc, error) : this.#checkKeyFile(),
-      };
-    }
+  protected async query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply> {
+    const { syncing, latest_block_height: height } = (await this.#status(signal)).sync_info;
+    if (hasKey) return { synced: !syncing, height, obstacle: null };
+    const obstacle =
+      (await this.checkLaunch()) ??
+      checkShardTracking(this.#readSettings(), this.options.chain.accountId);
+    return { synced: !syncing, height, obstacle };
   }
 
   /**
@@ -306,7 +224,7 @@ export class NearDriver implements Driver {
    * signalled.
    */
   async restartQuietly(signal: AbortSignal): Promise<string> {
-    const { chain } = this.#options;
+    const { chain } = this.options;
     const head = (await this.#status(signal)).sync_info.latest_block_height;
     const windows = await fetchMaintenanceWindows(
       { url: chain.rpc, account: chain.accountId },
@@ -331,8 +249,7 @@ export class NearDriver implements Driver {
 
   async #expectShutdown(height: number | null): Promise<void> {
     this.#writeShutdown(height);
-    if (!(await this.#options.hangUp()))
-      throw new Error('the guard could not send SIGHUP to neard');
+    if (!(await this.#hangUp())) throw new Error('the guard could not send SIGHUP to neard');
   }
 
   #writeShutdown(height: number | null): void {
@@ -352,12 +269,9 @@ export class NearDriver implements Driver {
     }
   }
 
-  /** Call only while the unit is down. */
-  async #start(): Promise<boolean> {
+  override start(): Promise<void> {
     this.#clearShutdown();
-    const { units, unit, paths } = this.#options;
-    this.#startedWithoutKey = !existsSync(join(paths.keyDir, keyFileName));
-    return units.start(unit);
+    return super.start();
   }
 }
 

@@ -28,6 +28,7 @@ test.each([
     units: new NodeUnits('sol.service', machine),
     run: async () => ({ exitCode: 0, stdout: '' }),
     clearWatermark: () => undefined,
+    startsWithoutKey: () => true,
     call: async (_, { method }) => replies[method],
     chain: {
       kind: 'solana',

@@ -1,23 +1,18 @@
 import { existsSync, rmSync } from 'node:fs';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { DistressError, validatorDown } from '../../core/guard/distress.ts';
+import { DistressError, type Distress } from '../../core/guard/distress.ts';
 import type { Term } from '../../core/safety/ids.ts';
-import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
-import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
-import {
-  ensureStopped,
-  RestartWatermark,
-  buildNodeDeps,
-  NodeLifecycle,
-  pollUntil,
-  type NodeDeps,
-} from '../node.ts';
+import type { Activation, Driver, DriverOptions, Handover } from '../driver.ts';
+import { HotDriver, type ClientReply, type HotClientRules } from '../hot-driver.ts';
+import { RestartWatermark, buildNodeDeps, pollUntil, type NodeDeps } from '../node.ts';
 import { TermRecordFile } from '../term-record.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
 import { createClient, type Client, type EarlierVotes } from './client.ts';
 import { parseNode, type SolanaNode } from './config.ts';
+import { FinalVotes } from './final-votes.ts';
 import { parseKeys, startsWithIdentity, type SolanaKeys } from './keys.ts';
 import { fetchConsensus, requireHealthy, fetchIdentity, fetchSlot } from './node-rpc.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
@@ -49,48 +44,44 @@ const maxWaitMs = 45_000;
 const commandTimeoutMs = 10_000;
 /** A validator that has just started reports healthy while it is at most this far behind. */
 const healthySlots = 128;
+/** How long the result of a rehearsal counts. Each starts a process. */
+const rehearsalMs = { passed: 60_000, failed: 2_000 };
 
 export interface SolanaOptions extends NodeDeps {
   readonly chain: SolanaNode;
   readonly call?: RpcCall;
 }
 
-export class SolanaDriver implements Driver {
-  readonly #options: SolanaOptions;
+export class SolanaDriver extends HotDriver<SolanaNode> {
+  protected readonly rules: HotClientRules = {
+    keyLost: {
+      code: 'IdentityLost',
+      message: 'the validator has lost the staked identity, probably in a restart.',
+    },
+    keyUnasked: {
+      code: 'IdentityUnasked',
+      message: 'the validator had the staked identity, although the guard had not set it.',
+    },
+    onRestart: 'loses-key',
+  };
+  protected readonly keyFolder = null;
   readonly #client: Client;
   readonly #call: RpcCall;
   readonly #record: TermRecordFile;
-  readonly #lifecycle = new NodeLifecycle();
-  readonly #restartWatermark = new RestartWatermark(slotsWithoutTower);
-  /** A validator that gets the staked key from elsewhere is kept down. */
-  #keepDown = false;
-  /** Whether the unit was down at this guard's first check, as it is after a power cut. */
-  #wasDown: boolean | null = null;
-  /**
-   * The tower after this guard saw the validator vote and then stop. It is certainly the latest
-   * one.
-   */
-  #finalTower: Buffer | null = null;
-  /**
-   * This guard has activated the validator or seen it vote. Otherwise a power cut may have erased
-   * the last votes, because the tower is not synced before a vote is sent.
-   */
-  #isTowerCurrent = false;
+  readonly #finalVotes: FinalVotes;
+  #restartWatermark = new RestartWatermark(slotsWithoutTower);
+  #rehearsal: { readonly atMs: MonotonicMs; readonly failure: string | null } | null = null;
 
   constructor(options: SolanaOptions) {
-    this.#options = options;
+    super(options);
     this.#client = createClient(options.chain, options.run);
     this.#call = options.call ?? callRpc;
     this.#record = new TermRecordFile(options.paths.stateDir);
+    this.#finalVotes = new FinalVotes(options.paths.stateDir);
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    await this.#lifecycle.keepUp({ ...this.#options, mayStart: () => !this.#keepDown }, signal);
-  }
-
-  prepare(_floor: Watermark, term?: Term): void {
-    // While the validator votes on its own, only its tower has the last vote.
-    this.#options.clearWatermark();
+  override prepare(_floor: Watermark, term?: Term): void {
+    super.prepare();
     if (term !== undefined && this.#record.load()?.term !== term) {
       this.#record.save({ term, exact: false });
     }
@@ -100,9 +91,8 @@ export class SolanaDriver implements Driver {
    * @throws Error unless the validator verifiably votes with the staked identity, and respects
    * every earlier vote.
    */
-  async activate(activation: Activation, signal: AbortSignal): Promise<void> {
-    this.#lifecycle.begin();
-    const { chain } = this.#options;
+  protected async loadKey(activation: Activation, signal: AbortSignal): Promise<void> {
+    const { chain } = this.options;
     const { term } = activation;
     if (term === undefined) {
       throw new DistressError(
@@ -130,13 +120,15 @@ export class SolanaDriver implements Driver {
         consensus,
         isSaved: await this.#restoreVotes(activation, consensus, signal),
       };
-      if (this.#lifecycle.isClosing)
-        throw new Error('the gate closed before the activation finished');
+      const failure = await this.#rehearse();
+      if (failure) throw new DistressError(failure.code, failure.message);
+      this.requireOpening();
+      this.#finalVotes.clear();
       this.#record.save({ term, exact: true });
-      rmSync(getCarriedMarker(this.#options.paths.stateDir), { force: true });
-      this.#isTowerCurrent = true;
+      rmSync(getCarriedMarker(this.options.paths.stateDir), { force: true });
+      await this.beforeKey();
+      this.#restartWatermark = new RestartWatermark(slotsWithoutTower);
       await this.#toStaked({ keys, earlierVotes, term }, signal);
-      this.#lifecycle.open();
     } finally {
       keys.drop();
     }
@@ -151,7 +143,7 @@ export class SolanaDriver implements Driver {
     consensus: SolanaConsensus,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { ledger, identity, client } = this.#options.chain;
+    const { ledger, identity, client } = this.options.chain;
     const { handover, term, isResumed } = activation;
     // No other node has voted in this term, so this node's tower is authoritative.
     const record = this.#record.load();
@@ -165,7 +157,7 @@ export class SolanaDriver implements Driver {
       }
       // The tower may be stale: it is not synced before a vote is sent, and may have been restored
       // from a copy.
-      if (isResumed === true && this.#finalTower?.equals(tower) !== true) {
+      if (isResumed === true && !this.#finalVotes.matches(tower)) {
         await this.#waitForWatermark(activation, consensus, signal);
       }
       return true;
@@ -180,7 +172,7 @@ export class SolanaDriver implements Driver {
     const hasOwnVotes =
       votes === null &&
       canLoadVotes &&
-      existsSync(getCarriedMarker(this.#options.paths.stateDir)) &&
+      existsSync(getCarriedMarker(this.options.paths.stateDir)) &&
       readVotes(ledger, identity, consensus) !== null;
     if (!hasOwnVotes) archiveVotes(ledger, identity);
     if (votes !== null) {
@@ -197,11 +189,10 @@ export class SolanaDriver implements Driver {
     consensus: SolanaConsensus,
     signal: AbortSignal,
   ): Promise<void> {
-    const { chain, clock } = this.#options;
-    const behind = this.#wasDown === false ? 0 : healthySlots;
+    const { chain, clock } = this.options;
     const floor = await this.#restartWatermark.resolve(
       activation,
-      async () => (await fetchSlot(this.#call, chain.rpc, signal)) + behind,
+      async () => (await fetchSlot(this.#call, chain.rpc, signal)) + healthySlots,
     );
     // Under Alpenglow a validator may vote on any slot above its root.
     const commitment = consensus === 'alpenglow' ? 'finalized' : 'confirmed';
@@ -209,8 +200,7 @@ export class SolanaDriver implements Driver {
     const passed = await pollUntil(
       { clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#lifecycle.isClosing)
-          throw new Error('the gate closed before the activation finished');
+        this.requireOpening();
         head = await fetchSlot(this.#call, chain.rpc, signal, commitment).catch(
           logAndReturn('Reading the slot', head),
         );
@@ -229,7 +219,7 @@ export class SolanaDriver implements Driver {
     { keys, earlierVotes, term }: { keys: SolanaKeys; earlierVotes: EarlierVotes; term: Term },
     signal: AbortSignal,
   ): Promise<void> {
-    const { chain, clock } = this.#options;
+    const { chain, clock } = this.options;
     if (!(await this.#client.addVoter(keys.voterText, commandTimeoutMs))) {
       throw new Error('authorized-voter add failed');
     }
@@ -247,8 +237,7 @@ export class SolanaDriver implements Driver {
     const isStaked = await pollUntil(
       { clock, timeoutMs: commandTimeoutMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#lifecycle.isClosing)
-          throw new Error('the gate closed before the activation finished');
+        this.requireOpening();
         return (await this.#tryIdentity(signal)) === chain.identity;
       },
     );
@@ -259,46 +248,39 @@ export class SolanaDriver implements Driver {
     return this.#readIdentity(signal).catch(logAndReturn('Reading the identity', null));
   }
 
-  #readIdentity(signal: AbortSignal): Promise<string> {
-    return fetchIdentity(this.#call, this.#options.chain.rpc, signal);
+  async #readIdentity(signal: AbortSignal): Promise<string> {
+    try {
+      return await fetchIdentity(this.#call, this.options.chain.rpc, signal);
+    } catch (error) {
+      // It may be restarting.
+      this.#rehearsal = null;
+      throw error;
+    }
   }
 
-  // The validator has no gate that closes immediately. `demote` follows, and an activation in
-  // progress aborts at its next step.
-  closeGate(): void {
-    this.#lifecycle.close();
+  /** Switches to the spare identity. If that cannot be verified in time, stops the unit. */
+  protected async removeKey(signal: AbortSignal): Promise<void> {
+    const { unit, units, chain, clock, stopMs } = this.options;
+    let hasVoted = this.key === 'given';
+    if (!(await units.isDown(unit))) {
+      const startedMs = clock.monotonicMs();
+      const leftMs = (): number =>
+        Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.monotonicMs()));
+      const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs())))]);
+      hasVoted ||= (await this.#tryIdentity(deadline)) === chain.identity;
+      const isSpare = await this.#toSpare(leftMs, deadline).catch(
+        logAndReturn('Switching to the spare identity', false),
+      );
+      if (!isSpare) await this.unit.stop();
+    }
+    // The tower is written before a vote is sent, but not synced. So it is complete only if the
+    // machine has kept its power since the last vote.
+    const tower = hasVoted ? readLatestVotes(chain.ledger, chain.identity) : null;
+    if (tower) this.#finalVotes.record(tower);
   }
 
-  /**
-   * Switches to the spare identity, and verifies that voting has stopped. If that takes too long,
-   * stops the unit.
-   * @throws if neither can be verified.
-   */
-  async demote(signal: AbortSignal): Promise<void> {
-    const { unit, units } = this.#options;
-    await this.#lifecycle.demote(async () => {
-      const isDown = await units.isDown(unit);
-      this.#wasDown ??= isDown;
-      if (isDown) {
-        this.#keepDown ||= startsWithIdentity(
-          await units.property(unit, 'ExecStart'),
-          this.#options.chain.identity,
-        );
-      } else if (
-        !(await this.#toSpare(signal).catch(logAndReturn('Switching to the spare identity', false)))
-      )
-        await ensureStopped(this.#options);
-    });
-  }
-
-  async #toSpare(signal: AbortSignal): Promise<boolean> {
-    const { chain, clock, stopMs } = this.#options;
-    const startedMs = clock.monotonicMs();
-    const leftMs = (): number =>
-      Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.monotonicMs()));
-    const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs())))]);
-    const wasStaked = (await this.#tryIdentity(deadline)) === chain.identity;
-    this.#isTowerCurrent ||= wasStaked;
+  async #toSpare(leftMs: () => number, deadline: AbortSignal): Promise<boolean> {
+    const { chain, clock } = this.options;
     if (!(await this.#client.toSpare(leftMs() / 2))) return false;
     const isSpare = async (): Promise<boolean> =>
       (await this.#tryIdentity(deadline)) === chain.spareIdentity;
@@ -310,14 +292,12 @@ export class SolanaDriver implements Driver {
     ) {
       return false;
     }
-    const stopped = (await this.#isQuiet(leftMs(), deadline)) && (await isSpare());
-    if (stopped && wasStaked) this.#finalTower = readLatestVotes(chain.ledger, chain.identity);
-    return stopped;
+    return (await this.#isQuiet(leftMs(), deadline)) && isSpare();
   }
 
   /** Waits until no vote has been written for `quietMs`. */
   async #isQuiet(timeoutMs: number, signal: AbortSignal): Promise<boolean> {
-    const { chain, clock } = this.#options;
+    const { chain, clock } = this.options;
     let last = getVotesStamp(chain.ledger, chain.identity);
     let sinceMs = clock.monotonicMs();
     return pollUntil({ clock, timeoutMs, signal, intervalMs: tickMs }, async () => {
@@ -332,74 +312,59 @@ export class SolanaDriver implements Driver {
   /** The tower, if it is the complete record of a term in which this node voted. */
   async handover(): Promise<Handover | null> {
     const record = this.#record.load();
-    const bytes =
-      this.#lifecycle.isDemoted && this.#isTowerCurrent && record?.exact === true
-        ? readLatestVotes(this.#options.chain.ledger, this.#options.chain.identity)
-        : null;
-    return record === null || bytes === null
-      ? null
-      : { term: record.term, bytes: packVotes(bytes) };
+    if (this.key !== 'none' || record?.exact !== true) return null;
+    const tower = readLatestVotes(this.options.chain.ledger, this.options.chain.identity);
+    if (tower === null || !this.#finalVotes.matches(tower)) return null;
+    return { term: record.term, bytes: packVotes(tower) };
   }
 
-  /** Votes are sent before they land, so only the tower has the exact last one. */
-  async watermark(): Promise<Watermark | null> {
-    return null;
-  }
-
-  lostWatermark(): boolean {
+  override lostWatermark(): boolean {
     const record = this.#record.load();
     return (
       record === null ||
-      (record.exact && !hasVotes(this.#options.chain.ledger, this.#options.chain.identity))
+      (record.exact && !hasVotes(this.options.chain.ledger, this.options.chain.identity))
     );
   }
 
-  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
-    const { chain } = this.#options;
-    try {
-      const identity = await this.#readIdentity(signal);
-      const height = await fetchSlot(this.#call, chain.rpc, signal);
-      const synced = await requireHealthy(this.#call, chain.rpc, signal).then(
-        () => true,
-        () => false,
-      );
-      if (isHolder && identity !== chain.identity) {
-        return {
-          synced,
-          height,
-          stalled: true,
-          distress: {
-            code: 'IdentityLost',
-            message: `the validator runs as ${identity} instead of the staked identity, probably after a restart.`,
-          },
-        };
-      }
-      if (identity !== chain.identity && identity !== chain.spareIdentity) {
-        const message = `the validator runs as ${identity}, but chain.spareIdentity is ${chain.spareIdentity}.`;
-        return { synced, height, distress: { code: 'IdentityUnknown', message } };
-      }
-      if (isHolder || this.#lifecycle.isActivationRequested || identity !== chain.identity) {
-        return { synced, height, distress: null };
-      }
-      // It got the key from somewhere else. Demote it before reporting, and keep it down so that a
-      // restart cannot bring the key back.
-      this.#keepDown = true;
-      await this.demote(signal).catch(logAndReturn('Demoting an unexpected validator', undefined));
-      return {
-        synced,
-        height,
-        distress: {
-          code: 'IdentityUnasked',
-          message: 'the validator had the staked identity, although the guard had not set it.',
-        },
-      };
-    } catch (error) {
-      return {
-        synced: false,
-        height: null,
-        distress: isHolder ? validatorDown(this.#options.chain.rpc, error) : null,
-      };
+  protected async checkLaunch(): Promise<Distress | null> {
+    const { unit, units, chain } = this.options;
+    if (!startsWithIdentity(await units.property(unit, 'ExecStart'), chain.identity)) return null;
+    const message = `${unit} must start the validator with --identity ${chain.spareKeypair}`;
+    return { code: 'GuardRefused', message };
+  }
+
+  protected async hasKey(signal: AbortSignal): Promise<boolean> {
+    return (await this.#readIdentity(signal)) === this.options.chain.identity;
+  }
+
+  protected async query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply> {
+    const { rpc, spareIdentity, identity: staked } = this.options.chain;
+    const height = await fetchSlot(this.#call, rpc, signal);
+    const synced = await requireHealthy(this.#call, rpc, signal).then(
+      () => true,
+      () => false,
+    );
+    const identity = hasKey ? staked : await this.#readIdentity(signal);
+    if (identity !== staked && identity !== spareIdentity) {
+      const message = `the validator runs as ${identity}, but chain.spareIdentity is ${spareIdentity}.`;
+      return { synced, height, obstacle: { code: 'IdentityUnknown', message } };
     }
+    const obstacle = synced && identity === spareIdentity ? await this.#rehearse() : null;
+    return { synced, height, obstacle, isLoading: obstacle !== null };
+  }
+
+  /** The RPC opens before the ledger is replayed, and admin commands work only afterwards. */
+  async #rehearse(): Promise<Distress | null> {
+    const { clock, stopMs } = this.options;
+    let last = this.#rehearsal;
+    const validMs = last?.failure === null ? rehearsalMs.passed : rehearsalMs.failed;
+    if (last === null || elapsedMs(last.atMs, clock.monotonicMs()) >= validMs) {
+      last = { failure: await this.#client.rehearse(stopMs), atMs: clock.monotonicMs() };
+      this.#rehearsal = last;
+    }
+    if (last.failure === null) return null;
+    const message = `the validator is still loading, or chain.command cannot reach it: ${last.failure}`;
+    return { code: 'AdminCallFailed', message };
   }
 }
 

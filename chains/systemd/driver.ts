@@ -10,9 +10,10 @@ import {
   type DriverOptions,
   type Health,
 } from '../driver.ts';
-import { ensureStopped, StartupDelay } from '../node.ts';
-import { UnitMonitor } from '../unit-monitor.ts';
+import { ensureStopped, pollUntil, StartupDelay } from '../node.ts';
+import { UnitMonitor, type UnitCheck } from '../unit-monitor.ts';
 import type { SystemdNode } from './config.ts';
+import { starting } from '../../core/guard/distress.ts';
 
 /**
  * Any daemon under systemd. The key is written to tmpfs before the unit starts, and wiped after it
@@ -20,8 +21,8 @@ import type { SystemdNode } from './config.ts';
  */
 
 const healthOutput = z.object({ synced: z.boolean(), height: z.number().int().min(0).nullable() });
-const pollMs = durationMs(50);
-const maxPolls = 400;
+/** A daemon that takes longer goes on starting, and the health check follows it. */
+const maxStartWaitMs = 20_000;
 const pollsPerCrashCheck = 10;
 
 export type SystemdOptions = Pick<
@@ -43,11 +44,14 @@ export const parseSlot = (stdout: string): Watermark | null =>
   /^\d{1,15}$/.test(stdout.trim()) ? { kind: 'slot', slot: Number(stdout.trim()) } : null;
 
 export class SystemdDriver implements Driver {
+  readonly keyMode = 'cold';
   readonly #options: SystemdOptions;
   readonly #keyFolder: KeyFolder;
   readonly #run: typeof runCommand;
   #closing = false;
   #activating = false;
+  /** It has the key, and has not passed its readiness check yet. */
+  #isStarting = false;
   /** True from a crash until the daemon is ready again. */
   #isRestarting = false;
   /** The daemon has crashed, so `restMs` counts from the next verified stop. */
@@ -109,20 +113,25 @@ export class SystemdDriver implements Driver {
     this.#keyFolder.write('key', key);
     if (this.#isClosing()) throw new Error('the gate closed before the activation finished');
     if (!(await systemctl.start(unit))) throw new Error(`${unit} did not start`);
-    for (let poll = 0; poll < maxPolls && !this.#isClosing(); poll += 1) {
-      if (
-        (await this.#run(chain.readinessCommand, { timeoutMs: config.timing.stopMs })).exitCode ===
-        0
-      ) {
-        return;
-      }
-      const isCheckDue = this.#isRestarting && poll % pollsPerCrashCheck === 0;
-      if (isCheckDue && (await this.#checkUnit()).crashed === true) {
+    this.#isStarting = true;
+    let polls = 0;
+    await pollUntil({ clock, timeoutMs: maxStartWaitMs, signal }, async () => {
+      if (this.#isClosing()) throw new Error(`${unit} did not become ready`);
+      if (await this.#isReady()) return true;
+      if (polls++ % pollsPerCrashCheck === 0 && (await this.#checkUnit()).hasCrashed) {
         throw new Error(`${unit} crashed before it was ready`);
       }
-      await clock.sleep(pollMs, signal);
+      return false;
+    });
+  }
+
+  async #isReady(): Promise<boolean> {
+    const { chain, timing } = this.#options.config;
+    if (this.#isStarting) {
+      const { exitCode } = await this.#run(chain.readinessCommand, { timeoutMs: timing.stopMs });
+      if (exitCode === 0) this.#isStarting = false;
     }
-    throw new Error(`${unit} did not become ready`);
+    return !this.#isStarting;
   }
 
   /**
@@ -142,12 +151,20 @@ export class SystemdDriver implements Driver {
   }
 
   /** Checks a unit that should be running. One that the guard is stopping has not crashed. */
-  async #checkUnit(): Promise<Pick<Health, 'distress' | 'stalled' | 'crashed'>> {
-    const { distress, hasCrashed } = await this.#monitor.check();
-    if (!hasCrashed || this.#closing) return { distress };
-    this.#isRestarting = true;
-    this.#needsDelay = true;
-    return { distress, stalled: true, crashed: true };
+  async #checkUnit(): Promise<UnitCheck> {
+    const check = await this.#monitor.check();
+    if (check.hasCrashed && !this.#closing) this.#isRestarting = this.#needsDelay = true;
+    return check;
+  }
+
+  async #checkHolder(): Promise<Pick<Health, 'distress' | 'client'>> {
+    const check = await this.#checkUnit();
+    const phase = check.phase ?? ((await this.#isReady()) ? 'signing' : 'starting');
+    const notReady = starting(this.#options.config.unit, 'chain.readinessCommand has not passed.');
+    return {
+      distress: phase === 'starting' ? notReady : check.distress,
+      client: { phase, mayHaveKey: true, mayStart: false },
+    };
   }
 
   #isClosing(): boolean {
@@ -200,7 +217,7 @@ export class SystemdDriver implements Driver {
     });
     const health = exitCode === 0 ? parseHealth(stdout) : null;
     const unitHealth = isHolder
-      ? await this.#checkUnit()
+      ? await this.#checkHolder()
       : { distress: await this.#monitor.findStandbyDistress({ mustRun: false }) };
     const healthFault =
       health === null

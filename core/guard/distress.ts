@@ -42,6 +42,12 @@ export class DistressError extends Error {
   }
 }
 
+/**
+ * An activation must wait, and has given the client no key. So it needs no demotion, and says
+ * nothing against the node as a standby.
+ */
+export class NotReadyError extends DistressError {}
+
 export const toDistress = (error: unknown): Distress =>
   error instanceof DistressError
     ? { code: error.code, message: error.detail }
@@ -55,6 +61,11 @@ export const formatAddress = (url: string): string =>
 export const validatorDown = (rpc: string, error: unknown): Distress => ({
   code: 'ValidatorDown',
   message: `the request to ${formatAddress(rpc)} (chain.rpc) failed: ${(error as Error).message.slice(0, 200)}`,
+});
+
+export const starting = (unit: string, detail: string): Distress => ({
+  code: 'Starting',
+  message: `${unit} is starting: ${detail}`,
 });
 
 export const ownKey: Distress = {

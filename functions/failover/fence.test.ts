@@ -62,6 +62,21 @@ describe('fence', () => {
     });
     expect(await call(world, fence, input)).toMatchObject({ kind: 'relinquished', waitedMs });
   });
+  test.each([
+    ['solana', 2_700, false],
+    ['near', 2_700, false],
+    ['systemd', 2_700, true],
+    ['cometbft', 2_700, true],
+  ])('on %s, a relinquish after %i ms follows the command: %s', async (kind, atMs, isSent) => {
+    const world = createWorld();
+    world.config = { ...makeConfig(), chain: { kind } };
+    void world.clock.sleep(durationMs(atMs)).then(() => {
+      const relinquished = { term: t(2), watermark: null };
+      world.reports.set(amber, makeReport({ sequence: 9, relinquished }));
+    });
+    expect(await call(world, fence, input)).toMatchObject({ kind: 'relinquished' });
+    expect(world.sent.length > 0).toBe(isSent);
+  });
   test.each<[string, object, object, number, boolean]>([
     ['is skipped for a guard that the watch saw silent', {}, {}, 1, true],
     ['holds when the guard has reported since', { sequence: 6 }, {}, 0, false],

@@ -13,6 +13,7 @@ import { seekPowerOff } from './cut-power.ts';
 import { readSentCommands, stopByCommand } from './fence-command.ts';
 import { noProof, type ProofSearch } from './proof-search.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { getChain } from '../../chains/registry.ts';
 
 /**
  * Checks every kind of evidence that the policy accepts, in parallel. An error in one kind never
@@ -22,14 +23,27 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 const defaults = timing.parse({});
 
 /**
- * The guard gets `softFenceMs` to relinquish. That is skipped if its report has not moved since
+ * The command stops the client, which then loses its record of the term and may need minutes to
+ * start. So a guard that takes the key from a running client gets the time that it may need for that.
+ */
+const getGraceMs = ({ config }: ProofSearch): number => {
+  const { softFenceMs, stopMs, readTimeoutMs, powerOffAfterMs } = config.timing;
+  const chain = getChain(config);
+  const keepsRunning = !chain.guardSigns(config.chain) && chain.runsOnlyWithKey !== true;
+  if (!keepsRunning || !acceptsEvidence(config.policy, 'relinquished')) return softFenceMs;
+  // The command in turn must have time before the power is cut.
+  return Math.max(softFenceMs, Math.min(stopMs + readTimeoutMs, powerOffAfterMs / 2));
+};
+
+/**
+ * The guard gets some time to relinquish. That is skipped if its report has not moved since
  * Watch woke it, unless the operator configured a longer delay than the default.
  */
 const waitsForGuard = (search: ProofSearch): boolean => {
   const { softFenceMs } = search.config.timing;
   const isSkipped =
     isSameReport(search.report, search.pass.silence) && softFenceMs <= defaults.softFenceMs;
-  return !isSkipped && search.waitedMs < softFenceMs;
+  return !isSkipped && search.waitedMs < getGraceMs(search);
 };
 
 const seekStop = async (search: ProofSearch): Promise<Proof> => {

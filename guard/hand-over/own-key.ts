@@ -56,6 +56,8 @@ export interface OwnKeyFollower {
   readonly config: GuardConfig;
   readonly observes: boolean;
   readonly getDistress: () => Distress | null;
+  /** False also if the inventory is unknown. */
+  readonly isKeyless: () => boolean;
   /** Rejects if the validator can sign without its guard. */
   readonly requireNone: () => Promise<void>;
   /** Reports the node's key files, and watches for a change, until the signal aborts. */
@@ -78,6 +80,7 @@ export const followMarker = (config: GuardConfig): OwnKeyFollower => {
     config,
     observes: getDistress() !== null,
     getDistress,
+    isKeyless: () => getDistress() === null,
     requireNone: async () => requireNoDistress(getDistress()),
     run: async () => undefined,
   };
@@ -163,6 +166,7 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
     observes,
     // An observer never reports that all is well, not even just before it restarts.
     getDistress: () => distress ?? (observes ? notHandedOver : null),
+    isKeyless: () => inventory.state === 'none',
     requireNone: async () => {
       // This runs during a failover, so it does not ask systemd or a container runtime again.
       const current = await takeInventory({

@@ -7,7 +7,6 @@ import {
   type DistressCode,
 } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { clearPastOpenFailure } from '../open-failure.ts';
 import type { GuardOptions } from '../options.ts';
 import type { Pacer } from './pacer.ts';
 import { WakeSchedule, getWakeReason } from './wake-schedule.ts';
@@ -19,13 +18,14 @@ const healthPollMs = 500;
 
 interface ReportedGuard {
   readonly options: GuardOptions;
-  readonly driver: Pick<Driver, 'health' | 'watermark'>;
+  readonly driver: Pick<Driver, 'watermark'>;
   readonly pacer: Pacer;
-  isOpen(): boolean;
+  observe(timeout: AbortSignal): Promise<Health>;
+  /** The gate is open, or would be if the client had not crashed. */
+  shouldSign(): boolean;
   isHolder(): boolean;
-  reopen(hasCrashed: boolean): void;
-  /** Set while the daemon is down after a crash in the lease's term, or keeps crashing. */
-  getCrashDistress(): Distress | null;
+  /** Why the gate failed to open. */
+  getRefusal(): Distress | null;
   /** Resolves with whether the table acknowledged the report. */
   tryReport(): Promise<boolean>;
 }
@@ -34,7 +34,7 @@ interface ReportedGuard {
  * Reports distress while the lease names this node for a term that its guard gave up at start,
  * because its files were older than its last report.
  */
-const updateLostTermDistress = ({ reporter, config }: GuardOptions): void => {
+const findLostTermDistress = ({ reporter, config }: GuardOptions): Distress | null => {
   const { lease, lostRecord, lastReport } = reporter;
   const isHolderOfLostTerm =
     lostRecord &&
@@ -42,10 +42,8 @@ const updateLostTermDistress = ({ reporter, config }: GuardOptions): void => {
     lease.phase === 'HELD' &&
     lease.term === lastReport?.armedTerm;
   const code: DistressCode = 'RecordLost';
-  if (isHolderOfLostTerm) {
-    const message = `this node gave up its term, because its watermark lacks some signatures. Next: baton failover ${config.validator}`;
-    reporter.distress = { code, message };
-  } else if (reporter.distress?.code === code) reporter.distress = null;
+  const message = `this node gave up its term, because its watermark lacks some signatures. Next: baton failover ${config.validator}`;
+  return isHolderOfLostTerm ? { code, message } : null;
 };
 
 const publishLastDuty = async ({ options, driver }: ReportedGuard): Promise<void> => {
@@ -56,31 +54,27 @@ const publishLastDuty = async ({ options, driver }: ReportedGuard): Promise<void
 };
 
 export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): Promise<void> => {
-  const { options, driver, pacer } = guard;
+  const { options, pacer } = guard;
   const { clock, reporter } = options;
   const wakeSchedule = new WakeSchedule();
   let lastMs = clock.monotonicMs();
   let lastState = '';
   let failed = false;
   while (!signal.aborted) {
-    const checked: Health = await driver
-      .health(guard.isOpen(), AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
+    const health: Health = await guard
+      .observe(AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
       .catch((error: unknown) => {
         if (!signal.aborted) logFailure('The health check', error);
         return { synced: false, height: null, distress: healthUnknown };
       });
-    if (checked.stalled === true) guard.reopen(checked.crashed === true);
-    const crashDistress = guard.getCrashDistress();
-    const health: Health = { ...checked, distress: crashDistress ?? checked.distress };
     reporter.health = health;
-    const wakeReason = getWakeReason(health, guard.isOpen() || crashDistress !== null);
+    const wakeReason = getWakeReason(health, guard.shouldSign());
     const wakesWatch = wakeSchedule.isDue(wakeReason, pacer.lease?.call, clock.monotonicMs());
     if (wakesWatch) pacer.wake();
     const holds = guard.isHolder();
     const needsProof =
       (reporter.isAwaitingTakeover || pacer.isAwake(holds)) && reporter.explainUnproven() !== null;
-    updateLostTermDistress(options);
-    clearPastOpenFailure(options);
+    reporter.distress = findLostTermDistress(options) ?? guard.getRefusal();
     const state = `${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
     const intervalMs = pacer.getReportIntervalMs(holds, failed);
     const isDue =

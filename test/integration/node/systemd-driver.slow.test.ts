@@ -75,7 +75,11 @@ describe('activation', () => {
     expect(JSON.parse(readFileSync(join(keyDir(), 'watermark.json'), 'utf8'))).toEqual(
       startingWatermark,
     );
-    expect(await driver.health(true, never)).toEqual({ synced: true, height: 9, distress: null });
+    expect(await driver.health(true, never)).toMatchObject({
+      synced: true,
+      height: 9,
+      distress: null,
+    });
     await driver.demote();
     expect(readdirSync(keyDir())).toEqual([]);
     expect(await driver.watermark()).toEqual({ kind: 'slot', slot: 41 });

@@ -43,6 +43,7 @@ export abstract class ChainHarness {
       units,
       run: runCommand,
       clearWatermark: () => undefined,
+      startsWithoutKey: () => true,
     };
   }
 
@@ -52,6 +53,11 @@ export abstract class ChainHarness {
       { key: this.key(), floor: { kind: 'slot', slot: 0 }, ...countDone },
       this.never,
     );
+  }
+
+  /** Whether the guard would start this client. */
+  async mayStart(driver: Driver, isOpen = false): Promise<boolean | undefined> {
+    return (await driver.health(isOpen, this.never)).client?.mayStart;
   }
 
   floor(margin: number): { kind: 'slot'; slot: number } {

@@ -145,6 +145,8 @@ describe('demotion', () => {
       await harness.more('amber', 2);
       stand[how] = true;
       await driver.demote(harness.never);
+      expect([stand.up, await harness.mayStart(driver)]).toEqual([false, true]);
+      await driver.start();
       expect([stand.up, stand.signer, units.starts]).toEqual([true, null, 1]);
     },
   );
@@ -156,7 +158,8 @@ describe('demotion', () => {
     writeFileSync(join(stand.home, 'validator_key.json'), harness.key());
     await stand.hangUp();
     expect((await driver.health(false, harness.never)).distress?.code).toBe('ValidatorUnasked');
-    expect([stand.up, units.starts]).toEqual([false, 0]);
+    await driver.demote(harness.never);
+    expect([stand.up, units.starts, await harness.mayStart(driver)]).toEqual([false, 0, false]);
   });
   test('fails if nothing can be verified', async () => {
     const { driver, stand, units } = await harness.side('amber', { stopMs: 600 });
@@ -176,39 +179,17 @@ describe('demotion', () => {
     await stand.stop();
     expect((await driver.health(true, harness.never)).distress).toEqual({
       code: 'ValidatorDown',
-      message: expect.stringContaining('http://127.0.0.1:') as string,
+      message: expect.stringContaining('systemctl start neard.service') as string,
     });
     await driver.demote(harness.never);
   });
 });
 
-test('neard is restarted on holder and standby, but not while closing, and not with its own key', async () => {
-  const { driver, stand, units } = await harness.side('amber');
-  const ending = new AbortController();
-  const running = driver.run(ending.signal);
-  await stand.stop();
-  await systemClock.sleep(durationMs(1_300));
-  expect(units.starts).toBe(0);
-  await driver.demote(harness.never);
-  await harness.until(() => stand.up);
-  await harness.activate(driver);
-  await stand.stop();
-  await harness.until(() => stand.up);
-  expect(stand.signer?.account_id).toBe(harness.chain.account);
-  driver.closeGate();
-  await stand.stop();
-  await systemClock.sleep(durationMs(1_300));
-  expect([stand.up, units.starts]).toEqual([false, 2]);
-  ending.abort();
-  await running;
-});
-
 describe('planned work', () => {
   test('restarts once at the start of the longest window, and the guard then clears the height', async () => {
     const { driver, stand, units } = await harness.side('amber');
-    const ending = new AbortController();
-    const running = driver.run(ending.signal);
     await harness.activate(driver);
+    await driver.health(true, harness.never);
     const { height } = harness.chain;
     harness.chain.windows = [
       [height - 500, height + 5],
@@ -224,12 +205,13 @@ describe('planned work', () => {
     });
     await harness.until(() => !stand.up);
     expect(harness.chain.height).toBeGreaterThanOrEqual(height + 60);
-    await harness.until(() => stand.up && stand.signer !== null);
+    units.hasCrashed = true;
+    expect(await harness.mayStart(driver, true)).toBe(true);
+    await driver.start();
+    expect(stand.signer).not.toBe(null);
     const { starts } = units;
     await systemClock.sleep(durationMs(1_300));
     expect([stand.up, units.starts, stand.config.expected_shutdown]).toEqual([true, starts, null]);
-    ending.abort();
-    await running;
   });
   test('changes nothing without a long enough window, and can be cancelled', async () => {
     const { driver, stand } = await harness.side('amber');

@@ -57,7 +57,7 @@ export class NearHarness extends ChainHarness {
       node.rpc = stand.url;
     };
     const units = createUnits(unit, stand, node);
-    units.properties['User'] = userInfo().username;
+    units.settings['User'] = userInfo().username;
     const deps = this.nodeDeps(home, unit, units, options.stopMs ?? 3_000);
     const boot = (): NearDriver =>
       new NearDriver({ ...deps, chain: node, hangUp: () => stand.hangUp() });

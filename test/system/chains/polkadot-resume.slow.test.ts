@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
-import { PolkadotDriver } from '../../../chains/polkadot/driver.ts';
+import { createPolkadotDriver } from '../../../chains/polkadot/driver.ts';
 import { type RpcCall, callRpc } from '../../../chains/rpc.ts';
 import { durationMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { type FakePolkadotNode, createSessionKeys } from './fakes/polkadot/server.ts';
@@ -10,6 +10,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { createUnits } from './harness.ts';
 import { PolkadotHarness } from './polkadot.ts';
+import type { Driver } from '../../../chains/driver.ts';
 
 /**
  * A machine that loses power and returns in the same term, and one whose guard was never activated.
@@ -33,7 +34,7 @@ const fast: Clock = {
 };
 
 interface GuardRun {
-  readonly driver: PolkadotDriver;
+  readonly driver: Driver;
   readonly stand: FakePolkadotNode;
   readonly units: NodeUnits;
 }
@@ -81,9 +82,9 @@ const boot = (
     ...(options.witness === undefined ? {} : { witness: options.witness }),
   };
   const units = createUnits('polkadot.service', stand, node);
-  units.properties['ExecStart'] =
+  units.settings['ExecStart'] =
     options.execStart ?? `polkadot --validator --keystore-path ${keyDir}`;
-  const driver = new PolkadotDriver({
+  const driver = createPolkadotDriver({
     unit: 'polkadot.service',
     stopMs: durationMs(1_000),
     paths: { keyDir, stateDir: join(harness.root, name, 'state') },
@@ -91,6 +92,7 @@ const boot = (
     units,
     run: runCommand,
     clearWatermark: () => undefined,
+    startsWithoutKey: () => true,
     chain: node,
     call: callWithFreeze,
   });
@@ -104,13 +106,8 @@ const witness = async (): Promise<string> => {
   return stand.url;
 };
 
-/** Runs the driver's background work for a while. */
-const runFor = async ({ driver }: GuardRun, lengthMs: number): Promise<void> => {
-  const ending = new AbortController();
-  const running = driver.run(ending.signal);
-  await systemClock.sleep(durationMs(lengthMs));
-  ending.abort();
-  await running;
+const startIfAllowed = async ({ driver }: GuardRun): Promise<void> => {
+  if (await harness.mayStart(driver)) await driver.start?.(harness.never);
 };
 
 describe('a node that voted in this term before a power cut', () => {
@@ -125,18 +122,24 @@ describe('a node that voted in this term before a power cut', () => {
     await harness.more('amber', 1);
     expect(harness.chain.bitfields.at(0)?.height).toBeGreaterThan(head + 10);
   });
-  test('with insert-key, continues immediately if only its guard restarted', async () => {
-    const { driver, stand, units } = boot('insert-key');
-    await units.start('polkadot.service');
-    await harness.activate(driver, { floor, isResumed: false });
-    const after = boot('insert-key', { stand, clock: fast });
-    await after.units.start('polkadot.service');
-    Object.assign(after.units, { isDown: async () => !stand.up });
-    await after.driver.demote(harness.never);
-    await freeze(stand.url);
-    await harness.activate(after.driver, { floor, isResumed: true });
-    expect(stand.keys.size).toBe(2);
-  });
+  test.each(['insert-key', 'distinct-keys'] as const)(
+    'with %s, waits for finality after each stop, also under the same guard',
+    async (mode) => {
+      const url = await witness();
+      const { driver, units } = boot(mode, { clock: fast, witness: url });
+      await units.start('polkadot.service');
+      for (let stops = 0; stops < 2; stops += 1) {
+        frozen = null;
+        await harness.activate(driver, { floor, isResumed: false });
+        await freeze(url);
+        await driver.demote(harness.never);
+        await driver.start?.(harness.never);
+        await expect(harness.activate(driver, { floor })).rejects.toThrow('finality has not');
+        const { height } = harness.chain;
+        await harness.until(() => harness.chain.height > height + 15);
+      }
+    },
+  );
   test('never votes while finality is stalled, however often it is activated', async () => {
     const { driver, stand, units } = boot('insert-key', { clock: fast });
     await units.start('polkadot.service');
@@ -217,7 +220,9 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
       harness.activate(driver, { floor: { kind: 'slot', slot: 1e6 } });
     await expect(activate()).rejects.toThrow('stays down for');
     await systemClock.sleep(durationMs(1_200));
-    await expect(activate()).rejects.toThrow('the chain has not passed 1000000');
+    await activate();
+    expect((await driver.health(true, harness.never)).stalled).toBe(true);
+    await driver.demote(harness.never);
     await expect(activate()).rejects.toThrow('stays down for');
     expect([stand.up, units.starts]).toEqual([false, 1]);
   });
@@ -233,16 +238,6 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     ).rejects.toThrow('finality has not passed');
     expect(stand.up).toBe(false);
   });
-  test('reactivates immediately once the guard has seen finality pass the starting watermark', async () => {
-    const { driver, stand, units } = boot('distinct-keys');
-    await units.start('polkadot.service');
-    const floor = harness.floor(2);
-    await harness.until(() => harness.chain.height > floor.slot + 2);
-    await driver.demote(harness.never);
-    expect(stand.up).toBe(false);
-    await harness.activate(driver, { floor, isResumed: true });
-    expect(stand.up).toBe(true);
-  });
 });
 
 describe('a node with registered keys that is started while the gate is closed', () => {
@@ -250,7 +245,11 @@ describe('a node with registered keys that is started while the gate is closed',
     const { driver, stand, units } = boot('distinct-keys');
     await driver.demote(harness.never);
     await units.start('polkadot.service');
-    expect((await driver.health(false, harness.never)).distress?.code).toBe('NodeKeptDown');
+    expect(await driver.health(false, harness.never)).toMatchObject({
+      distress: { code: 'NodeKeptDown' },
+      client: { mayHaveKey: true },
+    });
+    await driver.demote(harness.never);
     expect(stand.up).toBe(false);
   });
   test('may run after the startup delay, so that it can become a ready standby', async () => {
@@ -279,14 +278,14 @@ describe('a node that is down when its guard starts, and was never activated', (
   test('stays down if its keys are registered, and reports that', async () => {
     const life = boot('distinct-keys');
     await life.driver.demote(harness.never);
-    await runFor(life, 2_500);
+    await startIfAllowed(life);
     expect([life.stand.up, life.units.starts, harness.chain.bitfields]).toEqual([false, 0, []]);
     expect((await life.driver.health(false, harness.never)).distress?.code).toBe('NodeKeptDown');
   });
   test('stays down if its keystore is not in memory', async () => {
     const life = boot('insert-key', { execStart: 'polkadot --validator' });
     await life.driver.demote(harness.never);
-    await runFor(life, 2_500);
+    await startIfAllowed(life);
     expect(life.units.starts).toBe(0);
   });
   test.each(['by what it saw before the reboot', 'by a witness'])(
@@ -304,7 +303,7 @@ describe('a node that is down when its guard starts, and was never activated', (
         ...(how === 'by a witness' ? { witness: await witness() } : {}),
       });
       await life.driver.demote(harness.never);
-      await runFor(life, 1_500);
+      await startIfAllowed(life);
       expect(life.stand.up).toBe(true);
     },
   );

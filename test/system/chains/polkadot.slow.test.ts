@@ -4,7 +4,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Driver } from '../../../chains/driver.ts';
 import { rules } from '../../../chains/polkadot/rules.ts';
 import { callRpc } from '../../../chains/rpc.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { createSessionKeys } from './fakes/polkadot/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
@@ -82,13 +81,17 @@ describe('distinct keys', () => {
     });
     await expect(harness.activate(driver, { key: nothing })).rejects.toThrow('SessionKeysMissing');
   });
-  test.each([
-    ['that syncs', { syncing: true }, 'the node is syncing'],
-    ['that is no validator', { authority: false }, 'was not started with --validator'],
-  ])('a node %s is not activated', async (_, change, message) => {
+  test('a node without --validator is not activated', async () => {
     const { driver, stand } = await harness.side('amber');
-    Object.assign(stand, change);
-    await expect(harness.activate(driver, { key: nothing })).rejects.toThrow(message);
+    stand.authority = false;
+    await expect(harness.activate(driver, { key: nothing })).rejects.toThrow('--validator');
+  });
+  test('a node that is syncing keeps running, and is verified once it has caught up', async () => {
+    const { driver, stand } = await harness.side('birch');
+    stand.syncing = true;
+    await harness.activate(driver, { key: nothing });
+    stand.syncing = false;
+    expect((await driver.health(true, harness.never)).distress?.code).toBe('SetKeysNeeded');
   });
   test('a node with registered keys is stopped, and one without stays up', async () => {
     const [amber, birch] = [await harness.side('amber'), await harness.side('birch')];
@@ -123,24 +126,15 @@ describe('distinct keys', () => {
   });
 });
 
-describe('a node that runs on both holder and standby', () => {
-  test('is restarted if allowed, and stays down while its keys are registered', async () => {
-    const [amber, birch] = [await harness.side('amber'), await harness.side('birch')];
-    const ending = new AbortController();
-    const running = Promise.all([amber.driver.run(ending.signal), birch.driver.run(ending.signal)]);
-    await birch.driver.demote(harness.never);
-    await birch.stand.stop();
-    await harness.until(() => birch.stand.up);
-    await amber.driver.demote(harness.never);
-    await systemClock.sleep(durationMs(1_500));
-    expect([amber.stand.up, amber.units.starts, birch.units.starts]).toEqual([false, 0, 1]);
-    await harness.activate(amber.driver, { key: nothing });
-    expect(amber.stand.up).toBe(true);
-    await amber.stand.stop();
-    await harness.until(() => amber.stand.up);
-    ending.abort();
-    await running;
-  });
+test.each([
+  ['amber', false],
+  ['birch', true],
+])('after a crash, the guard starts %s without a term: %s', async (name, isStarted) => {
+  const { driver, stand } = await harness.side(name);
+  await driver.health(false, harness.never);
+  await stand.stop();
+  await driver.start?.(harness.never);
+  expect(stand.up).toBe(isStarted);
 });
 
 describe('insert-key', () => {
@@ -157,6 +151,7 @@ describe('insert-key', () => {
       distress: null,
     });
     await driver.demote(harness.never);
+    await driver.start?.(harness.never);
     expect([stand.up, stand.keys.size, readdirSync(keyDir), units.starts]).toEqual([
       true,
       0,
@@ -208,6 +203,7 @@ describe('insert-key', () => {
     harness.chain.setKeys(createSessionKeys('next'));
     const restarted = side.boot();
     await restarted.demote(harness.never);
+    await restarted.start?.(harness.never);
     await harness.activate(restarted, { isResumed: true });
     expect(side.stand.keys.size).toBe(2);
   });
@@ -221,7 +217,7 @@ describe('insert-key', () => {
       'the node did not store the keys in',
     );
     await birch.driver.demote(harness.never);
-    expect([birch.stand.up, birch.units.starts]).toEqual([false, 0]);
+    expect([birch.stand.up, await harness.mayStart(birch.driver)]).toEqual([false, false]);
   });
   test('activation fails if the node stores nothing, or is closed while it waits', async () => {
     const { driver, stand } = await harness.side('amber', { mode });
@@ -237,9 +233,12 @@ describe('insert-key', () => {
     stand.keep('babe', harness.keys.babe);
     await expect(harness.activate(driver)).rejects.toThrow('the guard has not inserted them');
     await driver.demote(harness.never);
+    await driver.start?.(harness.never);
     stand.keep('gran', harness.keys.grandpa);
     stand.keep('babe', harness.keys.babe);
     expect((await driver.health(false, harness.never)).distress?.code).toBe('KeysUnasked');
+    await driver.demote(harness.never);
+    await driver.start?.(harness.never);
     expect(stand.keys.size).toBe(0);
     expect(await driver.health(true, harness.never)).toMatchObject({
       stalled: true,
@@ -248,7 +247,7 @@ describe('insert-key', () => {
     await stand.stop();
     expect((await driver.health(true, harness.never)).distress).toEqual({
       code: 'ValidatorDown',
-      message: expect.stringContaining('http://127.0.0.1:') as string,
+      message: expect.stringContaining('systemctl start polkadot.service') as string,
     });
   });
 });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
-import { PolkadotDriver } from '../../../chains/polkadot/driver.ts';
+import { createPolkadotDriver } from '../../../chains/polkadot/driver.ts';
 import {
   FakePolkadot,
   createSessionKeys,
@@ -14,6 +14,7 @@ import { loseContent } from '../../../local/node/tmpfs.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair } from './scenarios.ts';
+import type { Driver } from '../../../chains/driver.ts';
 
 /** Two nodes of one stash on a fake protocol server, each under its own driver, in both modes. */
 
@@ -23,9 +24,9 @@ const blockMs = 20;
 export interface PolkadotSide {
   readonly stand: FakePolkadotNode;
   readonly units: NodeUnits;
-  readonly driver: PolkadotDriver;
+  readonly driver: Driver;
   /** The driver of a new guard on this node. */
-  boot(): PolkadotDriver;
+  boot(): Driver;
   readonly keys: SessionKeys;
   readonly keyDir: string;
 }
@@ -80,11 +81,11 @@ export class PolkadotHarness extends ChainHarness {
       rpc: stand.url,
     };
     const units = createUnits(unit, stand, node);
-    units.properties['ExecStart'] =
+    units.settings['ExecStart'] =
       options.execStart ??
       `{ path=/usr/bin/polkadot ; argv[]=/usr/bin/polkadot --validator --keystore-path ${keyDir} ; }`;
     const deps = this.nodeDeps(join(this.root, name), unit, units, options.stopMs ?? 3_000);
-    const boot = (): PolkadotDriver => new PolkadotDriver({ ...deps, chain: node });
+    const boot = (): Driver => createPolkadotDriver({ ...deps, chain: node });
     return { stand, units, driver: boot(), boot, keys, keyDir };
   }
 

@@ -45,9 +45,10 @@ test('a planned move carries the vote history, and the next holder votes immedia
 });
 
 test('a history larger than a report is handed over compressed', async () => {
-  await amber.driver.demote(harness.never);
+  await amber.stand.stop();
   const history = buildVoteHistory(harness.cluster.identity, harness.cluster.slot, 250);
   writeFileSync(historyFile(amber), history);
+  await amber.driver.demote(harness.never);
   const handover = (await amber.driver.handover())?.bytes;
   expect(history.length).toBeGreaterThan(40_000);
   expect(handover?.length).toBeLessThanOrEqual(16_384);

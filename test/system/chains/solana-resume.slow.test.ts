@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { TermRecordFile } from '../../../chains/term-record.ts';
 import { votesFile } from '../../../chains/solana/saved-votes.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { keypairFile } from './fakes/solana/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../support/core.ts';
@@ -109,16 +108,37 @@ test('a guard that was only restarted continues immediately, with its validatorâ
   expect(harness.cluster.doubles + harness.cluster.forgotten).toBe(0);
 });
 
-test('a validator that would start with the staked key stays down until its guard is activated', async () => {
+test('a validator that would start with the staked key stays down', async () => {
   const side = await harness.side('amber');
   await side.stand.stop();
-  side.units.properties['ExecStart'] =
+  side.units.settings['ExecStart'] =
     `agave-validator --identity ${keypairFile(join(harness.root, 'staked.json'), harness.cluster.identity)} --ledger x`;
-  const ending = new AbortController();
   await side.driver.demote(harness.never);
-  const running = side.driver.run(ending.signal);
-  await systemClock.sleep(durationMs(2_500));
-  expect(side.units.starts).toBe(0);
-  ending.abort();
-  await running;
+  expect(await harness.mayStart(side.driver)).toBe(false);
+});
+
+test.each([
+  ['continues without new slots', false],
+  ['waits if it has voted since, and lost those votes', true],
+])('after an orderly stop of the guard, the next one %s', async (_, votesAgain) => {
+  const side = await harness.side('amber');
+  const tower = votesFile(side.node.ledger, side.node.identity, 'tower');
+  await harness.activate(side.driver, { floor, term });
+  await harness.more('amber', 3);
+  await side.stand.stop();
+  await side.driver.demote(harness.never);
+  if (votesAgain) {
+    cpSync(tower, `${tower}.copy`);
+    await side.driver.start();
+    await harness.activate(side.driver, { floor, term });
+    await harness.more('amber', 3);
+    await side.stand.stop();
+    cpSync(`${tower}.copy`, tower);
+  }
+  const after = side.boot();
+  await after.demote(harness.never);
+  await after.start();
+  const { slot } = harness.cluster;
+  await harness.activate(after, { floor, term, isResumed: true });
+  expect(harness.cluster.slot > slot + 200).toBe(votesAgain);
 });

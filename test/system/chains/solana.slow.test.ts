@@ -4,7 +4,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Driver } from '../../../chains/driver.ts';
 import { invalidateTermRecord } from '../../../chains/term-record.ts';
 import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { randomPair } from './fakes/solana/pair.ts';
 import { buildTower } from './fakes/solana/saved.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
@@ -222,30 +221,18 @@ describe('demotion', () => {
     const { driver, stand } = await harness.side('amber');
     Object.assign(stand, { identity: harness.cluster.identity, voters: [harness.cluster.voter] });
     expect((await driver.health(false, harness.never)).distress?.code).toBe('IdentityUnasked');
+    await driver.demote(harness.never);
     expect([stand.identity.address, stand.voters]).toEqual([stand.spare.address, []]);
-    await stand.stop();
-    expect((await driver.health(true, harness.never)).distress).toEqual({
-      code: 'ValidatorDown',
-      message: expect.stringContaining('http://127.0.0.1:') as string,
-    });
   });
 });
 
-test('the validator is restarted on holder and standby, but stays down if it has the staked key from elsewhere', async () => {
-  const { driver, stand, units } = await harness.side('amber');
-  const ending = new AbortController();
-  const running = driver.run(ending.signal);
-  await stand.stop();
+test('a validator that had the staked key from elsewhere stays down', async () => {
+  const { driver, stand } = await harness.side('amber', { stopMs: 3_000 });
   await driver.demote(harness.never);
-  await harness.until(() => stand.up);
-  expect([units.starts, stand.identity.address]).toEqual([1, stand.spare.address]);
-  stand.identity = harness.cluster.identity;
-  Object.assign(stand, { deaf: true });
-  expect((await driver.health(false, harness.never)).distress?.code).toBe('IdentityUnasked');
-  await systemClock.sleep(durationMs(1_300));
-  expect([stand.up, units.starts]).toEqual([false, 1]);
-  ending.abort();
-  await running;
+  Object.assign(stand, { identity: harness.cluster.identity, deaf: true });
+  expect((await driver.health(false, harness.never)).client?.mayHaveKey).toBe(true);
+  await driver.demote(harness.never);
+  expect([stand.up, await harness.mayStart(driver)]).toEqual([false, false]);
 });
 
 describe('the tower of this node', () => {

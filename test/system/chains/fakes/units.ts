@@ -16,7 +16,9 @@ export class NodeUnits implements Units {
   /** systemd does not respond. */
   silent = false;
   /** The properties in its unit file. */
-  readonly properties: Record<string, string> = {};
+  readonly settings: Record<string, string> = {};
+  /** If the node is down, it has ended by itself. */
+  hasCrashed = false;
   starts = 0;
   kills = 0;
 
@@ -32,6 +34,7 @@ export class NodeUnits implements Units {
   async start(unit: string): Promise<boolean> {
     if (!this.#known(unit)) return false;
     this.starts += 1;
+    this.hasCrashed = false;
     await this.#machine.start();
     return true;
   }
@@ -50,8 +53,16 @@ export class NodeUnits implements Units {
   }
 
   async property(unit: string, name: string): Promise<string> {
-    if (!this.#known(unit)) return 'unknown';
-    if (name !== 'ActiveState') return this.properties[name] ?? 'unknown';
-    return this.#machine.up ? 'active' : 'inactive';
+    return (await this.properties(unit)).get(name) ?? 'unknown';
+  }
+
+  async properties(unit: string): Promise<Map<string, string>> {
+    if (!this.#known(unit)) return new Map();
+    const down = this.hasCrashed ? 'failed' : 'inactive';
+    const state = {
+      ActiveState: this.#machine.up ? 'active' : down,
+      InvocationID: `run-${this.starts}`,
+    };
+    return new Map(Object.entries({ LoadState: 'loaded', ...state, ...this.settings }));
   }
 }

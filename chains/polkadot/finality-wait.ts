@@ -1,0 +1,85 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { NotReadyError } from '../../core/guard/distress.ts';
+import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
+import type { Activation } from '../driver.ts';
+import { pollUntil, RestartWatermark } from '../node.ts';
+import type { RpcCall } from '../rpc.ts';
+import { fetchFinalizedHeader, fetchHeader, fetchHealth } from './node-rpc.ts';
+
+const tickMs = durationMs(100);
+const maxWaitMs = 30_000;
+/** One minute of blocks: what a node may have voted for beyond the head that it last showed. */
+const marginBlocks = 10;
+/** One block, so that nearly all of the margin remains. */
+const maxHeadAgeMs = 6_000;
+
+/**
+ * A node that is killed may lose its last finality vote, and would cast another in the same round.
+ * So it votes again only once finality has passed all that it, or an earlier holder, may have voted
+ * for.
+ */
+export class FinalityWait {
+  readonly #call: RpcCall;
+  readonly #clock: Clock;
+  #watermark = new RestartWatermark(marginBlocks);
+  #lastHead: { readonly height: number; readonly atMs: MonotonicMs } | null = null;
+  /** Set once the node has stopped with its keys under this guard. */
+  #stop: { readonly head: number | null } | null = null;
+
+  constructor(call: RpcCall, clock: Clock) {
+    this.#call = call;
+    this.#clock = clock;
+  }
+
+  /** The activated node is in sync at this height. A restarted node may show a lower one than before. */
+  onHead(height: number): void {
+    if (height < (this.#lastHead?.height ?? 0)) return;
+    this.#lastHead = { height, atMs: this.#clock.monotonicMs() };
+  }
+
+  /** Call it after the verified stop of a node that had its keys. */
+  onStopped(): void {
+    const last = this.#lastHead;
+    const isFresh = last && elapsedMs(last.atMs, this.#clock.monotonicMs()) <= maxHeadAgeMs;
+    this.#stop = { head: isFresh ? last.height : null };
+    this.#watermark = new RestartWatermark(marginBlocks);
+  }
+
+  mayHaveLostVotes({ isResumed }: Activation): boolean {
+    return isResumed === true || this.#stop !== null;
+  }
+
+  /** A node without peers reports a stale head. */
+  async readHead(url: string, signal: AbortSignal): Promise<number> {
+    const { peers, shouldHavePeers, isSyncing } = await fetchHealth(this.#call, url, signal);
+    if (isSyncing || (shouldHavePeers && peers === 0)) {
+      throw new Error('the node does not know the head of the chain yet');
+    }
+    return (await fetchHeader(this.#call, { url }, signal)).number;
+  }
+
+  /** @throws Error if it takes longer than an action may. The next attempt waits for the same block. */
+  async wait(
+    activation: Activation,
+    { url, requireOpening }: { readonly url: string; readonly requireOpening: () => void },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const floor = await this.#watermark.resolve(
+      { ...activation, isResumed: this.mayHaveLostVotes(activation) },
+      async () => this.#stop?.head ?? this.readHead(url, signal),
+    );
+    let finalized = { number: 0 };
+    const passed = await pollUntil(
+      { clock: this.#clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
+      async () => {
+        requireOpening();
+        finalized = await fetchFinalizedHeader(this.#call, url, signal).catch(
+          logAndReturn('Reading the finalized head', finalized),
+        );
+        return finalized.number > floor;
+      },
+    );
+    if (passed) return;
+    throw new NotReadyError(null, `finality has not passed ${floor}: it is at ${finalized.number}`);
+  }
+}
