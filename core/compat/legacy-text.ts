@@ -17,6 +17,10 @@ const parseCode = (text: string): string | null => /^(\w+):/.exec(text)?.[1] ?? 
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
   parseCode(report?.distress ?? '') === code;
 
+/** Any distress but an unsupported request, which needs an operator and which no move can cure. */
+export const reportsNodeFault = (report: NonNullable<Report>): boolean =>
+  report.distress !== null && !reportsDistress(report, 'RequestUnsupported');
+
 /** The nodes whose guards report that their active-active membership is void. */
 export const findVoidNodes = (
   reports: Readonly<Record<NodeId, NodeReport | undefined>>,

@@ -23,6 +23,8 @@ export type DistressCode =
   | 'FloorHolds'
   /** The node has stored a block that it cannot apply, as an old binary does at an upgrade. */
   | 'BlockNotApplied'
+  /** The node asked for a signature that no guard can give. It still votes. */
+  | 'RequestUnsupported'
   /** Active-active: the node's membership is void, because the table was restored or replaced. */
   | 'TableReplaced';
 

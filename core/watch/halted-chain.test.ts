@@ -28,6 +28,11 @@ describe('a holder is down', () => {
     expect(isHolderDown({ before: undefined, now: { ...now, signing: false } })).toBe(true);
     expect(isHolderDown({ before: now, now })).toBe(true);
   });
+  test('but not for a request that no guard can sign, while it still reports', () => {
+    const refusing = { ...now, distress: 'RequestUnsupported: message 11.' };
+    expect(isHolderDown({ before: undefined, now: refusing })).toBe(false);
+    expect(isHolderDown({ before: refusing, now: refusing })).toBe(true);
+  });
   test('unless it reports signing, never reported, or is blocked by its starting watermark', () => {
     expect(isHolderDown({ before: { ...now, sequence: 8 }, now })).toBe(false);
     expect(isHolderDown({ before: undefined, now })).toBe(false);

@@ -1,4 +1,4 @@
-import { reportsDistress } from '../compat/legacy-text.ts';
+import { reportsDistress, reportsNodeFault } from '../compat/legacy-text.ts';
 import type { NodeReport } from '../safety/report.ts';
 
 /** Decides whether a failover can restart a halted chain. */
@@ -41,7 +41,7 @@ export const isHolderDown = ({
   // A node that never reported may be signing without a guard.
   if (!now || isBlockedByWatermark(now)) return false;
   return (
-    now.distress !== null ||
+    reportsNodeFault(now) ||
     !now.signing ||
     (before !== undefined && now.sequence <= before.sequence)
   );

@@ -1,4 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { reportsNodeFault } from '../../core/compat/legacy-text.ts';
 import { chainLabel, nodeName } from '../../core/config/config.ts';
 import { hasSameHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import {
@@ -137,7 +138,7 @@ const findOrOpen = async (
   const previous = await deps.records.incidents.read(machine, signal);
   if (previous && (await isStillLost(deps, previous, signal))) return previous;
   // Its guard has reported the failure itself, so the machine was alive then.
-  if (!report.signing || report.distress) return undefined;
+  if (!report.signing || reportsNodeFault(report)) return undefined;
   const checks =
     runningChecks.get(deps.records) ?? new Map<string, Promise<Incident | undefined>>();
   runningChecks.set(deps.records, checks);

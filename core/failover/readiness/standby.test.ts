@@ -36,6 +36,7 @@ test.each<[string, Change, string[]]>([
   ['has never reported', { reports: {} }, ['reported']],
   ['is silent', { silent: [birch] }, ['alive']],
   ['is quarantined', { quarantined: [birch] }, ['quarantine']],
+  ['got a request that no guard can sign', reporting({ distress: 'RequestUnsupported: 11.' }), []],
   ['has lost its record', reporting(recordLost), ['distress']],
   [
     'names another key',

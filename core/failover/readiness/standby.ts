@@ -1,6 +1,6 @@
 import { areBuildsCompatible, formatBuild } from '../../guard/builds.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../../guard/settings-digest.ts';
-import { reportsDistress } from '../../compat/legacy-text.ts';
+import { reportsDistress, reportsNodeFault } from '../../compat/legacy-text.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import type { Outage } from '../../watch/outage.ts';
@@ -84,7 +84,8 @@ const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPreco
   // ReleaseKey quarantines the holder before the release, which may then fail.
   const quarantined = !isRenewal && facts.quarantined.includes(node);
   // A new term is exactly what a holder with a lost record needs.
-  const distress = isRenewal && reportsDistress(report, 'RecordLost') ? null : report.distress;
+  const isCured = isRenewal && reportsDistress(report, 'RecordLost');
+  const distress = reportsNodeFault(report) && !isCured ? report.distress : null;
   // A node with another outage policy can still sign, which is all that an emergency needs.
   const differences = listDifferentSettings(config, report.build).filter(
     (setting) => (move.isPlanned && !isRenewal) || setting !== 'onControlPlaneLoss',
