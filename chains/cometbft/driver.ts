@@ -18,6 +18,7 @@ import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { Signer } from './privval/signer.ts';
 import { toAddress } from './identity.ts';
 import { UnappliedBlock } from './unapplied-block.ts';
+import { UnsupportedRequests } from './unsupported-requests.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 /**
@@ -53,6 +54,7 @@ export class CometbftDriver implements Driver {
   readonly #missDetector: MissDetector;
   readonly #unappliedBlock: UnappliedBlock;
   readonly #keyWait: KeyWait;
+  readonly #unsupported: UnsupportedRequests;
   #isGateOpen = false;
   /** The term in which this node was last activated; null if unknown. */
   #term: Term | null;
@@ -76,6 +78,7 @@ export class CometbftDriver implements Driver {
     this.#missDetector = new MissDetector({ clock, rpc, fetchJson, address });
     this.#unappliedBlock = new UnappliedBlock({ clock, rpc, fetchJson });
     this.#keyWait = new KeyWait(clock);
+    this.#unsupported = new UnsupportedRequests(clock);
     this.#signer = new Signer({
       chainId: options.config.chain.chainId,
       state: options.state,
@@ -90,6 +93,7 @@ export class CometbftDriver implements Driver {
       publicKey: Buffer.from(config.chain.publicKey, 'base64'),
       signer: this.#signer,
       horizon: this.#node.horizon,
+      onUnsupported: (reason) => this.#unsupported.record(reason),
       beforeDuty: async (height) => {
         this.#keyWait.recordRequest(height);
         if (!this.#isGateOpen) await this.#keyWait.wait(signal);
@@ -169,7 +173,10 @@ export class CometbftDriver implements Driver {
     }
     return {
       ...health,
-      distress: health.distress ?? (await this.#voteReplay.check(this.#signer.watermark(), signal)),
+      distress:
+        health.distress ??
+        (await this.#voteReplay.check(this.#signer.watermark(), signal)) ??
+        this.#unsupported.distress,
     };
   }
 }

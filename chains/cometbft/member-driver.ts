@@ -9,6 +9,7 @@ import { NodeHealth } from './node-health.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { MemberSigner } from './privval/member-signer.ts';
 import { toAddress } from './identity.ts';
+import { UnsupportedRequests } from './unsupported-requests.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 /**
@@ -27,6 +28,7 @@ export class CometbftMemberDriver implements MemberDriver {
   readonly #node: NodeHealth;
   readonly #voteReplay: VoteReplay;
   readonly #publicKey: Buffer;
+  readonly #unsupported: UnsupportedRequests;
   #isGateOpen = false;
   #connection: Pick<Connection, 'connected' | 'run'> | null = null;
 
@@ -57,6 +59,7 @@ export class CometbftMemberDriver implements MemberDriver {
       restart,
       address: toAddress(chain.publicKey),
     });
+    this.#unsupported = new UnsupportedRequests(clock);
     this.#signer = new MemberSigner({
       chainId: chain.chainId,
       validator,
@@ -78,6 +81,7 @@ export class CometbftMemberDriver implements MemberDriver {
       publicKey: this.#publicKey,
       signer: this.#signer,
       horizon: this.#node.horizon,
+      onUnsupported: (reason) => this.#unsupported.record(reason),
       clock,
       signal,
     });
@@ -113,6 +117,9 @@ export class CometbftMemberDriver implements MemberDriver {
     // A duty is refused when the arbiter does not respond, and the node never requests it again, so
     // replay it. No starting watermark can forbid that here.
     await this.#voteReplay.check(null, signal);
-    return { ...health, distress: health.distress ?? this.#signer.fault };
+    return {
+      ...health,
+      distress: health.distress ?? this.#signer.fault ?? this.#unsupported.distress,
+    };
   }
 }

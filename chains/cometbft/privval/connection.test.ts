@@ -167,7 +167,7 @@ describe('over the socket', () => {
       },
     );
   });
-  test('a request for raw bytes gets an error, and the connection keeps signing', async () => {
+  test('SignBytes of CometBFT 1.x gets an error, and the connection keeps signing', async () => {
     await talk(
       () => true,
       async (node) => {

@@ -5,15 +5,23 @@ import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import type { Horizon } from '../../horizon.ts';
 import { FrameReader } from './frames.ts';
-import { readRequest, type Proposal, type PrivvalRequest, type Vote } from './read.ts';
-import type { SignOutcome } from './signer.ts';
+import type { RawBytes } from './raw-bytes.ts';
+import {
+  rawBytesField,
+  readRequest,
+  type Proposal,
+  type PrivvalRequest,
+  type Vote,
+} from './read.ts';
+import { refuse, type SignOutcome, type SignRefusal } from './signer.ts';
 import {
   pongFrame,
   pubKeyFrame,
   refusalFrame,
   signedFrame,
   refusalCodes,
-  unsupportedFrame,
+  errorFrame,
+  rawSignedFrame,
 } from './write.ts';
 
 /**
@@ -24,6 +32,15 @@ import {
 const minRetryMs = 100;
 const maxRetryMs = 1_000;
 
+/** Refusals that the request itself causes, so that every other guard would give them too. */
+const permanentCodes: readonly number[] = [refusalCodes.wrongChain, refusalCodes.unsupported];
+
+/** Like `then`, but synchronous for a value that is already there. */
+const whenReady = <Value>(
+  value: Value | Promise<Value>,
+  encode: (value: Value) => Buffer,
+): Buffer | Promise<Buffer> => (value instanceof Promise ? value.then(encode) : encode(value));
+
 export interface ConnectionOptions {
   /** Path of the unix socket on which the node listens. */
   readonly path: string;
@@ -31,14 +48,15 @@ export interface ConnectionOptions {
   /** Synchronous under a lease, and asynchronous with an arbiter. */
   readonly signer: {
     sign(duty: Vote | Proposal, chainId: string): SignOutcome | Promise<SignOutcome>;
+    signRaw(raw: RawBytes): SignOutcome<Buffer> | Promise<SignOutcome<Buffer>>;
   };
   readonly horizon: Pick<Horizon, 'check'>;
   /** Runs before a duty is checked, and may delay it. */
   readonly beforeDuty?: (height: number) => Promise<void>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** Called when a request is refused. */
-  readonly onRefused?: (reason: string) => void;
+  /** Called for a request that is unknown, unreadable or never signable. */
+  readonly onUnsupported?: (reason: string) => void;
 }
 
 export class Connection {
@@ -56,13 +74,19 @@ export class Connection {
   #respond(request: PrivvalRequest): Buffer | Promise<Buffer> {
     const { signer, publicKey } = this.#options;
     if (request.kind === 'ping') return pongFrame();
-    if (request.kind === 'other') return unsupportedFrame(request.field);
     // The public key is no secret. The node would not start without it, and a standby must run.
     if (request.kind === 'pubKey') return pubKeyFrame(publicKey);
-    const outcome = signer.sign(request.duty, request.chainId);
-    return outcome instanceof Promise
-      ? outcome.then((resolved) => this.#encodeOutcome(request.duty, resolved))
-      : this.#encodeOutcome(request.duty, outcome);
+    if (request.kind === 'other') {
+      const reason = `privval message ${request.field} is not supported`;
+      return this.#encodeError(request.field, refuse(refusalCodes.unsupported, reason));
+    }
+    if (request.kind === 'raw') {
+      return whenReady(signer.signRaw(request.raw), (outcome) =>
+        outcome.ok ? rawSignedFrame(outcome.signed) : this.#encodeError(rawBytesField, outcome),
+      );
+    }
+    const { duty, chainId } = request;
+    return whenReady(signer.sign(duty, chainId), (outcome) => this.#encodeOutcome(duty, outcome));
   }
 
   async #refuseBeyondHorizon(request: PrivvalRequest): Promise<Buffer | null> {
@@ -75,15 +99,34 @@ export class Connection {
 
   #encodeOutcome(duty: Vote | Proposal, outcome: SignOutcome): Buffer {
     if (outcome.ok) return signedFrame(duty, outcome.signed);
-    this.#options.onRefused?.(outcome.reason);
+    this.#reportIfPermanent(outcome);
     return refusalFrame(duty, outcome.code, outcome.reason);
+  }
+
+  #encodeError(field: number, refusal: SignRefusal): Buffer {
+    this.#reportIfPermanent(refusal);
+    return errorFrame(field, refusal.code, refusal.reason);
+  }
+
+  #reportIfPermanent({ code, reason }: SignRefusal): void {
+    if (!permanentCodes.includes(code)) return;
+    logFailure('Signing for the node', new Error(reason));
+    this.#options.onUnsupported?.(reason);
+  }
+
+  #readRequests(reader: FrameReader, chunk: Buffer): PrivvalRequest[] {
+    try {
+      return reader.push(chunk).map(readRequest);
+    } catch (error) {
+      this.#options.onUnsupported?.(`unreadable: ${(error as Error).message}`);
+      throw error;
+    }
   }
 
   async #serve(socket: Socket): Promise<void> {
     const reader = new FrameReader();
     for await (const chunk of socket as AsyncIterable<Buffer>) {
-      for (const frame of reader.push(chunk)) {
-        const request = readRequest(frame);
+      for (const request of this.#readRequests(reader, chunk)) {
         if (request.kind === 'sign') await this.#options.beforeDuty?.(Number(request.duty.height));
         const response = (await this.#refuseBeyondHorizon(request)) ?? this.#respond(request);
         // Write in the same event loop turn, so that nothing changes between the check and the

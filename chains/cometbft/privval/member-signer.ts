@@ -19,8 +19,9 @@ import { ArbiterClient, type ReadArbiter } from '../../arbiter-client.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
 import { isSignable, toWatermark, toLastDuty } from './duty.ts';
+import { rawSignBytes, type RawBytes } from './raw-bytes.ts';
 import type { Proposal, Vote } from './read.ts';
-import { seedBytes, type SignOutcome } from './signer.ts';
+import { refuse, seedBytes, type SignOutcome, type SignRefusal } from './signer.ts';
 import { hashContent, extensionBytes, refusalCodes, signBytes, hasExtension } from './write.ts';
 
 /**
@@ -55,6 +56,8 @@ export interface MemberSignerOptions {
  */
 export const remoteSignTimeoutMs = durationMs(1_500);
 
+const maxKmsMessageBytes = 4_096;
+
 /** Each `load` creates a new function, so its identity shows whether the key has changed. */
 type SignFunction = (message: Uint8Array) => Promise<Buffer>;
 
@@ -68,9 +71,6 @@ interface PreparedClaim {
   readonly claim: DutyClaim;
   readonly extensionSignature: Buffer | null;
 }
-
-type SignRefusal = SignOutcome & { readonly ok: false };
-const refuse = (code: number, reason: string): SignRefusal => ({ ok: false, code, reason });
 
 const explainRefusal = (
   outcome: ClaimOutcome & { outcome: 'refused' },
@@ -160,21 +160,53 @@ export class MemberSigner {
    * rejects.
    */
   sign(duty: Vote | Proposal, chainId: string): Promise<SignOutcome> {
-    const result = this.#queue.then(() => this.#sign(duty, chainId));
+    return this.#enqueue(() => this.#sign(duty, chainId));
+  }
+
+  /** Claims nothing from the arbiter: see raw-bytes.ts. Never rejects. */
+  signRaw(raw: RawBytes): Promise<SignOutcome<Buffer>> {
+    return this.#enqueue(() => this.#signRaw(raw));
+  }
+
+  #enqueue<Result>(task: () => Promise<Result>): Promise<Result> {
+    const result = this.#queue.then(task);
     this.#queue = result;
     return result;
   }
 
-  async #sign(duty: Vote | Proposal, chainId: string): Promise<SignOutcome> {
+  #getKey(chainId: string): SignFunction | SignRefusal {
     const { chainId: expectedChainId, isOpen } = this.#options;
     if (chainId !== expectedChainId)
       return refuse(refusalCodes.wrongChain, `this signer is for chain ${expectedChainId}`);
-    if (!isSignable(duty))
-      return refuse(refusalCodes.wrongChain, 'the request is not a valid vote or proposal');
     const key = this.#key;
     if (key === null || !isOpen()) {
       return refuse(refusalCodes.notHolder, 'this node is not a member of the validator');
     }
+    return key;
+  }
+
+  async #signRaw(raw: RawBytes): Promise<SignOutcome<Buffer>> {
+    const key = this.#getKey(raw.chainId);
+    if ('ok' in key) return key;
+    const message = rawSignBytes(raw);
+    try {
+      const signed = await key(message);
+      return this.#getKey(raw.chainId) === key
+        ? { ok: true, signed }
+        : refuse(refusalCodes.notHolder, 'this node ceased to be a member while it signed');
+    } catch (error) {
+      logFailure('Signing raw bytes', error);
+      return message.length > maxKmsMessageBytes
+        ? refuse(refusalCodes.unsupported, `KMS signs at most ${maxKmsMessageBytes} bytes`)
+        : refuse(refusalCodes.key, 'signing with the key failed');
+    }
+  }
+
+  async #sign(duty: Vote | Proposal, chainId: string): Promise<SignOutcome> {
+    if (!isSignable(duty))
+      return refuse(refusalCodes.wrongChain, 'the request is not a valid vote or proposal');
+    const key = this.#getKey(chainId);
+    if ('ok' in key) return key;
     const checked = this.#checkDuty(duty);
     if ('ok' in checked) return checked;
     const existing =

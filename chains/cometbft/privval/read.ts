@@ -1,7 +1,8 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { bytesField, int32Field, int64Field, readFields, stringField } from '../protobuf.ts';
+import { readRawBytes, type RawBytes } from './raw-bytes.ts';
 
-/** Decodes the privval requests of CometBFT 0.37 to 1.x. */
+/** Decodes the privval requests of CometBFT 0.37 to 1.x, and of celestia-core. */
 
 export interface Timestamp {
   readonly seconds: bigint;
@@ -39,12 +40,13 @@ export interface Proposal {
 export type PrivvalRequest =
   | { readonly kind: 'pubKey'; readonly chainId: string }
   | { readonly kind: 'sign'; readonly duty: Vote | Proposal; readonly chainId: string }
+  | { readonly kind: 'raw'; readonly raw: RawBytes }
   | { readonly kind: 'ping' }
   /** A request added by a later version or a fork, identified by its field number. */
   | { readonly kind: 'other'; readonly field: number };
 
-/** Requests have odd field numbers. 9 is SignBytes in 1.x. */
-const firstUnknownField = 9;
+/** Requests have odd field numbers. From this one on, versions and forks differ. */
+export const rawBytesField = 9;
 const lastField = 2 ** 29 - 1;
 
 export const voteTypes = { prevote: 1, precommit: 2, proposal: 32 } as const;
@@ -202,14 +204,16 @@ export const readRequest = (bytes: Uint8Array): PrivvalRequest => {
     }),
   });
   if (request) return request;
-  const [field, wire] = bytes.length === 0 ? [0] : new BinaryReader(bytes).tag();
+  const reader = new BinaryReader(bytes);
+  const [field, wire] = bytes.length === 0 ? [0] : reader.tag();
   if (
-    field >= firstUnknownField &&
+    field >= rawBytesField &&
     field < lastField &&
     field % 2 === 1 &&
     wire === WireType.LengthDelimited
   ) {
-    return { kind: 'other', field };
+    const raw = field === rawBytesField ? readRawBytes(reader.bytes()) : null;
+    return raw ? { kind: 'raw', raw } : { kind: 'other', field };
   }
   throw new Error('not a request');
 };

@@ -9,6 +9,7 @@ import {
 import { toPrivateKey } from '../../../adapters/os/ed25519.ts';
 import type { StateFile, SignState } from '../../watermark-file.ts';
 import { isSignable, toWatermark, toLastDuty } from './duty.ts';
+import { rawSignBytes, type RawBytes } from './raw-bytes.ts';
 import type { Proposal, Vote } from './read.ts';
 import {
   hashContent,
@@ -24,9 +25,15 @@ import {
  * node share one signer.
  */
 
-export type SignOutcome =
-  | { readonly ok: true; readonly signed: Signed }
-  | { readonly ok: false; readonly code: number; readonly reason: string };
+export interface SignRefusal {
+  readonly ok: false;
+  readonly code: number;
+  readonly reason: string;
+}
+export type SignOutcome<Result = Signed> =
+  { readonly ok: true; readonly signed: Result } | SignRefusal;
+
+export const refuse = (code: number, reason: string): SignRefusal => ({ ok: false, code, reason });
 
 export const seedBytes = 32;
 
@@ -95,28 +102,11 @@ export class Signer {
    * no other request can come in between.
    */
   sign(duty: Vote | Proposal, chainId: string): SignOutcome {
-    if (chainId !== this.#chainId) {
-      return {
-        ok: false,
-        code: refusalCodes.wrongChain,
-        reason: `this signer is for chain ${this.#chainId}`,
-      };
-    }
     if (!isSignable(duty)) {
-      return {
-        ok: false,
-        code: refusalCodes.wrongChain,
-        reason: 'the request is not a valid vote or proposal',
-      };
+      return refuse(refusalCodes.wrongChain, 'the request is not a valid vote or proposal');
     }
-    const key = this.#key;
-    if (key === null || !this.#isOpen()) {
-      return {
-        ok: false,
-        code: refusalCodes.notHolder,
-        reason: 'this node does not hold the lease',
-      };
-    }
+    const key = this.#getKey(chainId);
+    if ('ok' in key) return key;
     const content = hashContent(duty, chainId);
     const watermark = toWatermark(duty);
     const last = this.#last;
@@ -165,8 +155,24 @@ export class Signer {
     return this.#release({ signature, timestamp: duty.timestamp, extensionSignature });
   }
 
+  signRaw(raw: RawBytes): SignOutcome<Buffer> {
+    const key = this.#getKey(raw.chainId);
+    return 'ok' in key ? key : this.#release(sign(null, rawSignBytes(raw), key));
+  }
+
+  #getKey(chainId: string): KeyObject | SignRefusal {
+    if (chainId !== this.#chainId) {
+      return refuse(refusalCodes.wrongChain, `this signer is for chain ${this.#chainId}`);
+    }
+    const key = this.#key;
+    if (key === null || !this.#isOpen()) {
+      return refuse(refusalCodes.notHolder, 'this node does not hold the lease');
+    }
+    return key;
+  }
+
   // The machine may have been frozen since the first check.
-  #release(signed: Signed): SignOutcome {
+  #release<Result>(signed: Result): SignOutcome<Result> {
     return this.#isOpen()
       ? { ok: true, signed }
       : { ok: false, code: refusalCodes.notHolder, reason: 'the lease ran out while signing' };

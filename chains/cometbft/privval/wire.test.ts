@@ -105,7 +105,7 @@ describe('frames', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
-          expect(['pubKey', 'sign', 'ping']).toContain(readRequest(bytes).kind);
+          expect(['pubKey', 'sign', 'raw', 'ping', 'other']).toContain(readRequest(bytes).kind);
         } catch (error) {
           expect(error).toBeInstanceOf(Error);
         }

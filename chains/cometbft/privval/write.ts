@@ -1,6 +1,13 @@
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { createHash } from 'node:crypto';
-import { voteTypes, type BlockId, type Proposal, type Timestamp, type Vote } from './read.ts';
+import {
+  rawBytesField,
+  voteTypes,
+  type BlockId,
+  type Proposal,
+  type Timestamp,
+  type Vote,
+} from './read.ts';
 
 /** Encodes the canonical sign bytes, and framed privval responses. */
 
@@ -193,13 +200,17 @@ export const refusalFrame = (duty: Vote | Proposal, code: number, description: s
     });
   });
 
-/**
- * Arbitrary bytes from the node could be a vote that bypasses the watermark, so they are refused. A
- * response's field number is its request's plus one.
- */
-export const unsupportedFrame = (requestField: number): Buffer =>
+export const rawSignedFrame = (signature: Uint8Array): Buffer =>
+  buildFrame((writer) => {
+    writeMessage(writer, rawBytesField + 1, (response) => {
+      writeBytes(response, 1, signature);
+    });
+  });
+
+/** Refuses a request that is no duty. A response's field number is its request's plus one. */
+export const errorFrame = (requestField: number, code: number, description: string): Buffer =>
   buildFrame((writer) => {
     writeMessage(writer, requestField + 1, (response) => {
-      writeError(response, refusalCodes.unsupported, 'Baton signs votes and proposals only');
+      writeError(response, code, description);
     });
   });

@@ -55,7 +55,10 @@ export class CometbftHome {
         this.signed.push({ mark: toWatermark(duty), content: hashContent(duty, chainId) });
       return outcome;
     };
-    return new Connection({ ...options, signer: { sign } });
+    return new Connection({
+      ...options,
+      signer: { sign, signRaw: (raw) => options.signer.signRaw(raw) },
+    });
   }
 
   async powerOn(): Promise<void> {
