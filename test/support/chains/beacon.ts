@@ -34,6 +34,9 @@ export interface BeaconState {
   health: number;
   chain: string;
   finalized: number;
+  /** By default the finalized epoch. */
+  justified?: number;
+  readonly slotsPerEpoch: number;
   /** Public keys by index. */
   readonly keys: Map<number, string>;
   readonly slashed: Set<number>;
@@ -60,6 +63,7 @@ export const makeBeaconState = (): BeaconState => ({
   health: 200,
   chain: chainRoot,
   finalized: 3,
+  slotsPerEpoch,
   keys: new Map(),
   slashed: new Set(),
   exited: new Set(),
@@ -145,12 +149,13 @@ const buildDuties = (world: BeaconState, epoch: number, indices: readonly string
       committee_length: String(seat.sizes[seat.committee]),
       committees_at_slot: '2',
       validator_committee_index: String(seat.member),
-      slot: String(epoch * slotsPerEpoch + (index % slotsPerEpoch)),
+      slot: String(epoch * world.slotsPerEpoch + (index % world.slotsPerEpoch)),
     }));
 
 const members = (count: number): string[] => Array.from({ length: count }, (_, at) => String(at));
 
-const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
+/** Null for a 404. */
+export const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
   const { pathname: path, searchParams: query } = url;
   if (path === '/eth/v1/beacon/genesis') {
     return {
@@ -174,7 +179,8 @@ const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
   }
   if (path.endsWith('/finality_checkpoints')) {
     const checkpoint = { epoch: String(world.finalized), root };
-    return { data: { current_justified: checkpoint, finalized: checkpoint } };
+    const justified = { epoch: String(world.justified ?? world.finalized), root };
+    return { data: { current_justified: justified, finalized: checkpoint } };
   }
   if (path.endsWith('/states/head/validators')) {
     const ids = body === '' ? query.getAll('id') : (JSON.parse(body) as { ids: string[] }).ids;
@@ -182,8 +188,8 @@ const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
   }
   if (path.endsWith('/states/head/committees')) {
     const slot = query.get('slot') ?? '';
-    const epoch = Number(query.get('epoch') ?? Math.floor(world.head / slotsPerEpoch));
-    if (epoch !== Math.floor(Number(slot) / slotsPerEpoch)) return null;
+    const epoch = Number(query.get('epoch') ?? Math.floor(world.head / world.slotsPerEpoch));
+    if (epoch !== Math.floor(Number(slot) / world.slotsPerEpoch)) return null;
     return {
       data: seat.sizes.map((size, index) => ({
         index: String(index),
@@ -194,7 +200,7 @@ const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
   }
   const [, kind, number] = /(duties\/attester|blocks|liveness)\/(\d+)$/.exec(path) ?? [];
   if (kind === 'duties/attester') {
-    const now = Math.floor((world.head + world.behind) / slotsPerEpoch);
+    const now = Math.floor((world.head + world.behind) / world.slotsPerEpoch);
     return Math.abs(Number(number) - now) > 1
       ? null
       : {

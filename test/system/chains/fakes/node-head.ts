@@ -10,27 +10,28 @@ const startBlocks = 15;
 export class NodeHead {
   #behindAt: number | null = null;
   #waits = 0;
+  #speed = 0;
 
-  backTo(height: number): void {
+  /** @param options.speed how many heights it replays while the chain produces one. */
+  backTo(height: number, { waits = startBlocks, speed = 2 } = {}): void {
     this.#behindAt = height;
-    this.#waits = startBlocks;
+    this.#waits = waits;
+    this.#speed = speed;
   }
 
   at(chainHead: number): number {
     return this.#behindAt ?? chainHead;
   }
 
-  /**
-   * The heights that the node passes while the chain produces this one: two, until it has caught
-   * up.
-   */
+  /** The heights that the node passes while the chain produces this one. */
   advance(chainHead: number): number[] {
     const from = this.#behindAt;
     if (from === null) return [chainHead];
     this.#waits -= 1;
     if (this.#waits >= 0) return [];
-    this.#behindAt = from + 2 < chainHead ? from + 2 : null;
-    return [from + 1, from + 2].filter((height) => height <= chainHead);
+    const to = Math.min(from + this.#speed, chainHead);
+    this.#behindAt = to < chainHead ? to : null;
+    return Array.from({ length: to - from }, (_, index) => from + 1 + index);
   }
 }
 

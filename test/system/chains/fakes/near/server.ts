@@ -55,6 +55,8 @@ export class FakeNearNode {
         genesis_file: 'genesis.json',
         validator_key_file: options.keyFile,
         expected_shutdown: null,
+        tracked_shards_config: { ShadowValidator: chain.account },
+        store: { load_mem_tries_for_tracked_shards: true },
       }),
     );
   }
@@ -62,7 +64,7 @@ export class FakeNearNode {
   async start(port = 0): Promise<void> {
     if (this.up) return;
     this.up = true;
-    this.signer = this.#readKey();
+    this.signer = this.readKey();
     this.#endpoint = await serveRpc(
       (method, params) => this.#chain.answer(this, method, params),
       (path) => (path === '/status' ? this.#chain.status(this) : undefined),
@@ -80,7 +82,7 @@ export class FakeNearNode {
   async hangUp(): Promise<boolean> {
     if (!this.up) return false;
     if (this.deaf) return true;
-    const found = this.#readKey();
+    const found = this.readKey();
     if (found !== null || !this.sticky) this.signer = found;
     return true;
   }
@@ -92,7 +94,7 @@ export class FakeNearNode {
     };
   }
 
-  #readKey(): Key | null {
+  readKey(): Key | null {
     const file = resolve(this.home, this.config.validator_key_file);
     return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Key) : null;
   }

@@ -26,7 +26,7 @@ import {
 export const fakedClient = { client: 'polkadot', version: '1.25.1' } as const;
 
 const stash = `0x${hex('stash')}`;
-const sessionBlocks = 20;
+export const sessionBlocks = 20;
 /** As on Polkadot. */
 const authorities = 600;
 /** Each block lacks the bitfields of one in this many of the other validators. */
@@ -60,7 +60,7 @@ const listKeystore = (folder: string): string[] => {
   try {
     return readdirSync(folder);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EACCES') return [];
+    if (['EACCES', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) return [];
     throw error;
   }
 };
@@ -73,6 +73,7 @@ export class FakePolkadotNode {
   readonly #chain: FakePolkadot;
   up = false;
   syncing = false;
+  peers = 12;
   authority = true;
   /** `author_insertKey` succeeds but stores nothing. */
   deaf = false;
@@ -87,13 +88,18 @@ export class FakePolkadotNode {
     mkdirSync(options.keystore, { recursive: true });
   }
 
+  /** The real node does this at each use of a key. */
+  readKeystore(): void {
+    // A file is named by the type of the key, four bytes, and the public key.
+    this.keys = new Set(listKeystore(this.keystore).map((name) => name.slice(8)));
+  }
+
   async start(port = 0): Promise<void> {
     if (this.up) return;
     this.up = true;
-    // A file is named by the type of the key, four bytes, and the public key.
-    this.keys = new Set(listKeystore(this.keystore).map((name) => name.slice(8)));
+    this.readKeystore();
     this.#endpoint = await serveRpc(
-      (method, params) => this.#answer(method, Array.isArray(params) ? (params as unknown[]) : []),
+      (method, params) => this.answer(method, Array.isArray(params) ? (params as unknown[]) : []),
       undefined,
       port,
     );
@@ -130,10 +136,10 @@ export class FakePolkadotNode {
     return { keys: all, proof };
   }
 
-  #answer(method: string, params: readonly unknown[]): unknown {
+  answer(method: string, params: readonly unknown[]): unknown {
     const [first, second, third] = params;
     if (method === 'system_health') {
-      return { peers: 12, isSyncing: this.syncing, shouldHavePeers: true };
+      return { peers: this.peers, isSyncing: this.syncing, shouldHavePeers: true };
     }
     if (method === 'system_name') return 'Parity Polkadot';
     // The version and the commit.
@@ -190,6 +196,8 @@ export class FakePolkadot {
   next: string | null;
   queued: string;
   current: string;
+  /** Finality stalls at this height. */
+  finalityLimit = Infinity;
   #ending = new AbortController();
   #running: Promise<void> | null = null;
 
@@ -222,6 +230,10 @@ export class FakePolkadot {
 
   get height(): number {
     return this.#blocks.length - 1;
+  }
+
+  get finalized(): number {
+    return Math.min(this.height - 1, this.finalityLimit);
   }
 
   tick(): void {
@@ -274,7 +286,10 @@ export class FakePolkadot {
 
   /** @param head the head of the queried node. */
   answer(method: string, params: readonly unknown[], head: number): unknown {
-    return this.#rpc.answer(method, params, { best: head, finalized: Math.max(0, head - 1) });
+    return this.#rpc.answer(method, params, {
+      best: head,
+      finalized: Math.max(0, Math.min(head - 1, this.finalityLimit)),
+    });
   }
 
   #getSession(index: number): RelaySession {

@@ -31,12 +31,13 @@ const standardInput = async (): Promise<string> => {
   return Buffer.concat(chunks).toString('utf8');
 };
 
-export type Program = (args: readonly string[], input: string) => Promise<void>;
+/** Resolves with what it prints. */
+export type Program = (args: readonly string[], input: string) => Promise<string>;
 
 /** Runs as a process, which exits with 1 on wrong usage or a refusal. */
 export const asProgram = async (program: Program): Promise<void> => {
   try {
-    await program(process.argv.slice(2), await standardInput());
+    process.stdout.write(await program(process.argv.slice(2), await standardInput()));
   } catch (error) {
     process.stderr.write(`error: ${(error as Error).message}\n`);
     process.exitCode = 1;

@@ -12,6 +12,8 @@ interface Administered {
   readonly ledger: string;
   locked: boolean;
   readonly wedged: boolean;
+  readonly loading: boolean;
+  readonly identity: Pair;
   voters: Pair[];
   setIdentity(pair: Pair, requireTower: boolean, requireHistory: boolean): void;
   addVoter(pair: Pair): void;
@@ -23,7 +25,7 @@ export interface AdminSocket {
 
 const invalid = (message: string): RpcError => new RpcError(-32602, message);
 
-const createHandler =
+export const createAdminHandler =
   (node: Administered) =>
   (method: string, params: unknown): unknown => {
     const [first, second, third] = Array.isArray(params) ? (params as unknown[]) : [];
@@ -36,6 +38,10 @@ const createHandler =
         throw invalid(`Failed to read identity keypair: ${(error as Error).message}`);
       }
     };
+    if (node.loading && /^(contactInfo|setIdentity)/.test(method)) {
+      throw invalid('Retry once validator start up is complete');
+    }
+    if (method === 'contactInfo') return { id: node.identity.address };
     if (method === 'isLocked') return node.locked;
     if (method === 'setIdentity' || method === 'setIdentityFromBytes') {
       if (typeof second !== 'boolean') throw invalid('expected a boolean');
@@ -69,7 +75,7 @@ export const serveAdmin = async (node: Administered): Promise<AdminSocket> => {
       if (!text.includes('\n') || node.wedged) return;
       const [line = ''] = text.split('\n');
       text = '';
-      socket.write(`${JSON.stringify(replyTo(line, createHandler(node)))}\n`);
+      socket.write(`${JSON.stringify(replyTo(line, createAdminHandler(node)))}\n`);
     });
   });
   server.listen(path);

@@ -46,11 +46,20 @@ const keypair = (
 };
 
 /** @throws Error on wrong usage, or if the validator refuses. */
-export const agaveValidator = async (args: readonly string[], input: string): Promise<void> => {
+export const agaveValidator = async (
+  args: readonly string[],
+  input: string,
+  call = callAdmin,
+): Promise<string> => {
   if (args[0] !== '-l' && args[0] !== '--ledger') {
     fail('the following required arguments were not provided: --ledger');
   }
   const [, ledger = '', command, ...rest] = args;
+  if (command === 'contact-info') {
+    parse(rest, {}, 0);
+    const { id } = (await call(ledger, 'contactInfo', [])) as { id: string };
+    return `Identity: ${id}\n`;
+  }
   if (command === 'set-identity') {
     const { values, positionals } = parse(
       rest,
@@ -58,24 +67,26 @@ export const agaveValidator = async (args: readonly string[], input: string): Pr
       1,
     );
     const [source, key] = keypair(positionals[0], input);
-    await callAdmin(ledger, `setIdentity${source}`, [
+    await call(ledger, `setIdentity${source}`, [
       key,
       values['require-tower'] === true,
       values['do-not-require-vote-history'] !== true,
     ]);
-    return;
+    return '';
   }
   if (command === 'authorized-voter' && rest[0] === 'remove-all') {
     parse(rest.slice(1), {}, 0);
-    await callAdmin(ledger, 'removeAllAuthorizedVoters', []);
-    return;
+    await call(ledger, 'removeAllAuthorizedVoters', []);
+    return '';
   }
   if (command === 'authorized-voter' && rest[0] === 'add') {
     const [source, key] = keypair(parse(rest.slice(1), {}, 1).positionals[0], input);
-    await callAdmin(ledger, `addAuthorizedVoter${source}`, [key]);
-    return;
+    await call(ledger, `addAuthorizedVoter${source}`, [key]);
+    return '';
   }
-  fail(`Found argument '${String(command)}' which wasn't expected, or isn't valid in this context`);
+  return fail(
+    `Found argument '${String(command)}' which wasn't expected, or isn't valid in this context`,
+  );
 };
 
 if (import.meta.main) void asProgram(agaveValidator);

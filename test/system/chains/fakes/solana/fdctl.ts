@@ -16,8 +16,9 @@ const fail = (message: string): never => {
 export const fdctl = async (
   [command, ...args]: readonly string[],
   input: string,
-): Promise<void> => {
-  if (command !== 'set-identity') fail(`unknown action \`${String(command)}\``);
+): Promise<string> => {
+  if (command !== 'set-identity' && command !== 'get-identity')
+    fail(`unknown action \`${String(command)}\``);
   const take = (flag: string): boolean => {
     const at = args.indexOf(flag);
     if (at >= 0) args.splice(at, 1);
@@ -28,6 +29,11 @@ export const fdctl = async (
   if (!existsSync(configFile)) fail('could not read configuration file');
   const [, ledger] =
     /^\s*\[ledger\]\s+path = "([^"]+)"/m.exec(readFileSync(configFile, 'utf8')) ?? [];
+  if (command === 'get-identity') {
+    const { id } = (await callAdmin(ledger ?? '', 'contactInfo', [])) as { id: string };
+    return `${id}\n`;
+  }
+  const requireHistory = !take('--do-not-require-vote-history');
   const force = take('--force');
   const requireTower = take('--require-tower');
   const [path] = args;
@@ -38,7 +44,12 @@ export const fdctl = async (
   if ((await callAdmin(ledger ?? '', 'isLocked', [])) === true && !force) {
     fail('Cannot set-identity because Firedancer is already in the process of switching keys');
   }
-  await callAdmin(ledger ?? '', 'setIdentityFromBytes', [JSON.parse(pair.text), requireTower]);
+  await callAdmin(ledger ?? '', 'setIdentityFromBytes', [
+    JSON.parse(pair.text),
+    requireTower,
+    requireHistory,
+  ]);
+  return '';
 };
 
 if (import.meta.main) void asProgram(fdctl);

@@ -45,6 +45,8 @@ export class FakeSolanaNode {
   identity: Pair;
   voters: Pair[] = [];
   up = false;
+  /** It has not replayed its ledger yet, so it follows no slot and refuses `set-identity`. */
+  loading = false;
   behind = false;
   /** `set-identity` succeeds but changes nothing. */
   deaf = false;
@@ -67,11 +69,15 @@ export class FakeSolanaNode {
   }
 
   /** Starts as under systemd: with the spare identity and without a voter. */
+  launch(): void {
+    Object.assign(this, { up: true, identity: this.spare, voters: [], lastVote: null });
+  }
+
   async start(port = 0): Promise<void> {
     if (this.up) return;
-    Object.assign(this, { up: true, identity: this.spare, voters: [], lastVote: null });
+    this.launch();
     this.#endpoint = await serveRpc(
-      (method, params) => this.#answer(method, params),
+      (method, params) => this.answer(method, params),
       undefined,
       port,
     );
@@ -140,10 +146,11 @@ export class FakeSolanaNode {
     this.#cluster.take({ slot, node: this.name });
   }
 
-  #answer(method: string, params: unknown): unknown {
+  answer(method: string, params: unknown): unknown {
     if (method === 'getIdentity') return { identity: this.identity.address };
     if (method === 'getVersion') return { 'feature-set': 1, 'solana-core': fakedClient.version };
     if (method === 'getHealth') {
+      if (this.loading) throw new RpcError(-32005, 'Node is unhealthy', { numSlotsBehind: null });
       if (this.behind) {
         throw new RpcError(-32005, 'Node is behind by 42 slots', { numSlotsBehind: 42 });
       }
@@ -195,7 +202,7 @@ export class SolanaCluster {
 
   tick(): void {
     this.slot += 1;
-    for (const node of this.nodes.filter(({ up }) => up)) {
+    for (const node of this.nodes.filter(({ up, loading }) => up && !loading)) {
       for (const slot of node.head.advance(this.slot)) node.voteOn(slot);
     }
     const last = this.votes.findLast(({ slot }) => slot <= this.slot - landingSlots);
