@@ -13,15 +13,23 @@ export const catalogue: readonly UptimeEvent[] = [
   ...moveEvents,
 ];
 
-/** The events whose id matches one of these comma-separated patterns. `*` matches any text. */
-export const selectEvents = (patterns: string): UptimeEvent[] => {
+/** Tests whether an id matches one of these comma-separated patterns. `*` matches any text. */
+export const toMatcher = (patterns: string, ids: readonly string[]): ((id: string) => boolean) => {
   const matchers = patterns.split(',').map((pattern) => {
     const parts = pattern.split('*').map((part) => part.replace(/\W/g, '\\$&'));
     const matcher = new RegExp(`^${parts.join('.*')}$`);
-    if (!catalogue.some(({ id }) => matcher.test(id))) {
+    if (!ids.some((id) => matcher.test(id))) {
       throw new Error(`--only ${pattern}: no event has such an id. --list prints the ids.`);
     }
     return matcher;
   });
-  return catalogue.filter(({ id }) => matchers.some((matcher) => matcher.test(id)));
+  return (id) => matchers.some((matcher) => matcher.test(id));
+};
+
+export const selectEvents = (patterns: string): UptimeEvent[] => {
+  const matches = toMatcher(
+    patterns,
+    catalogue.map(({ id }) => id),
+  );
+  return catalogue.filter(({ id }) => matches(id));
 };

@@ -2,8 +2,10 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { exitCodes } from '../../cli/io/exit-codes.ts';
+import { selectDrivers } from '../../test/safety/sim/drivers/models.ts';
 import { writeSection } from '../page.ts';
 import { catalogue, selectEvents } from './catalogue.ts';
+import { measureDrivers, selectJobs } from './drivers.ts';
 import { measure } from './measure.ts';
 import {
   buildSummary,
@@ -18,6 +20,7 @@ import {
 
 const usage = `Measures the seconds without a signature, with Baton and without it, in the simulator.
 
+  --driver NAMES   measure other chains than CometBFT, on one thread: all, or names with commas
   --only PATTERNS  events by id, separated by commas; * matches any text
   --quick          only a few important events
   --list           print the ids, and run nothing
@@ -110,6 +113,7 @@ const parseCount = (option: string, text: string): number => {
 const parseOptions = () => {
   const { values } = parseArgs({
     options: {
+      driver: { type: 'string' },
       only: { type: 'string', default: '*' },
       quick: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
@@ -121,30 +125,39 @@ const parseOptions = () => {
       help: { type: 'boolean', default: false },
     },
   });
+  const common = {
+    ...values,
+    seed: parseCount('--seed', values.seed),
+    runs: parseCount('--runs', values.runs),
+    jobs: parseCount('--jobs', values.jobs),
+  };
+  if (values.driver !== undefined) {
+    if (values.quick) throw new Error('--driver has no --quick. Select events with --only.');
+    if (values.write && (values.driver !== 'all' || values.only !== '*')) {
+      throw new Error('--write needs the whole table. Use --driver all, and leave out --only.');
+    }
+    const driverJobs = selectJobs(selectDrivers(values.driver), values.only);
+    return { ...common, driverJobs, events: [...new Set(driverJobs.map(({ event }) => event))] };
+  }
   const events = selectEvents(values.only).filter(({ quick }) => !values.quick || quick === true);
   if (events.length === 0) throw new Error(`--only ${values.only}: --quick has no such event.`);
   if (values.write && events.length < catalogue.length) {
     throw new Error('--write needs the whole catalogue. Leave out --only and --quick.');
   }
-  return {
-    ...values,
-    events,
-    seed: parseCount('--seed', values.seed),
-    runs: parseCount('--runs', values.runs),
-    jobs: parseCount('--jobs', values.jobs),
-  };
+  return { ...common, driverJobs: null, events };
 };
 
 const runBenchmark = async (options: ReturnType<typeof parseOptions>): Promise<number> => {
   const { events, seed, runs, quick, log } = options;
+  const command = ['npm run bench:uptime --', ...process.argv.slice(2)].join(' ');
+  const caption = `${command}. The clock is virtual, so the figures do not depend on the machine.`;
+  if (options.driverJobs) return measureDrivers(options.driverJobs, { ...options, caption });
   const jobs = events.flatMap(({ id }) =>
     Array.from({ length: runs }, (_, index) => ({ id, seed: seed + index })),
   );
   const rows = await runJobs(jobs, log ? 1 : Math.min(options.jobs, jobs.length), log);
   const summary = buildSummary(rows);
   const isUnsafe = summary.doubleSignatures + summary.violations > 0;
-  const command = ['npm run bench:uptime --', ...process.argv.slice(2)].join(' ');
-  const caption = `${command}. The clock is virtual, so the figures do not depend on the machine.`;
   if (options.write && !isUnsafe) writeSection('uptime', formatSection(rows, caption));
   const cpuSeconds = Math.round(process.cpuUsage().user / 1e6);
   const json = JSON.stringify({ quick, ...summary, cpuSeconds });

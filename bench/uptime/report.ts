@@ -7,7 +7,7 @@ export const setups = ['plain', ...modes] as const;
 export type Setup = (typeof setups)[number];
 
 /** Baton counts as worse than no Baton beyond this. */
-const toleranceSeconds = 10;
+export const toleranceSeconds = 10;
 
 export interface Measurement {
   /** The time without a signature. */
@@ -72,7 +72,7 @@ export const buildSummary = (rows: readonly Row[]) => {
 };
 export type Summary = ReturnType<typeof buildSummary>;
 
-const toTable = (header: readonly string[], rows: readonly (readonly string[])[]): string =>
+export const toTable = (header: readonly string[], rows: readonly (readonly string[])[]): string =>
   [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 
 export const formatTargets = (summary: Summary): string =>

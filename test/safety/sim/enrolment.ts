@@ -5,6 +5,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { findSharedMachines } from '../../../core/failover/fencing/neighbours.ts';
 import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import { applyWrite, enrol } from '../../../core/safety/lease.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { LocalKms } from '../../../local/aws/kms.ts';
 import { rootArn } from '../../../local/aws/server.ts';
@@ -26,11 +27,19 @@ export interface TestKey {
   readonly secrets: readonly string[];
 }
 
-export const getTestKey = (id: string): TestKey => {
+/** The key file and the first watermark of a validator that is not CometBFT's. */
+export interface Enrolment {
+  readonly key: Buffer;
+  /** Needed if a release compares it with the guard's file. */
+  readonly publicKey?: string | undefined;
+  readonly watermark: Watermark;
+}
+
+export const getTestKey = (id: string, keyFile?: Buffer): TestKey => {
   const own = id === validator ? seed : createHash('sha256').update(id).digest();
   const nonce = Buffer.alloc(12, 1);
   const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(Buffer.from(id));
-  const parts = [nonce, cipher.update(own), cipher.final(), cipher.getAuthTag()];
+  const parts = [nonce, cipher.update(keyFile ?? own), cipher.final(), cipher.getAuthTag()];
   const box = Buffer.concat(parts).toString('base64');
   return {
     publicKey: getRawPublicKey(toPrivateKey(own)).toString('base64'),
@@ -42,6 +51,7 @@ export const getTestKey = (id: string): TestKey => {
       own.toString('hex'),
       dataKey.toString('base64'),
       box,
+      ...(keyFile ? [keyFile.toString()] : []),
     ],
   };
 };
@@ -58,12 +68,21 @@ const putItem = (table: Table, pk: string, value: Record<string, unknown>): void
   table.set(marshall({ ...value, pk }, { removeUndefinedValues: true }), 'setup');
 };
 
-const enrolValidator = (table: Table, config: ValidatorConfig, kms: LocalKms): void => {
+const enrolValidator = (
+  table: Table,
+  config: ValidatorConfig,
+  kms: LocalKms,
+  enrolment?: Enrolment,
+): void => {
   const put = putItem.bind(null, table);
   const { id: validator } = config;
-  const { box, publicKey } = getTestKey(validator);
+  const { box, publicKey } = getTestKey(validator, enrolment?.key);
   const holder = getFirstHolder(config);
-  put(itemKeys.vault(validator), { box, dataKey: kms.encrypt(dataKey, { validator }), publicKey });
+  put(itemKeys.vault(validator), {
+    box,
+    dataKey: kms.encrypt(dataKey, { validator }),
+    publicKey: enrolment?.publicKey ?? publicKey,
+  });
   put(itemKeys.config(validator), { config, hash: hashJson(config) });
   const context = { validator, node: holder, term: '1' };
   const principal = config.nodes.find(({ id }) => id === holder)?.principal;
@@ -88,7 +107,7 @@ const enrolValidator = (table: Table, config: ValidatorConfig, kms: LocalKms): v
         how: 'No other copy of the key can sign.',
       }),
       attempt: attemptId.parse('enrol'),
-      watermark: { kind: 'consensus', height: 90, round: 0, step: 3 },
+      watermark: enrolment?.watermark ?? { kind: 'consensus', height: 90, round: 0, step: 3 },
       sealed: {
         node: holder,
         term: t(1),
@@ -106,8 +125,9 @@ export const enrolFleet = (
   table: Table,
   fleet: readonly ValidatorConfig[],
   kms: LocalKms,
+  enrolment?: Enrolment,
 ): void => {
-  for (const config of fleet) enrolValidator(table, config, kms);
+  for (const config of fleet) enrolValidator(table, config, kms, enrolment);
   putItem(table, itemKeys.fleet(), { validators: fleet.map(({ id }) => id) });
   for (const [id, shared] of Map.groupBy(findSharedMachines(fleet), (entry) => entry.validator)) {
     const validators = [...new Set(shared.flatMap(({ neighbours }) => neighbours))];

@@ -26,6 +26,10 @@ import { swarmOptions } from './faults/swarm.ts';
  *     npm run sim -- [--seed N [--scenario S] [--fault F]…] [--seeds N] [--from N]
  *                    [--singles] [--pairs] [--ci] [--workers N] [--verbose]
  *
+ * The other chains' drivers, against slow clients. NAME may be `all`:
+ *
+ *     npm run sim -- --driver NAME [--seed N] [--seeds N] [--from N] [--event E] [--setup S]
+ *
  * Active-active runs:
  *
  *     npm run sim -- --gate [--seed N [--fault F]…] [--seeds N] [--from N] [--plant NAME]
@@ -51,6 +55,9 @@ const { values } = parseArgs({
     pairs: { type: 'boolean', default: false },
     ci: { type: 'boolean', default: false },
     workers: { type: 'string', default: '1' },
+    driver: { type: 'string' },
+    event: { type: 'string' },
+    setup: { type: 'string' },
     gate: { type: 'boolean', default: false },
     operator: { type: 'boolean', default: false },
     machines: { type: 'boolean', default: false },
@@ -63,6 +70,7 @@ const { values } = parseArgs({
 
 const ciSeeds = 2_000;
 const defaultSeeds = 500;
+const defaultDriverSeeds = 20;
 /** An operator run costs about twice as much as another. */
 const seedsPerOperatorRun = 2;
 const maxPrintedLines = 80;
@@ -208,12 +216,29 @@ const runMany = async (): Promise<boolean> => {
   return failures.length === 0;
 };
 
+const runDriver = async (driver: string, seed: string | undefined): Promise<number> => {
+  const { runDrivers } = await import('./drivers/run.ts');
+  const printLog = (lines: readonly string[]): void =>
+    printLines(values.verbose ? lines : lines.slice(-maxPrintedLines));
+  return runDrivers({
+    ...values,
+    driver,
+    from: Number(seed ?? values.from),
+    seeds: seed === undefined ? Number(values.seeds ?? defaultDriverSeeds) : 1,
+    printLog: seed === undefined ? undefined : printLog,
+  });
+};
+
 const main = async (): Promise<void> => {
   const seed =
     values.seed ??
     (values.seeds === undefined && !values.singles && !values.pairs && !values.ci
       ? process.env['SEED']
       : undefined);
+  if (values.driver !== undefined) {
+    process.exitCode = await runDriver(values.driver, seed);
+    return;
+  }
   if (values.gate) {
     const { plant, fault: faults } = values;
     const options = {

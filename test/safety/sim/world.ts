@@ -10,11 +10,11 @@ import { ApprovalLedger } from './checks/approval-ledger.ts';
 import { Chain } from './chain.ts';
 import type { CloudTiming } from './cloud/cloud-timing.ts';
 import { observeServices, type OnCall, type Services } from './cloud/clients.ts';
-import { enrolFleet, getFirstHolder, publicKey, validator } from './enrolment.ts';
+import { enrolFleet, getFirstHolder, publicKey, validator, type Enrolment } from './enrolment.ts';
 import { SimEc2 } from './cloud/ec2.ts';
 import type { Deployment } from './checks/exemptions.ts';
 import { Faults, type HostFault, type PlannedFault } from './faults/faults.ts';
-import { keyId } from './node/guard-run.ts';
+import { keyId, type MachineOptions } from './node/guard-run.ts';
 import type { InvariantChecker } from './checks/checker.ts';
 import { createKms } from './cloud/kms.ts';
 import { Lambda, type LambdaOptions } from './cloud/lambda.ts';
@@ -69,7 +69,13 @@ export interface Scenario extends Setup {
   readonly nextFailure?: 'killNode' | 'crash';
 }
 
+/** Replaces the CometBFT chain and its nodes; see drivers/. */
+export interface OtherChain extends Enrolment, Pick<Chain, 'getProbes'> {
+  createMachine(options: MachineOptions): Machine;
+}
+
 export interface WorldOptions {
+  readonly otherChain?: OtherChain;
   readonly seed: number;
   readonly scenario: Scenario;
   readonly planned?: readonly PlannedFault[];
@@ -101,6 +107,7 @@ export class World {
   readonly hosts = new Map<string, Machine>();
   readonly checker: InvariantChecker;
   readonly chain: Chain;
+  readonly otherChain: OtherChain | undefined;
   readonly lambda: Lambda;
   readonly states: SimStates;
   readonly table: Table;
@@ -132,6 +139,7 @@ export class World {
 
   constructor(options: WorldOptions) {
     this.random = new Prng(options.seed);
+    this.otherChain = options.otherChain;
     this.scenario = options.scenario;
     this.switches = { ...defaultSwitches, ...options.switches };
     this.config = options.scenario.config ?? buildConfig(options.scenario, publicKey);
@@ -197,7 +205,7 @@ export class World {
       random,
       wire: this.wire,
       services: () => this.services,
-      chain: this.chain,
+      chain: this.otherChain ?? this.chain,
       keyId,
       rate: () =>
         this.scenario.clocks === 'worst'
@@ -230,6 +238,7 @@ export class World {
       this.table,
       this.validators.map(({ config }) => config),
       kms,
+      this.otherChain,
     );
   }
 

@@ -4,7 +4,7 @@ import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { endClaim, type Lease } from '../../../../core/safety/lease.ts';
-import { compareWatermarks, type Watermark } from '../../../../core/safety/watermark.ts';
+import { covers, type Watermark } from '../../../../core/safety/watermark.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import type { RunResult } from '../../../../local/asl/interpreter.ts';
@@ -41,7 +41,6 @@ export interface CheckerOptions {
 
 const maxViolations = 5;
 const silenceCheckMs = 1_000;
-const maxSilentMs = 12_000;
 /**
  * The maximum time between a function's read of the breaker and its write: its requests, plus a
  * zombie's pause.
@@ -132,7 +131,7 @@ export class InvariantChecker {
     }
     this.#silentSinceMs ??= nowMs;
     if (
-      nowMs - this.#silentSinceMs < maxSilentMs ||
+      nowMs - this.#silentSinceMs < machine.maxSilentMs ||
       this.#options.getReport(machine.id)?.distress !== null
     ) {
       return;
@@ -154,6 +153,11 @@ export class InvariantChecker {
       );
     }
     this.#duties.set(key, { signature, description: `${node.name} ${content}` });
+    this.onDuty(node, key);
+  }
+
+  /** A node has signed, on any chain. */
+  onDuty(node: Machine, key: string): void {
     if (node.id !== this.#holder) {
       this.violate(`${node.name} signed ${key}, and ${this.#getName(this.#holder)} is the holder`);
     }
@@ -163,7 +167,7 @@ export class InvariantChecker {
   onDurable(node: string, text: string): void {
     const watermark = JSON.parse(text.split('\n')[0] ?? 'null') as Watermark;
     const before = this.#watermarks.get(node);
-    if (before && compareWatermarks(watermark, before) < 0) {
+    if (before && !covers(watermark, before)) {
       this.violate(
         `the durable watermark of ${node} fell from ${JSON.stringify(before)} to ${JSON.stringify(watermark)}`,
       );
@@ -209,10 +213,7 @@ export class InvariantChecker {
     if (after.term < before.term || (after.term > before.term + 1 && !this.#options.isRestored())) {
       this.violate(`the term went from ${before.term} to ${after.term}`);
     }
-    if (
-      before.watermark &&
-      (!after.watermark || compareWatermarks(after.watermark, before.watermark) < 0)
-    ) {
+    if (before.watermark && (!after.watermark || !covers(after.watermark, before.watermark))) {
       this.violate('the watermark of the lease fell');
     }
     if (after.phase === 'FENCING' && after.term > before.term) this.#onTaken(before, after);

@@ -11,8 +11,7 @@ import { watermarkFile, termFile } from '../node/guard-run.ts';
 type Parameters = Readonly<Record<string, string>>;
 type Done = (exitCode: number, stdout: string) => void;
 
-const watermarkPattern =
-  /^\{"kind":"consensus","height":[0-9]{1,15},"round":[0-9]{1,10},"step":[0-3]\}$/;
+const watermarkPattern = /^\{"kind":"(consensus|slot|eip3076)"(,"[a-z]+":[0-9]{1,15})+\}$/;
 const unit = 'gaiad.service';
 
 export const readWriterId = (machine: Machine): string | null =>

@@ -107,7 +107,7 @@ export interface LambdaOptions {
   readonly random: Prng;
   readonly wire: Wire;
   readonly services: () => Services;
-  readonly chain: Chain;
+  readonly chain: Pick<Chain, 'getProbes'>;
   /** The stack's custody key. */
   readonly keyId: string;
   /** How fast the clock of the next invocation runs. */

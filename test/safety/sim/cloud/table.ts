@@ -122,6 +122,11 @@ export class Table {
     this.#onWrite({ pk, before, after, by });
   }
 
+  /** Every replica has caught up, so that no read misses a write from before now. */
+  converge(): void {
+    this.#before.clear();
+  }
+
   #batchGet(input: Data, by: string, own: readonly string[] | null): StoredItem[] {
     const request = (
       input['RequestItems'] as Record<string, { Keys: StoredItem[]; ConsistentRead?: boolean }>

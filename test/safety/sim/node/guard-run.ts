@@ -1,8 +1,6 @@
 import { createRecords, type Records } from '../../../../adapters/aws/stores/records.ts';
 import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
-import type { Driver } from '../../../../chains/driver.ts';
-import { parseNode as parseDaemonNode } from '../../../../chains/systemd/config.ts';
-import { SystemdDriver } from '../../../../chains/systemd/driver.ts';
+import type { Driver, DriverOptions } from '../../../../chains/driver.ts';
 import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import { inspectLaunch, watchClient } from '../../../../guard/reporting/client-watch.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
@@ -12,7 +10,7 @@ import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
 import { TableCheck } from '../../../../adapters/aws/stores/table.ts';
 import { BatonError } from '../../../../core/errors.ts';
 import { durationMs, type Clock } from '../../../../core/safety/time.ts';
-import { guardConfig, type GuardConfig } from '../../../../guard/config.ts';
+import { guardConfig, isGuardSigner, type GuardConfig } from '../../../../guard/config.ts';
 import { CometbftDriver } from '../../../../chains/cometbft/driver.ts';
 import type { ConnectionOptions } from '../../../../chains/cometbft/privval/connection.ts';
 import type { CometbftMemberOptions } from '../../../../chains/cometbft/member-driver.ts';
@@ -78,10 +76,13 @@ export interface MachineOptions {
   readonly onDurable: (text: string) => void;
 }
 
-/** A validator that holds the key itself. Without a daemon, the guard is a CometBFT signer. */
+export type CreateDriver = (options: DriverOptions) => Driver;
+
+/** A validator under systemd. Without a daemon, the guard is a CometBFT signer. */
 export interface Daemon {
   /** Its part of the guard's file. */
   readonly guardFile: Readonly<Record<string, unknown>>;
+  readonly createDriver?: CreateDriver | undefined;
   /** The key in the memory of its process. */
   readonly publicKey: string | null;
   /** The guard's view of the unit, which each guard process builds for itself. */
@@ -93,6 +94,7 @@ export interface Daemon {
   fence(): boolean;
   onBoot(): void;
   onPowerLoss(): void;
+  onGuardReady?(): void;
   onGuardExit(): void;
 }
 
@@ -254,7 +256,8 @@ export class GuardRun {
     const table = { client: clients.dynamo, table: tableName };
     const [lease, records] = [new LeaseStore(table), createRecords(table)];
     const keys = new Keys({ client: clients.kms, keyId: config.keyId });
-    const unit = this.#machine.daemon?.openUnit(config, clock);
+    const clientUnit = this.#machine.daemon?.openUnit(config, clock);
+    const unit = isGuardSigner(config) ? undefined : clientUnit;
     if (unit) this.#auditUnit(unit, config, records);
     const parts = { config, clock, table };
     const restart = (): void => {
@@ -319,7 +322,7 @@ export class GuardRun {
         });
       }
       const key = await keys.open({ sealed, validator: config.validator }, signal);
-      this.publicKey = derivePublicKey(key);
+      if (!clientUnit) this.publicKey = derivePublicKey(key);
       return key;
     };
     const log = (message: string): void => {
@@ -358,7 +361,8 @@ export class GuardRun {
       persistTerm: (term) => {
         persistTerm(dirname(watermarkFile), term, this.#machine.disk.asDisk());
       },
-      driver: (maySign) => this.#driver(config, maySign, unit),
+      driver: (maySign) => this.#driver(config, maySign, clientUnit),
+      onDemoted: () => this.#machine.daemon?.onGuardReady?.(),
       unit,
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
@@ -386,9 +390,14 @@ export class GuardRun {
   #driver(config: GuardConfig, maySign: () => boolean, unit: ValidatorUnit | undefined): Driver {
     this.maySign = maySign;
     const node = this.#connectNode();
-    if (unit) {
-      return new SystemdDriver({
-        config: { ...config, chain: parseDaemonNode(config.chain) },
+    const createDriver = this.#machine.daemon?.createDriver;
+    if (unit && createDriver) {
+      return createDriver({
+        config,
+        maySign,
+        startsWithoutKey: () => true,
+        unitUid: () => unit.uid(config.unit),
+        containerUid: () => unit.containerUid(),
         state: node.state,
         clock: this.proc.clock,
         systemctl: unit,

@@ -28,6 +28,8 @@ export class Machine {
   readonly options: MachineOptions;
   readonly host: Host;
   readonly disk: SimDisk;
+  /** How long it may hold the term without a key and without reporting a fault. */
+  readonly maxSilentMs: number = 12_000;
   guard: GuardRun | null = null;
   daemon: Daemon | null = null;
   /** With a key file the validator needs no guard. A guard that starts beside it only observes. */

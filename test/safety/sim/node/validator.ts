@@ -7,6 +7,7 @@ import type { NodeReport } from '../../../../core/safety/report.ts';
 import { InvariantChecker } from '../checks/checker.ts';
 import { getTestKey, type TestKey } from '../enrolment.ts';
 import type { Deployment } from '../checks/exemptions.ts';
+import type { MachineOptions } from './guard-run.ts';
 import { Machine } from './machine.ts';
 import { SignatureLog } from '../checks/signature-log.ts';
 import { endStates } from '../cloud/workflow.ts';
@@ -31,7 +32,7 @@ export class SimValidator {
     this.#world = world;
     this.id = config.id;
     this.config = config;
-    this.key = getTestKey(config.id);
+    this.key = getTestKey(config.id, world.otherChain?.key);
     this.#prefix = world.scenario.others ? `[${config.id}] ` : '';
     this.checker = new InvariantChecker({
       scheduler: world.scheduler,
@@ -90,37 +91,36 @@ export class SimValidator {
           : 1 + random.between(-switches.drift, switches.drift),
       aheadMs: random.between(-2_000, 2_000),
     };
-    const machine: Machine = new Machine(
-      {
-        config: this.config,
-        node,
-        keyId,
-        rate,
-        aheadMs,
-        scheduler,
-        random,
-        wire,
-        services: () => world.services,
-        head: () => chain.head,
-        log: (message) => {
-          this.#log(message);
-        },
-        round: () => chain.round(),
-        commit: (height) => chain.commit(height),
-        onSigned: (duty, signature, key) => {
-          this.checker.onSigned(machine, duty, signature);
-          // A node that died while its vote waited sends nothing.
-          if (!machine.nodeUp) return;
-          chain.onSigned(node.name, duty, key);
-          for (const listener of this.signatureListeners) listener(machine);
-          if (key === this.key.publicKey) this.signatures.add(scheduler.nowMs, Number(duty.height));
-        },
-        onDurable: (text) => {
-          this.checker.onDurable(node.name, text);
-        },
+    const create = (options: MachineOptions): Machine =>
+      world.otherChain?.createMachine(options) ?? new Machine(options, neighbour?.host);
+    const machine: Machine = create({
+      config: this.config,
+      node,
+      keyId,
+      rate,
+      aheadMs,
+      scheduler,
+      random,
+      wire,
+      services: () => world.services,
+      head: () => chain.head,
+      log: (message) => {
+        this.#log(message);
       },
-      neighbour?.host,
-    );
+      round: () => chain.round(),
+      commit: (height) => chain.commit(height),
+      onSigned: (duty, signature, key) => {
+        this.checker.onSigned(machine, duty, signature);
+        // A node that died while its vote waited sends nothing.
+        if (!machine.nodeUp) return;
+        chain.onSigned(node.name, duty, key);
+        for (const listener of this.signatureListeners) listener(machine);
+        if (key === this.key.publicKey) this.signatures.add(scheduler.nowMs, Number(duty.height));
+      },
+      onDurable: (text) => {
+        this.checker.onDurable(node.name, text);
+      },
+    });
     return machine;
   }
 }

@@ -1,17 +1,20 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
+import { systemd } from '../../../../chains/systemd/index.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
-import { ValidatorUnit } from '../../../../guard/validator-unit.ts';
-import { runCommand, type CommandResult } from '../../../../adapters/os/commands.ts';
+import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
+import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import { watermarkFile, type Daemon } from '../node/guard-run.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Proc } from '../node/proc.ts';
 import { Docker } from './docker.ts';
-import { currentMachine, type Exec } from './sandbox.ts';
+import { createExec, openValidatorUnit } from './guard-host.ts';
+import { currentMachine } from './sandbox.ts';
 import { Signer } from './signer.ts';
 import { failure, printed, Systemd, unitName, type After } from './systemd.ts';
+import { parseUnit, readShippedUnit } from './unit-settings.ts';
 
 /** A machine's validator of kind `systemd`: the machine's side, with a fake systemd and Docker. */
 
@@ -22,13 +25,12 @@ export interface DaemonOptions {
   readonly onUnknownProgram: (commandLine: string) => void;
 }
 
-// As guard/machine/unit-host.ts sets them.
-const systemctlTimeoutMs = 3_000;
-const runtimeTimeoutMs = 5_000;
-const observationFile = '/var/lib/baton/launch';
+const settings = parseUnit(readShippedUnit('validator-bound.conf'));
+const createDriver = await systemd.driver();
 
 export class SystemdDaemon implements Daemon {
   readonly guardFile: Daemon['guardFile'];
+  readonly createDriver = createDriver;
   /** Null if the unit runs the validator directly. */
   readonly docker: Docker | null;
   readonly #machine: Machine;
@@ -76,49 +78,29 @@ export class SystemdDaemon implements Daemon {
   };
 
   #newSystemd(): Systemd {
-    return new Systemd(this.docker ?? this.#signer, this.#after, () => this.#machine.nodeMasked);
+    return new Systemd({
+      main: this.docker ?? this.#signer,
+      settings,
+      after: this.#after,
+      nowMs: () => this.#machine.options.scheduler.nowMs,
+      boot: this.#machine.host.boots,
+      isMasked: () => this.#machine.nodeMasked,
+    });
   }
 
-  openUnit({ unit, launches, timing }: GuardConfig, clock: Clock): ValidatorUnit {
-    const { disk } = this.#machine;
-    return new ValidatorUnit({
-      unit,
-      launches,
+  openUnit(config: GuardConfig, clock: Clock): ValidatorUnit {
+    return openValidatorUnit(config, {
       clock,
-      stopMs: timing.stopMs,
-      timeoutMs: systemctlTimeoutMs,
-      cgroupsEmpty: () => !this.#systemd.isRunning,
-      host: {
-        run: (argv) => runCommand(argv, { timeoutMs: runtimeTimeoutMs }),
-        hasProcess: () => true,
-        readHead: async (file) => (file === this.#signer.commandLine ? '\x7fELF' : null),
-        observation: {
-          read: () => disk.read(observationFile) ?? '',
-          write: (line) => {
-            disk.put(observationFile, line);
-          },
-        },
-      },
+      disk: this.#machine.disk,
+      program: this.#signer.commandLine,
+      isRunning: () => this.#systemd.isRunning,
     });
   }
 
   hostGuard<T>(proc: Proc, guard: () => T): T {
-    const { scheduler, random } = this.#machine.options;
-    const exec: Exec = (argv, timeoutMs, reply) => {
-      const end = (result: CommandResult | null): void => {
-        if (timeout.fire === null) return;
-        scheduler.cancel(timeout);
-        proc.deliver(() => {
-          reply(result);
-        });
-      };
-      const timeout = scheduler.after(timeoutMs, proc.name, () => {
-        end(null);
-      });
-      this.#after(random.between(3, 30), () => {
-        if (!this.#run(argv, end)) this.#options.onUnknownProgram(argv.join(' '));
-      });
-    };
+    const exec = createExec(this.#machine, { proc, after: this.#after }, (argv, reply) => {
+      if (!this.#run(argv, reply)) this.#options.onUnknownProgram(argv.join(' '));
+    });
     return currentMachine.run(exec, guard);
   }
 

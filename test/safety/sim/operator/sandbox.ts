@@ -18,6 +18,7 @@ export type Exec = (
   argv: readonly string[],
   timeoutMs: number,
   reply: (result: CommandResult | null) => void,
+  readInput: () => string,
 ) => void;
 
 /** The programs of the machine on which the calling code runs. */
@@ -28,14 +29,20 @@ const execFile = (
   args: readonly string[],
   options: { readonly timeout: number },
   callback: (error: { code: number | null } | null, stdout: string, stderr: string) => void,
-): { stdin: null } => {
+): { stdin: object } => {
   const exec = currentMachine.getStore();
   if (!exec) throw new TypeError(`${program} was started outside a simulated machine`);
-  exec([program, ...args], options.timeout, (result) => {
-    const code = result?.exitCode ?? null;
-    callback(code === 0 ? null : { code }, result?.stdout ?? '', '');
-  });
-  return { stdin: null };
+  let input = '';
+  exec(
+    [program, ...args],
+    options.timeout,
+    (result) => {
+      const code = result?.exitCode ?? null;
+      callback(code === 0 ? null : { code }, result?.stdout ?? '', '');
+    },
+    () => input,
+  );
+  return { stdin: { on: () => undefined, end: (data: Buffer | string) => (input = String(data)) } };
 };
 
 let isActive = false;
@@ -43,9 +50,10 @@ let isActive = false;
 export const inSandbox = async <T>(
   random: Prng,
   run: (folder: string) => Promise<T>,
+  parent = tmpdir(),
 ): Promise<T> => {
   if (isActive) throw new Error('operator runs replace modules of Node, so they cannot overlap');
-  const folder = mkdtempSync(join(tmpdir(), 'baton-sim-'));
+  const folder = mkdtempSync(join(parent, 'baton-sim-'));
   const real = { execFile: childProcess.execFile, randomBytes: crypto.randomBytes };
   isActive = true;
   Object.assign(childProcess, { execFile });

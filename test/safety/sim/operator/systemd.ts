@@ -1,105 +1,216 @@
+import { constants } from 'node:os';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
+import type { UnitSettings } from './unit-settings.ts';
 
-/** systemd with one validator unit, as guard/systemd/validator-bound.conf configures it. */
+/** systemd during one boot, with one validator unit of Type=simple. */
 
 /** Runs `action` later on this machine: not while it is frozen, and never after it lost power. */
 export type After = (lengthMs: number, action: () => void) => void;
 
+export type Signal = 'SIGTERM' | 'SIGKILL' | 'SIGHUP';
+/** An exit code, or the signal that killed the process. */
+export type ExitStatus = number | Signal;
+
 /** What ExecStart launches. It is all that the unit's cgroup holds. */
 export interface MainProcess {
   readonly commandLine: string;
-  start(onExit: () => void): void;
-  signal(name: 'SIGTERM' | 'SIGKILL'): void;
+  /** Without a status, the process has failed unless it was being stopped. */
+  start(onExit: (status?: ExitStatus) => void): void;
+  signal(name: Signal): void;
 }
 
+export interface SystemdOptions {
+  readonly main: MainProcess;
+  readonly settings: UnitSettings;
+  readonly after: After;
+  readonly nowMs: () => number;
+  /** Counts the machine's boots. */
+  readonly boot: number;
+  readonly isMasked: () => boolean;
+  /** While it is true, a start job waits. Call `runJob` when it has changed. */
+  readonly isStartDelayed?: () => boolean;
+  readonly user?: { readonly name: string; readonly uid: number };
+}
+
+type Reply = (result: CommandResult) => void;
+
 export const unitName = 'validator.service';
-/** TimeoutStopSec. */
-const stopTimeoutMs = 2_000;
-const subStates = {
-  inactive: 'dead',
-  active: 'running',
-  deactivating: 'stop-sigterm',
+const mainPid = 4_241;
+const startLimitBurst = 5;
+const activeStates = {
+  dead: 'inactive',
+  running: 'active',
+  'stop-sigterm': 'deactivating',
+  'auto-restart': 'activating',
   failed: 'failed',
 } as const;
 
 export const printed = (stdout = ''): CommandResult => ({ exitCode: 0, stdout });
 export const failure: CommandResult = { exitCode: 1, stdout: '' };
+const ignore = (): void => undefined;
+
+const getResult = (status: ExitStatus): string => {
+  if (status === 'SIGKILL') return 'signal';
+  return typeof status === 'number' && status !== 0 ? 'exit-code' : 'success';
+};
 
 export class Systemd {
-  #state: keyof typeof subStates = 'inactive';
+  readonly #options: SystemdOptions;
+  #state: keyof typeof activeStates = 'dead';
+  #result = 'success';
+  #status: ExitStatus = 0;
   #starts = 0;
-  #waitingForStop: (() => void)[] = [];
-  readonly #main: MainProcess;
-  readonly #after: After;
-  readonly #isMasked: () => boolean;
+  #recentStarts = 0;
+  #restarts = 0;
+  #jobs = 0;
+  #mainExitUs = 0;
+  #activeExitUs = 0;
+  #inactiveExitUs = 0;
+  #lastUs = 0;
+  #job: { readonly kind: 'start' | 'stop'; readonly replies: Reply[] } | null = null;
 
-  constructor(main: MainProcess, after: After, isMasked: () => boolean) {
-    this.#main = main;
-    this.#after = after;
-    this.#isMasked = isMasked;
+  constructor(options: SystemdOptions) {
+    this.#options = options;
   }
 
   get isRunning(): boolean {
-    return this.#state === 'active' || this.#state === 'deactivating';
+    return this.#state === 'running' || this.#state === 'stop-sigterm';
   }
 
-  /** Type=simple: the start succeeds as soon as the process is forked. */
-  #start(reply: (result: CommandResult) => void): void {
-    if (this.#state === 'deactivating') {
-      this.#waitingForStop.push(() => {
-        this.#start(reply);
-      });
-      return;
+  get hasStopJob(): boolean {
+    return this.#job?.kind === 'stop';
+  }
+
+  start(reply: Reply = ignore): void {
+    if (this.#options.isMasked()) reply(failure);
+    else this.#enqueue('start', reply);
+  }
+
+  stop(reply: Reply = ignore): void {
+    this.#enqueue('stop', reply);
+  }
+
+  restart(reply: Reply = ignore): void {
+    this.stop();
+    this.start(reply);
+  }
+
+  kill(signal: Signal = 'SIGKILL'): void {
+    if (this.isRunning) this.#options.main.signal(signal);
+  }
+
+  /** Two steps never have the same timestamp, even at one virtual instant. */
+  #stamp(): number {
+    this.#lastUs = Math.max(this.#lastUs + 1, Math.round(this.#options.nowMs() * 1_000));
+    return this.#lastUs;
+  }
+
+  /** A unit has one job. A new one joins it, or cancels it. */
+  #enqueue(kind: 'start' | 'stop', reply: Reply): void {
+    if (this.#job?.kind !== kind) {
+      this.#endJob(failure);
+      this.#jobs += 1;
+      this.#job = { kind, replies: [] };
     }
-    if (this.#isMasked()) {
-      reply(failure);
-      return;
-    }
-    if (!this.isRunning) {
-      this.#state = 'active';
+    this.#job.replies.push(reply);
+    this.runJob();
+  }
+
+  #endJob(result: CommandResult): void {
+    const replies = this.#job?.replies ?? [];
+    this.#job = null;
+    for (const reply of replies) reply(result);
+  }
+
+  runJob(): void {
+    if (this.#job === null || this.#state === 'stop-sigterm') return;
+    if (this.#job.kind === 'stop') this.#runStop();
+    else if (this.#options.isStartDelayed?.() !== true) this.#runStart();
+  }
+
+  #runStart(): void {
+    const { main, settings, after, isMasked } = this.#options;
+    if (!this.isRunning && this.#recentStarts >= startLimitBurst) {
+      this.#state = 'failed';
+      this.#result = 'start-limit-hit';
+    } else if (!this.isRunning && !isMasked()) {
+      this.#restarts = this.#state === 'auto-restart' ? this.#restarts + 1 : 0;
+      this.#state = 'running';
+      this.#result = 'success';
+      this.#status = 0;
+      this.#mainExitUs = 0;
+      this.#inactiveExitUs = this.#stamp();
       this.#starts += 1;
-      this.#main.start(() => {
-        this.#state = this.#state === 'deactivating' ? 'inactive' : 'failed';
-        for (const action of this.#waitingForStop.splice(0)) action();
+      if (this.#recentStarts === 0) after(settings.startLimitMs, () => (this.#recentStarts = 0));
+      this.#recentStarts += 1;
+      main.start((status) => {
+        this.#onExit(status ?? (this.#state === 'stop-sigterm' ? 0 : 1));
       });
     }
-    reply(printed());
+    this.#endJob(this.isRunning ? printed() : failure);
   }
 
-  stop(onStopped: () => void = () => undefined): void {
+  #runStop(): void {
     if (!this.isRunning) {
-      onStopped();
+      if (this.#state === 'auto-restart') this.#state = 'dead';
+      this.#endJob(printed());
       return;
     }
-    this.#waitingForStop.push(onStopped);
-    if (this.#state === 'deactivating') return;
-    this.#state = 'deactivating';
-    this.#main.signal('SIGTERM');
     const start = this.#starts;
-    this.#after(stopTimeoutMs, () => {
-      if (start === this.#starts) this.kill();
+    this.#state = 'stop-sigterm';
+    this.#activeExitUs = this.#stamp();
+    this.kill('SIGTERM');
+    this.#options.after(this.#options.settings.stopTimeoutMs, () => {
+      if (start !== this.#starts || !this.isRunning) return;
+      this.#result = 'timeout';
+      this.kill();
     });
   }
 
-  kill(): void {
-    if (this.isRunning) this.#main.signal('SIGKILL');
+  #onExit(status: ExitStatus): void {
+    const { restart, restartMs } = this.#options.settings;
+    this.#status = status;
+    this.#mainExitUs = this.#stamp();
+    if (this.#state === 'running') this.#activeExitUs = this.#stamp();
+    if (this.#result === 'success') this.#result = getResult(status);
+    const hasFailed = this.#result !== 'success';
+    const restarts = restart === 'always' || (restart === 'on-failure' && hasFailed);
+    if (restarts && this.#state === 'running') {
+      this.#state = 'auto-restart';
+      this.#options.after(restartMs, () => {
+        if (this.#state === 'auto-restart') this.start();
+      });
+    } else this.#state = hasFailed ? 'failed' : 'dead';
+    this.runJob();
   }
 
-  #properties(): Readonly<Record<string, string>> {
-    const { commandLine } = this.#main;
+  #properties(): Readonly<Record<string, string | number>> {
+    const { main, boot, user, settings } = this.#options;
+    const { commandLine } = main;
     const [path = ''] = commandLine.split(' ');
-    const isMasked = this.#isMasked();
+    const isMasked = this.#options.isMasked();
+    const status = this.#status;
+    const invocation = [boot, this.#starts].map((part) => String(part).padStart(16, '0')).join('');
     return {
       LoadState: isMasked ? 'masked' : 'loaded',
-      ActiveState: this.#state,
-      SubState: subStates[this.#state],
-      Job: this.#state === 'deactivating' ? String(this.#starts) : '',
-      TasksCurrent: this.isRunning ? '1' : '[not set]',
-      ControlGroup: this.isRunning ? `/system.slice/${unitName}` : '',
+      ActiveState: activeStates[this.#state],
+      SubState: this.#state,
+      Result: this.#result,
+      ExecMainStatus: typeof status === 'number' ? status : constants.signals[status],
+      ExecMainExitTimestampMonotonic: this.#mainExitUs,
+      ActiveExitTimestampMonotonic: this.#activeExitUs,
+      InactiveExitTimestampMonotonic: this.#inactiveExitUs,
+      InvocationID: this.#starts === 0 ? '' : invocation,
+      Job: this.#job ? this.#jobs : '',
+      ...(this.isRunning
+        ? { TasksCurrent: 1, ControlGroup: `/system.slice/${unitName}`, MainPID: mainPid }
+        : { TasksCurrent: '[not set]', ControlGroup: '', MainPID: 0 }),
       Slice: isMasked ? '' : 'system.slice',
       Type: 'simple',
-      NRestarts: '0',
-      User: '',
+      Restart: settings.restart,
+      NRestarts: this.#restarts,
+      User: user?.name ?? '',
+      UID: user && this.isRunning ? user.uid : '[not set]',
       // A masked unit no longer shows what it ran.
       ...(isMasked
         ? {}
@@ -108,32 +219,32 @@ export class Systemd {
   }
 
   /** @returns false if the command is not simulated. */
-  systemctl(args: readonly string[], reply: (result: CommandResult) => void): boolean {
+  systemctl(args: readonly string[], reply: Reply): boolean {
     if (args.at(-1) !== unitName) return false;
-    switch (args[0]) {
+    const verb = args.find((arg) => !arg.startsWith('-'));
+    switch (verb) {
       case 'show': {
+        const properties = this.#properties();
         const names = args[args.indexOf('-p') + 1]?.split(',') ?? [];
-        const selected = Object.entries(this.#properties()).filter(([name]) =>
-          names.includes(name),
-        );
-        reply(printed(selected.map(([name, value]) => `${name}=${value}\n`).join('')));
+        const known = names.filter((name) => name in properties);
+        reply(printed(known.map((name) => `${name}=${properties[name]}\n`).join('')));
         return true;
       }
       case 'status':
-        reply(printed(this.isRunning ? `  └─4241 ${this.#main.commandLine}\n` : ''));
+        reply(printed(this.isRunning ? `  └─${mainPid} ${this.#options.main.commandLine}\n` : ''));
         return true;
       case 'start':
-        this.#start(reply);
-        return true;
       case 'stop':
-        this.stop(() => {
-          reply(printed());
-        });
+      case 'restart':
+        this[verb](reply);
+        if (args.includes('--no-block')) reply(printed());
         return true;
-      case 'kill':
-        this.kill();
-        reply(printed());
+      case 'kill': {
+        const signal = args.find((arg) => arg.startsWith('--signal='))?.split('=')[1];
+        reply(this.isRunning || !args.includes('--kill-who=main') ? printed() : failure);
+        this.kill((signal ?? 'SIGTERM') as Signal);
         return true;
+      }
       default:
         return false;
     }

@@ -1,0 +1,250 @@
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { CommandResult } from '../../../../adapters/os/commands.ts';
+import { getChain } from '../../../../chains/registry.ts';
+import type { Clock } from '../../../../core/safety/time.ts';
+import { isGuardSigner, type GuardConfig } from '../../../../guard/config.ts';
+import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
+import type { CreateDriver, Daemon, MachineOptions } from '../node/guard-run.ts';
+import { Machine } from '../node/machine.ts';
+import type { Proc } from '../node/proc.ts';
+import { createExec, openValidatorUnit } from '../operator/guard-host.ts';
+import { currentMachine } from '../operator/sandbox.ts';
+import { printed, Systemd, unitName, type After } from '../operator/systemd.ts';
+import { parseUnit, readShippedUnit, type UnitSettings } from '../operator/unit-settings.ts';
+import { ClientProcess } from './client-process.ts';
+import { clientUser, currentSockets, type Handler } from './loopback.ts';
+import type { Request, Sockets } from './loopback.ts';
+import { beaconUrl, clientUrl, publicUrl, type Network } from './network.ts';
+
+/** A machine on which systemd runs a chain's fake client, and a guard with the real driver. */
+
+export interface ClientOptions {
+  readonly network: Network;
+  readonly folder: string;
+  /** Absent without Baton. */
+  readonly createDriver: CreateDriver | undefined;
+  readonly onSigned: (machine: ClientMachine, isCurrent: boolean) => void;
+  readonly onUnknownProgram: (commandLine: string) => void;
+}
+
+const ownUnit = 'Restart=always\nRestartSec=1\n';
+const guardUnit = parseUnit(readShippedUnit('baton-guard@.service'));
+/** How long infra/scripts/fence.sh waits for each unit to stop. */
+const fenceStopMs = 10_000;
+const pollMs = 50;
+
+export class ClientMachine extends Machine implements Daemon {
+  readonly process: ClientProcess;
+  readonly guardFile: Daemon['guardFile'];
+  readonly createDriver: CreateDriver | undefined;
+  /** Loading takes minutes. A run checks at its end that somebody signs. */
+  override readonly maxSilentMs = Infinity;
+  systemd: Systemd;
+  isBeaconDown = false;
+  readonly #client: ClientOptions;
+  readonly #settings: UnitSettings;
+  readonly #keyDir: string;
+  /** systemd starts the client at boot, and so does a rejoin. */
+  readonly #isEnabled: boolean;
+  #kernel: Proc | null = null;
+  #guardServer: Handler | null = null;
+  #isGuardReady = false;
+  #isShuttingDown = false;
+
+  constructor(options: MachineOptions, client: ClientOptions) {
+    super(options);
+    const { name } = this;
+    const hasOwnKey = client.createDriver === undefined;
+    const [home, stateDir] = [join(client.folder, name), join(client.folder, `${name}-state`)];
+    const keyDir = join(client.folder, `${name}-run`);
+    for (const folder of [home, stateDir]) mkdirSync(folder);
+    this.#client = client;
+    this.#keyDir = keyDir;
+    this.#settings = parseUnit(
+      ownUnit + (hasOwnKey ? '' : readShippedUnit('validator-bound.conf')),
+    );
+    this.#isEnabled = hasOwnKey || getChain(options.config).standbyRuns === true;
+    this.createDriver = client.createDriver;
+    this.guardMasked = hasOwnKey;
+    this.process = new ClientProcess({
+      after: this.#after,
+      log: (message) => options.log(`The client of ${name} ${message}.`),
+      createClient: (process) =>
+        client.network.createClient({
+          ...{ name, home, keyDir, hasOwnKey, process },
+          callGuard: (request) => this.#guardServer?.(request) ?? null,
+          onSigned: (isCurrent) => client.onSigned(this, isCurrent),
+        }),
+    });
+    const chain = this.process.client.guardChain;
+    this.guardFile = { unit: unitName, paths: { keyDir, stateDir }, chain };
+    this.systemd = this.#newSystemd();
+    this.daemon = this;
+  }
+
+  readonly #after: After = (lengthMs, action) => {
+    const kernel = this.#kernel;
+    this.options.scheduler.after(lengthMs, this.name, () => kernel?.deliver(action));
+  };
+
+  #waitFor(isDone: () => boolean, limitMs: number, then: () => void): void {
+    if (isDone() || limitMs <= 0) then();
+    else this.#after(pollMs, () => this.#waitFor(isDone, limitMs - pollMs, then));
+  }
+
+  #newSystemd(): Systemd {
+    return new Systemd({
+      main: this.process,
+      settings: this.#settings,
+      after: this.#after,
+      nowMs: () => this.options.scheduler.nowMs,
+      boot: this.host.boots,
+      user: clientUser,
+      isMasked: () => this.nodeMasked,
+      isStartDelayed: () =>
+        this.#isShuttingDown || (this.#settings.isAfterGuard && !this.#isGuardReady),
+    });
+  }
+
+  get runsOnStandby(): boolean {
+    return this.#isEnabled || isGuardSigner(this.options.config);
+  }
+
+  get publicKey(): string | null {
+    const { stage, client } = this.process;
+    const signsRemotely = isGuardSigner(this.options.config) && this.guard?.maySign() === true;
+    return stage !== 'down' && (signsRemotely || client.hasKey()) ? 'the key' : null;
+  }
+
+  openUnit(config: GuardConfig, clock: Clock): ValidatorUnit {
+    const [program = ''] = this.process.commandLine.split(' ');
+    const isRunning = (): boolean => this.systemd.isRunning;
+    return openValidatorUnit(config, { clock, disk: this.disk, program, isRunning });
+  }
+
+  hostGuard<T>(proc: Proc, guard: () => T): T {
+    mkdirSync(this.#keyDir, { recursive: true });
+    const exec = createExec(this, { proc, after: this.#after }, (argv, reply, input) => {
+      if (!this.#run(argv, reply, input)) this.#client.onUnknownProgram(argv.join(' '));
+    });
+    const sockets: Sockets = {
+      clock: proc.clock,
+      listen: (handler) => (this.#guardServer = handler),
+      send: (url, request, reply) =>
+        this.#after(this.options.random.between(1, 5), () => {
+          void Promise.resolve(this.#serve(url, request)).then((response) =>
+            proc.deliver(() => reply(response)),
+          );
+        }),
+    };
+    return currentMachine.run(exec, () => currentSockets.run(sockets, guard));
+  }
+
+  #serve({ origin }: URL, request: Request): ReturnType<Handler> {
+    const { isServing, client } = this.process;
+    if (origin === clientUrl) return isServing && client.serve ? client.serve(request) : null;
+    const isUp = origin === publicUrl || (origin === beaconUrl && !this.isBeaconDown);
+    return isUp ? this.#client.network.serve(request) : null;
+  }
+
+  #run(argv: readonly string[], reply: (result: CommandResult) => void, input: string): boolean {
+    const [program, ...args] = argv;
+    if (program === 'systemctl') return this.systemd.systemctl(args, reply);
+    if (program !== 'id') return this.process.client.run?.(argv, input)?.then(reply) !== undefined;
+    reply(printed(String(args[0] === '-u' ? clientUser.uid : clientUser.gid)));
+    return true;
+  }
+
+  onBoot(): void {
+    this.#kernel = this.program('kernel');
+    this.#isShuttingDown = false;
+    this.systemd = this.#newSystemd();
+    // The first boot stands for the installation.
+    if (this.#isEnabled && this.host.boots > 1) this.systemd.start();
+  }
+
+  onPowerLoss(): void {
+    this.process.end('power cut', 'SIGKILL');
+    this.#forgetGuard();
+  }
+
+  onGuardReady(): void {
+    this.#isGuardReady = true;
+    this.systemd.runJob();
+  }
+
+  onGuardExit(): void {
+    this.#forgetGuard();
+    if (this.#settings.isBound && this.systemd.isRunning) this.systemd.stop();
+  }
+
+  #forgetGuard(): void {
+    this.#isGuardReady = false;
+    this.#guardServer = null;
+    if (guardUnit.keepsRuntimeFolder && this.up && !this.guardMasked) return;
+    rmSync(this.#keyDir, { recursive: true, force: true });
+  }
+
+  /** Between two ordered units, a stop job runs before a start job. */
+  override startGuard(): void {
+    if (this.#isShuttingDown) return;
+    const mayStart = (): boolean => !this.#settings.isAfterGuard || !this.systemd.hasStopJob;
+    this.#waitFor(mayStart, Infinity, () => super.startGuard());
+  }
+
+  /** `systemctl stop` for the guard's unit. */
+  #stopGuardUnit(then: () => void): void {
+    const { guard, systemd } = this;
+    const { isBound, isAfterGuard } = this.#settings;
+    this.#isGuardReady = false;
+    if (isBound) systemd.stop();
+    const terminate = (): void => {
+      guard?.stop();
+      const hasExited = (): boolean => guard === null || this.guard !== guard;
+      this.#waitFor(hasExited, guardUnit.stopTimeoutMs, () => {
+        if (!hasExited()) this.killGuard();
+        then();
+      });
+    };
+    this.#waitFor(() => !isAfterGuard || !systemd.hasStopJob, Infinity, terminate);
+  }
+
+  /** `systemctl restart`, which also restarts a running unit that is bound to the guard's. */
+  restartGuard(): void {
+    if (!this.guard) return;
+    const restartsClient = this.#settings.isBound && this.systemd.isRunning;
+    this.#stopGuardUnit(() => {
+      if (restartsClient) this.systemd.start();
+    });
+  }
+
+  /** The fence stops the guard and then the client, and kills the one that takes too long. */
+  override stopGuard(_agent: Proc, then: () => void): void {
+    const stopClient = (): void => {
+      if (this.guard) this.killGuard();
+      this.systemd.stop();
+      this.#waitFor(() => !this.systemd.isRunning, fenceStopMs, then);
+    };
+    this.#stopGuardUnit(() => undefined);
+    this.#waitFor(() => !this.guard, fenceStopMs, stopClient);
+  }
+
+  fence(): boolean {
+    this.systemd.kill();
+    return true;
+  }
+
+  override enableNode(): void {
+    super.enableNode();
+    if (this.#isEnabled) this.systemd.start();
+  }
+
+  override shutDown(then: () => void): void {
+    if (this.#isShuttingDown) return;
+    this.#isShuttingDown = true;
+    this.systemd.stop();
+    const isDown = (): boolean => !this.systemd.isRunning;
+    this.#stopGuardUnit(() => this.#waitFor(isDown, Infinity, () => super.shutDown(then)));
+  }
+}

@@ -1,0 +1,85 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FakeNear, FakeNearNode } from '../../../../system/chains/fakes/near/server.ts';
+import { replyTo } from '../../../../system/chains/fakes/rpc-server.ts';
+import type { Prng } from '../../prng.ts';
+import { json, type Request, type Response } from '../loopback.ts';
+import { clientUrl, type Client, type DriverModel, type Site } from '../network.ts';
+
+/** The driver assumes that a power cut loses fewer than 30. */
+const unsyncedBlocks = 25;
+const syncingLag = 2;
+const catchUp = { waits: 15, speed: 4 };
+
+const serve = (chain: FakeNear, node: FakeNearNode, { url, body }: Request): Response =>
+  json(
+    url === '/status'
+      ? chain.status(node)
+      : replyTo(body, (method, params) => chain.answer(node, method, params)),
+  );
+
+const createClient = (chain: FakeNear, site: Site, random: Prng): Client => {
+  const { name, home, keyDir, hasOwnKey } = site;
+  const keyFile = join(hasOwnKey ? home : keyDir, 'validator_key.json');
+  const node = chain.node({ name, home, keyFile });
+  if (hasOwnKey) writeFileSync(keyFile, JSON.stringify(chain.key));
+  node.head.backTo(chain.height, catchUp);
+  return {
+    commandLine: `/usr/local/bin/neard --home ${home} run`,
+    guardChain: {
+      kind: 'near',
+      accountId: chain.account,
+      publicKey: chain.key.public_key,
+      home,
+      rpc: clientUrl,
+    },
+    hasKey: () => node.signer !== null,
+    onStage: (stage) => {
+      // It reads its key before it opens its database.
+      if (stage === 'loading') node.signer = node.readKey();
+      node.up = stage === 'running';
+    },
+    onExit: (ending) => {
+      const lost = ending === 'power cut' && node.up ? random.int(unsyncedBlocks) : 0;
+      node.up = false;
+      node.head.backTo(node.head.at(chain.height) - lost, catchUp);
+    },
+    reload: () => void node.hangUp(),
+    serve: (request) => serve(chain, node, request),
+  };
+};
+
+export const near: DriverModel = {
+  kind: 'near',
+  tickMs: 600,
+  dutyMs: 1_200,
+  pace: { loadMs: 120_000, replayMs: 0, stopMs: 10_000, adminMs: 100 },
+  allowsAuto: true,
+  createNetwork: (folder, random) => {
+    const chain = new FakeNear();
+    const vantage = new FakeNearNode(chain, { name: 'vantage', home: folder });
+    const sites = new Map<string, Site>();
+    return {
+      chain: { kind: 'near', chainId: 'mainnet', accountId: chain.account },
+      key: Buffer.from(JSON.stringify(chain.key)),
+      publicKey: `${chain.account} ${chain.key.public_key}`,
+      watermark: { kind: 'slot', slot: chain.height },
+      createClient: (site) => {
+        sites.set(site.name, site);
+        return createClient(chain, site, random);
+      },
+      tick: () => {
+        const known = chain.produced.length;
+        for (const node of chain.nodes) {
+          node.syncing = chain.height - node.head.at(chain.height) > syncingLag;
+        }
+        void chain.tick();
+        for (const { node, height } of chain.produced.slice(known)) {
+          sites.get(node)?.onSigned(height === chain.height);
+        }
+      },
+      serve: (request) => serve(chain, vantage, request),
+      countConflicts: () => chain.doubles,
+    };
+  },
+};

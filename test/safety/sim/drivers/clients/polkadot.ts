@@ -1,0 +1,155 @@
+import { join } from 'node:path';
+import type { PolkadotNode } from '../../../../../chains/polkadot/config.ts';
+import { countRepeats } from '../../../../system/chains/fakes/node-head.ts';
+import {
+  createSessionKeys,
+  FakePolkadot,
+  sessionBlocks,
+  type FakePolkadotNode,
+} from '../../../../system/chains/fakes/polkadot/server.ts';
+import { replyTo } from '../../../../system/chains/fakes/rpc-server.ts';
+import { json, type Request, type Response } from '../loopback.ts';
+import { clientUrl, publicUrl } from '../network.ts';
+import type { Client, DriverModel, Network, Site } from '../network.ts';
+
+const blockMs = 6_000;
+/** A node reports that it is syncing only if its peers are further ahead than this. */
+const syncingLag = 5;
+const catchUp = { waits: 0, speed: 20 };
+const firstKeys = createSessionKeys('amber');
+
+const serve = (node: FakePolkadotNode, { body }: Request): Response =>
+  json(replyTo(body, (method, params) => node.answer(method, (params ?? []) as unknown[])));
+
+class Relay implements Network {
+  readonly chain;
+  readonly key = Buffer.from(
+    JSON.stringify({
+      keys: [
+        { type: 'gran', suri: '//one', public: firstKeys.grandpa },
+        { type: 'babe', suri: '//two', public: firstKeys.babe },
+      ],
+    }),
+  );
+  readonly publicKey = `${firstKeys.grandpa} ${firstKeys.babe}`;
+  readonly watermark = { kind: 'slot', slot: 1 } as const;
+  readonly #fake = new FakePolkadot(firstKeys);
+  readonly #mode: PolkadotNode['mode'];
+  readonly #vantage: FakePolkadotNode;
+  readonly #sites = new Map<string, Site>();
+  /** Each key's last GRANDPA vote, and the node whose database has it. */
+  readonly #lastVotes = new Map<string, { height: number; knownTo: string | null }>();
+  #equivocations = 0;
+
+  constructor(mode: PolkadotNode['mode'], folder: string) {
+    const { genesisHash, stash } = this.#fake;
+    this.chain = { kind: 'polkadot', genesisHash, stash, mode };
+    this.#mode = mode;
+    this.#vantage = this.#fake.node({ name: 'vantage', keystore: join(folder, 'vantage') });
+    while (this.#fake.finalized <= this.watermark.slot) this.#fake.tick();
+  }
+
+  #hasKey(node: FakePolkadotNode): boolean {
+    node.readKeystore();
+    return node.keys.has(this.#fake.current.slice(2, 66));
+  }
+
+  createClient(site: Site): Client {
+    const { name, home, keyDir, process } = site;
+    const [fake, mode] = [this.#fake, this.#mode];
+    const hasOwnKey = site.hasOwnKey || mode === 'distinct-keys';
+    const keys = hasOwnKey ? createSessionKeys(name) : firstKeys;
+    const node = fake.node({ name, keystore: hasOwnKey ? join(home, 'keystore') : keyDir });
+    this.#sites.set(name, site);
+    if (hasOwnKey) {
+      node.keep('gran', keys.grandpa);
+      node.keep('babe', keys.babe);
+    }
+    const serveWithKeys = (request: Request): Response => {
+      node.readKeystore();
+      return serve(node, request);
+    };
+    return {
+      commandLine: `/usr/bin/polkadot --validator --rpc-methods unsafe --keystore-path ${node.keystore}`,
+      guardChain: {
+        kind: 'polkadot',
+        mode,
+        stash: fake.stash,
+        sessionKeys: keys.all,
+        babeKey: keys.babe,
+        rpc: clientUrl,
+        ...(mode === 'distinct-keys' && { witness: publicUrl }),
+      },
+      hasKey: () => this.#hasKey(node),
+      onStage: (stage) => {
+        node.up = stage === 'running';
+        this.#updateSync(node);
+      },
+      onExit: (ending) => {
+        // ParityDB loses the writes that are still in its queue.
+        const isLossy = ending !== 'orderly' && node.up;
+        for (const vote of this.#lastVotes.values()) {
+          if (isLossy && vote.knownTo === name) vote.knownTo = null;
+        }
+        node.up = false;
+        node.head.backTo(node.head.at(fake.height) - (isLossy ? 2 : 0), catchUp);
+      },
+      serve: (request) =>
+        request.body.includes('"author_')
+          ? process.admin(() => serveWithKeys(request))
+          : serve(node, request),
+    };
+  }
+
+  /** Until it has found its peers, it does not know that it is behind. */
+  #updateSync(node: FakePolkadotNode): void {
+    const { height } = this.#fake;
+    node.peers = node.up ? 12 : 0;
+    node.syncing = node.up && height - node.head.at(height) > syncingLag;
+  }
+
+  /** A voter that does not know of a vote in a round that is still open votes in it again. */
+  #vote({ name, head }: FakePolkadotNode): void {
+    const { current, finalized, height } = this.#fake;
+    const last = this.#lastVotes.get(current);
+    if (last && last.knownTo !== name && last.height > finalized) this.#equivocations += 1;
+    this.#lastVotes.set(current, { height: head.at(height), knownTo: name });
+  }
+
+  tick(): void {
+    const fake = this.#fake;
+    const known = fake.bitfields.length;
+    const running = fake.nodes.filter(({ up }) => up);
+    for (const node of running) if (this.#hasKey(node)) this.#vote(node);
+    fake.tick();
+    for (const node of running) this.#updateSync(node);
+    for (const { node } of fake.bitfields.slice(known)) this.#sites.get(node)?.onSigned(true);
+  }
+
+  serve(request: Request): Response {
+    return serve(this.#vantage, request);
+  }
+
+  countConflicts(): number {
+    return this.#equivocations + countRepeats(this.#fake.authored.map(({ height }) => height));
+  }
+
+  stallFinality(isStalled: boolean): void {
+    this.#fake.finalityLimit = isStalled ? this.#fake.finalized : Infinity;
+  }
+
+  setKeys(node: string): number {
+    this.#fake.setKeys(createSessionKeys(node));
+    return (2 * sessionBlocks + 1) * blockMs;
+  }
+}
+
+export const polkadot = (mode: PolkadotNode['mode']): DriverModel => ({
+  kind: 'polkadot',
+  tickMs: blockMs,
+  dutyMs: blockMs,
+  pace: { loadMs: 150_000, replayMs: 5_000, stopMs: 5_000, adminMs: 10 },
+  allowsAuto: false,
+  hasDistinctKeys: mode === 'distinct-keys',
+  createNetwork: (folder) => new Relay(mode, folder),
+});

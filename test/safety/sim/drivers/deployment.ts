@@ -1,0 +1,214 @@
+import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import { createChains, type Chains } from '../../../../chains/index.ts';
+import {
+  isQuarantined,
+  type Quarantine,
+  type QuarantineNotes,
+} from '../../../../core/failover/fencing/quarantine.ts';
+import type { NodeReport } from '../../../../core/safety/report.ts';
+import { homeVantage } from '../../../../core/watch/shard.ts';
+import { makeConfig } from '../../../support/core.ts';
+import type { Caller } from '../cloud/network.ts';
+import type { CreateDriver } from '../node/guard-run.ts';
+import { getScenario } from '../scenarios.ts';
+import type { ApproverKind } from '../setup.ts';
+import { World } from '../world.ts';
+import { ClientMachine } from './client-machine.ts';
+import type { Response } from './loopback.ts';
+import type { DriverModel, Network } from './network.ts';
+
+/** One validator of a fake chain on two EC2 machines, with the chain's default policy and timing. */
+
+/**
+ * `plain` is one machine without Baton. `unanswered` is mode `approve` with an approver who decides
+ * only planned moves, so that the holder must recover by itself.
+ */
+export type Setup = 'plain' | 'auto' | 'approve' | 'unanswered';
+
+interface DeploymentOptions {
+  readonly seed: number;
+  readonly setup: Setup;
+  readonly model: DriverModel;
+  readonly network: Network;
+  readonly folder: string;
+  readonly createDriver: CreateDriver;
+}
+
+const approveAfterMs = 30_000;
+/** From the loss of power until EC2 reports `stopped`, as in bench:uptime. */
+const stopReportMs = 18_000;
+
+export class Deployment {
+  readonly world: World;
+  readonly model: DriverModel;
+  readonly network: Network;
+  readonly hasBaton: boolean;
+  readonly machines: readonly ClientMachine[];
+  /** When the last fault that ends by itself is over. */
+  busyUntilMs = 0;
+  /** The duties that were missed, as time. */
+  missedMs = 0;
+  #lastDutyMs = -Infinity;
+  readonly #approvers: ApproverKind[];
+
+  constructor({ seed, setup, model, network, folder, createDriver }: DeploymentOptions) {
+    this.model = model;
+    this.network = network;
+    this.hasBaton = setup !== 'plain';
+    this.#approvers = setup === 'approve' ? ['honest'] : [];
+    const mode = setup === 'auto' ? 'auto' : 'approve';
+    const config = makeConfig({
+      chain: network.chain,
+      // `baton init` writes the last two.
+      policy: { mode, approvers: ['role/approver'], onControlPlaneLoss: 'hold', powerOn: true },
+      timing: { quietWaitMs: 0 },
+    });
+    const people = { answerers: this.#approvers, approveAfterMs, attests: false };
+    this.world = new World({
+      seed,
+      scenario: { ...getScenario('watched'), mode, config, ...people },
+      switches: { drift: 0.001 },
+      otherChain: {
+        key: network.key,
+        publicKey: network.publicKey,
+        watermark: network.watermark,
+        getProbes: (caller) => this.#getProbes(caller),
+        createMachine: (options) =>
+          new ClientMachine(options, {
+            network,
+            folder,
+            createDriver: this.hasBaton ? createDriver : undefined,
+            onSigned: (machine, isCurrent) => this.#onSigned(machine, isCurrent),
+            onUnknownProgram: (line) => this.world.checker.violate(`${line} is not simulated`),
+          }),
+      },
+    });
+    this.machines = this.world.nodes.slice(0, this.hasBaton ? 2 : 1) as ClientMachine[];
+  }
+
+  #getProbes(caller: Caller): Chains {
+    const { openVantage: _dutyHealth, ...probes } = createChains(
+      ({ name }) =>
+        (url, { body }, signal) =>
+          this.world.wire.call(caller, {
+            service: `vantage ${name}`,
+            site: `Probe ${name}`,
+            kind: 'staleRead',
+            signal,
+            effect: () =>
+              this.network.serve({
+                method: body === undefined ? 'GET' : 'POST',
+                url: url.pathname + url.search,
+                headers: {},
+                body: body === undefined ? '' : JSON.stringify(body),
+              }),
+          }) as Promise<Response>,
+    );
+    return probes;
+  }
+
+  get nowMs(): number {
+    return this.world.scheduler.nowMs;
+  }
+
+  get holder(): ClientMachine {
+    return this.world.machine(this.world.lease().holder) as ClientMachine;
+  }
+
+  get standby(): ClientMachine | undefined {
+    const { holder } = this;
+    return this.machines.find((machine) => machine !== holder);
+  }
+
+  boot(): void {
+    const { world } = this;
+    for (const machine of this.machines) {
+      machine.stopReportMs = stopReportMs;
+      machine.boot();
+      // The hand-over starts the client once the guard runs.
+      if (machine.runsOnStandby) this.after(1_000, () => machine.systemd.start());
+    }
+    if (this.hasBaton) world.startWatch(homeVantage, world.random.between(5_000, 20_000));
+    this.#tick();
+  }
+
+  #tick(): void {
+    const { world, model } = this;
+    world.scheduler.after(model.tickMs, 'block', () => {
+      if (this.nowMs - this.#lastDutyMs > model.dutyMs) this.missedMs += model.tickMs;
+      this.network.tick();
+      world.table.converge();
+      if (this.hasBaton && this.machines.every((machine) => machine.canSign())) {
+        world.checker.violate('both clients have the key');
+      }
+      this.#tick();
+    });
+  }
+
+  #onSigned(machine: ClientMachine, isCurrent: boolean): void {
+    if (isCurrent && !this.#isSigning) this.world.log(`${machine.name} signs.`);
+    if (isCurrent) this.#lastDutyMs = this.nowMs;
+    // With distinct keys the stash decides who signs, and the lease follows.
+    if (this.model.hasDistinctKeys && machine !== this.holder) return;
+    this.world.checker.onDuty(machine, 'a duty');
+  }
+
+  get #isSigning(): boolean {
+    return this.nowMs - this.#lastDutyMs <= this.model.dutyMs;
+  }
+
+  /** Keeps the run going until `action` has run. */
+  after(lengthMs: number, action: () => void = () => undefined): void {
+    this.busyUntilMs = Math.max(this.busyUntilMs, this.nowMs + lengthMs);
+    this.world.scheduler.after(lengthMs, 'event', action);
+  }
+
+  requestMove(): void {
+    const { standby, network, model } = this;
+    if (!standby) return;
+    this.after((model.hasDistinctKeys && network.setKeys?.(standby.name)) || 0, () => {
+      this.world.startByOperator('switchover', 0);
+      if (this.#approvers.length > 0) return;
+      this.#approvers.push('honest');
+      this.after(approveAfterMs, () => this.#approvers.pop());
+    });
+  }
+
+  #findNodeFault(machine: ClientMachine): string | null {
+    if (!machine.guard) return `${machine.describe()}, without a guard`;
+    const report = this.#read<NodeReport>(itemKeys.node(this.world.config.id, machine.id));
+    if (report?.distress) return `${machine.name} reports ${report.distress}`;
+    const { stage, isStopping } = machine.process;
+    if (isStopping) return `the client of ${machine.name} is stopping`;
+    if (stage !== 'running' && (stage !== 'down' || machine.runsOnStandby)) {
+      return `the client of ${machine.name} is ${stage}`;
+    }
+    return report?.synced ? null : `${machine.name} is not synced`;
+  }
+
+  /** The standby's. By design, only an operator readmits a daemon that failed and needs the key to run. */
+  get quarantine(): 'none' | 'automatic' | 'until readmitted' {
+    const key = itemKeys.quarantine(this.world.config.id, this.standby?.id ?? '');
+    if (!isQuarantined(this.#read<Quarantine>(key))) return 'none';
+    const isHidden = this.#read<QuarantineNotes>(`${key}#notes`)?.fault?.kind === 'hidden';
+    return isHidden ? 'until readmitted' : 'automatic';
+  }
+
+  #read<T>(key: string): T | undefined {
+    const item = this.world.table.items.get(key);
+    return item && (unmarshall(item) as T);
+  }
+
+  /** Null if the validator signs, has a standby, and no guard reports a fault. */
+  findProblem(): { code: 'NobodySigns' | 'NoStandby' | 'HolderFault'; detail: string } | null {
+    const { holder, standby } = this;
+    const fault = standby ? this.#findNodeFault(holder) : null;
+    if (!this.#isSigning) return { code: 'NobodySigns', detail: fault ?? 'no fault is reported' };
+    if (fault !== null) return { code: 'HolderFault', detail: fault };
+    if (!standby) return null;
+    const isKeptOut = this.quarantine === 'automatic';
+    const detail = this.#findNodeFault(standby) ?? (isKeptOut ? 'it is in quarantine' : null);
+    return detail === null ? null : { code: 'NoStandby', detail };
+  }
+}

@@ -1,0 +1,29 @@
+import { daemon } from './clients/daemon.ts';
+import { ethereum } from './clients/ethereum.ts';
+import { near } from './clients/near.ts';
+import { polkadot } from './clients/polkadot.ts';
+import { solana } from './clients/solana.ts';
+
+/** Every driver and mode but CometBFT, which the rest of the simulator uses. */
+export const models = {
+  solana: solana('tower'),
+  'solana-alpenglow': solana('alpenglow'),
+  'polkadot-insert-key': polkadot('insert-key'),
+  'polkadot-distinct-keys': polkadot('distinct-keys'),
+  near,
+  'ethereum-keymanager': ethereum('keymanager'),
+  'ethereum-signer': ethereum('signer'),
+  systemd: daemon,
+};
+
+export type DriverName = keyof typeof models;
+export const driverNames = Object.keys(models) as DriverName[];
+
+/** @param text `all`, or names separated by commas. */
+export const selectDrivers = (text: string): DriverName[] =>
+  text === 'all'
+    ? driverNames
+    : text.split(',').map((name) => {
+        if (Object.hasOwn(models, name)) return name as DriverName;
+        throw new RangeError(`--driver ${name}: expected all, or ${driverNames.join(', ')}.`);
+      });

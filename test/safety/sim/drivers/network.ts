@@ -1,0 +1,68 @@
+import type { CommandResult } from '../../../../adapters/os/commands.ts';
+import type { Enrolment } from '../enrolment.ts';
+import type { Prng } from '../prng.ts';
+import type { ClientProcess, Ending, Pace, Stage } from './client-process.ts';
+import type { Handler, Request, Response } from './loopback.ts';
+
+/** What the simulator needs from the fake of one chain. */
+
+export const clientUrl = 'http://127.0.0.1:8001';
+export const beaconUrl = 'http://127.0.0.1:8002';
+export const publicUrl = 'http://witness.invalid';
+
+/** What a client sees of its machine. */
+export interface Site {
+  readonly name: string;
+  /** A real folder. */
+  readonly home: string;
+  readonly keyDir: string;
+  /** True without Baton. */
+  readonly hasOwnKey: boolean;
+  readonly process: ClientProcess;
+  readonly callGuard: Handler;
+  /** @param isCurrent false for a past duty, which a client signs while it catches up. */
+  readonly onSigned: (isCurrent: boolean) => void;
+}
+
+export interface Client {
+  readonly commandLine: string;
+  /** `chain` in the guard's file. */
+  readonly guardChain: Readonly<Record<string, unknown>>;
+  /** Whether its running process could sign for the validator without the guard. */
+  hasKey(): boolean;
+  onStage(stage: Exclude<Stage, 'down'>): void;
+  onExit(ending: Ending): void;
+  /** Without it, SIGHUP ends the process. */
+  readonly reload?: () => void;
+  readonly serve?: Handler;
+  /** Runs one of its commands. Undefined if it has no such program. */
+  run?(argv: readonly string[], input: string): Promise<CommandResult> | undefined;
+}
+
+export interface Network extends Enrolment {
+  /** `chain` in validators.yaml. */
+  readonly chain: Readonly<Record<string, unknown>>;
+  createClient(site: Site): Client;
+  tick(): void;
+  /** A healthy node of somebody else. */
+  serve(request: Request): Response;
+  /** Signatures that this chain would punish. */
+  countConflicts(): number;
+  stallFinality?(isStalled: boolean): void;
+  /** What the stash does before a planned move. @returns how long it takes to have effect. */
+  setKeys?(node: string): number;
+}
+
+export interface DriverModel {
+  readonly kind: string;
+  readonly tickMs: number;
+  /** The time between two duties of the validator. */
+  readonly dutyMs: number;
+  /** A client on a main network. Random runs also use faster ones. */
+  readonly pace: Pace;
+  /** Whether the chain lets Baton fail over without approval. */
+  readonly allowsAuto: boolean;
+  /** No key moves: each node has its own, and the stash chooses on chain. */
+  readonly hasDistinctKeys?: boolean;
+  createNetwork(folder: string, random: Prng): Network;
+}

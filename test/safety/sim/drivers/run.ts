@@ -1,0 +1,78 @@
+import { listEvents } from './events.ts';
+import { models, selectDrivers, type DriverName } from './models.ts';
+import { drawPlan, listSetups, planEvent, type Plan } from './plan.ts';
+import { simulateDriver } from './simulate.ts';
+
+/** `npm run sim -- --driver NAME`. */
+
+export interface DriverRunOptions {
+  readonly driver: string;
+  readonly event?: string | undefined;
+  readonly setup?: string | undefined;
+  readonly from: number;
+  readonly seeds: number;
+  readonly printLog: ((lines: readonly string[]) => void) | undefined;
+}
+
+const createPlan = (name: DriverName, seed: number, options: DriverRunOptions): Plan => {
+  const model = models[name];
+  const [events, setups] = [listEvents(model), [...listSetups(model), 'plain' as const]];
+  const event = events.find(({ id }) => id === options.event);
+  const setup = setups.find((known) => known === options.setup);
+  if (options.event !== undefined && !event) {
+    const ids = events.map(({ id }) => id).join(', ');
+    throw new RangeError(`--event ${options.event}: ${name} has ${ids}.`);
+  }
+  if (options.setup !== undefined && !setup) {
+    throw new RangeError(`--setup ${options.setup}: ${name} has ${setups.join(', ')}.`);
+  }
+  const plan = event
+    ? planEvent(model, event, { seed, setup: 'unanswered' })
+    : drawPlan(model, seed);
+  return { ...plan, ...(setup && { setup }) };
+};
+
+/** Prints one JSON line. Resolves with whether every run passed. */
+const runSeeds = async (driver: DriverName, options: DriverRunOptions): Promise<boolean> => {
+  const { from, seeds, event, setup, printLog } = options;
+  const flags = `${event ? ` --event ${event}` : ''}${setup ? ` --setup ${setup}` : ''}`;
+  const total = { violations: 0, needsReadmit: 0, starts: 0, missedSeconds: 0, virtualSeconds: 0 };
+  const runsWith: Record<string, number> = {};
+  const cpu = process.cpuUsage();
+  for (let seed = from; seed < from + seeds; seed += 1) {
+    const { findings, ...outcome } = await simulateDriver(createPlan(driver, seed, options));
+    printLog?.(outcome.lines);
+    total.needsReadmit += Number(outcome.needsReadmit);
+    total.starts += outcome.starts;
+    total.missedSeconds += Math.round(outcome.missedMs / 1_000);
+    total.virtualSeconds += Math.round(outcome.virtualMs / 1_000);
+    if (findings.length === 0) continue;
+    total.violations += 1;
+    for (const code of new Set(findings.map((finding) => finding.code))) {
+      runsWith[code] = (runsWith[code] ?? 0) + 1;
+    }
+    for (const { code, detail } of findings) console.log(`Violated: ${code}: ${detail}.`);
+    console.log(`SEED=${seed} npm run sim -- --driver ${driver} --seed ${seed}${flags}`);
+  }
+  const cpuSeconds = Math.round(process.cpuUsage(cpu).user / 100_000) / 10;
+  console.log(JSON.stringify({ driver, seeds, ...total, runsWith, cpuSeconds }));
+  return total.violations === 0;
+};
+
+/** Resolves with the exit code. */
+export const runDrivers = async (options: DriverRunOptions): Promise<number> => {
+  let names: DriverName[];
+  try {
+    if (![options.from, options.seeds].every((count) => Number.isSafeInteger(count) && count > 0)) {
+      throw new RangeError('--seed, --seeds and --from: give whole numbers above 0.');
+    }
+    names = selectDrivers(options.driver);
+    for (const name of names) createPlan(name, options.from, options);
+  } catch (error) {
+    console.error((error as Error).message);
+    return 2;
+  }
+  let hasPassed = true;
+  for (const name of names) hasPassed = (await runSeeds(name, options)) && hasPassed;
+  return hasPassed ? 0 : 1;
+};

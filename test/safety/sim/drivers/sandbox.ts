@@ -1,0 +1,64 @@
+import crypto from 'node:crypto';
+import fs from 'node:fs';
+import http from 'node:http';
+import https from 'node:https';
+import { syncBuiltinESMExports } from 'node:module';
+import { systemClock } from '../../../../adapters/os/clock.ts';
+import { FairLimiter } from '../../../../adapters/os/fair-limiter.ts';
+import type { DurationMs } from '../../../../core/safety/time.ts';
+import { inSandbox } from '../operator/sandbox.ts';
+import type { Prng } from '../prng.ts';
+import { createServer, getSockets, request, socketTable } from './loopback.ts';
+
+/**
+ * Extends the operator's sandbox for the drivers. No real socket opens, and nothing waits for a
+ * thread, because virtual time would run on meanwhile.
+ */
+
+type Pbkdf2Arguments = Parameters<typeof crypto.pbkdf2>;
+
+const replacements: readonly (readonly [object, object])[] = [
+  [http, { request, createServer }],
+  [https, { request }],
+  [systemClock, { timeout: (length: DurationMs) => getSockets().clock.timeout(length) }],
+  // All guards share the limiter of chains/http.ts here, and a killed one would keep its places.
+  [FairLimiter.prototype, { acquire: async () => () => undefined }],
+  // Each command copies the environment, and the real one is slow to read.
+  [process, { env: {} }],
+  [
+    fs.promises,
+    {
+      lstat: async (...args: Parameters<typeof fs.lstatSync>) => fs.lstatSync(...args),
+      readFile: async (file: string, encoding?: BufferEncoding) =>
+        String(file).startsWith('/proc/net/') ? socketTable : fs.readFileSync(file, encoding),
+    },
+  ],
+  [
+    crypto,
+    {
+      pbkdf2: (...[password, salt, rounds, length, digest, done]: Pbkdf2Arguments) =>
+        done(null, crypto.pbkdf2Sync(password, salt, rounds, length, digest)),
+    },
+  ],
+];
+
+/** Solana rewrites its tower in every slot. */
+const memoryFolder = fs.existsSync('/dev/shm') ? '/dev/shm' : undefined;
+
+export const inDriverSandbox = <T>(random: Prng, run: (folder: string) => Promise<T>): Promise<T> =>
+  inSandbox(
+    random,
+    async (folder) => {
+      const originals = replacements.flatMap(([target, values]) =>
+        Object.keys(values).map((key) => [target, key, Reflect.get(target, key)] as const),
+      );
+      for (const [target, values] of replacements) Object.assign(target, values);
+      syncBuiltinESMExports();
+      try {
+        return await run(folder);
+      } finally {
+        for (const [target, key, value] of originals) Reflect.set(target, key, value);
+      }
+    },
+    memoryFolder,
+  );
