@@ -44,8 +44,8 @@ const maxWaitMs = 45_000;
 const commandTimeoutMs = 10_000;
 /** A validator that has just started reports healthy while it is at most this far behind. */
 const healthySlots = 128;
-/** How long the result of a rehearsal counts. Each starts a process. */
-const rehearsalMs = { passed: 60_000, failed: 2_000 };
+/** How long the result of a rehearsal counts. Each starts a process, and fdctl leaves a log file. */
+const rehearsalMs = { agave: 60_000, firedancer: 600_000, failed: 2_000 };
 
 export interface SolanaOptions extends NodeDeps {
   readonly chain: SolanaNode;
@@ -355,9 +355,9 @@ export class SolanaDriver extends HotDriver<SolanaNode> {
 
   /** The RPC opens before the ledger is replayed, and admin commands work only afterwards. */
   async #rehearse(): Promise<Distress | null> {
-    const { clock, stopMs } = this.options;
+    const { chain, clock, stopMs } = this.options;
     let last = this.#rehearsal;
-    const validMs = last?.failure === null ? rehearsalMs.passed : rehearsalMs.failed;
+    const validMs = rehearsalMs[last?.failure === null ? chain.client : 'failed'];
     if (last === null || elapsedMs(last.atMs, clock.monotonicMs()) >= validMs) {
       last = { failure: await this.#client.rehearse(stopMs), atMs: clock.monotonicMs() };
       this.#rehearsal = last;
