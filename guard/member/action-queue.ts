@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
 /**
  * Runs a guard's actions on its node one at a time, while its reads and its deadline checks
