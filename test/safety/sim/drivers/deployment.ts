@@ -1,6 +1,8 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { createChains, type Chains } from '../../../../chains/index.ts';
+import { registry } from '../../../../chains/registry.ts';
+import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import {
   isQuarantined,
   type Quarantine,
@@ -8,7 +10,7 @@ import {
 } from '../../../../core/failover/fencing/quarantine.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
-import { makeConfig } from '../../../support/core.ts';
+import { yaml } from '../../../support/core.ts';
 import type { Caller } from '../cloud/network.ts';
 import type { CreateDriver } from '../node/guard-run.ts';
 import { getScenario } from '../scenarios.ts';
@@ -58,12 +60,14 @@ export class Deployment {
     this.hasBaton = setup !== 'plain';
     this.#approvers = setup === 'approve' ? ['honest'] : [];
     const mode = setup === 'auto' ? 'auto' : 'approve';
-    const config = makeConfig({
+    const file = yaml({
       chain: network.chain,
       // `baton init` writes the last two.
       policy: { mode, approvers: ['role/approver'], onControlPlaneLoss: 'hold', powerOn: true },
       timing: { quietWaitMs: 0 },
     });
+    const [config] = parseValidatorsFile(file, registry).validators;
+    if (!config) throw new TypeError('the file has no validator');
     const people = { answerers: this.#approvers, approveAfterMs, attests: false };
     this.world = new World({
       seed,
