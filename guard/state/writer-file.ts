@@ -11,7 +11,7 @@ import {
   type WriterRecord,
   type WriterRecords,
 } from '../../core/safety/writer-record.ts';
-import { replaceDurably } from '../../adapters/os/durable.ts';
+import { replaceDurably, type ReservingDisk } from '../../adapters/os/durable.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 
 /**
@@ -66,7 +66,7 @@ export class WriterFile implements WriterStore {
   readonly boot: Boot | null;
   readonly statedEnded: string | null;
   readonly #stateDir: string;
-  readonly #disk: Disk;
+  readonly #disk: Disk & ReservingDisk;
   #records: WriterRecords;
 
   constructor(options: {
@@ -80,6 +80,8 @@ export class WriterFile implements WriterStore {
     this.#stateDir = options.stateDir;
     this.#disk = options.disk ?? realDisk;
     this.#disk.mkdirSync(options.stateDir, { recursive: true, mode: 0o700 });
+    // A record that falls behind the reports would make this disk look like an old copy.
+    this.#disk.reserve?.fill(options.stateDir);
     this.statedEnded = this.#readStatedEnded();
     this.#records = {
       last: this.#read('writer.json', writerRecord),
@@ -107,7 +109,7 @@ export class WriterFile implements WriterStore {
         this.#disk,
       );
     } catch (error) {
-      // A full disk must not keep the guard from reporting it. The next guard then waits longer.
+      // A broken disk must not keep the guard from reporting. The next guard then waits longer.
       logFailure(`Writing ${file}`, error);
     }
   }
