@@ -1,4 +1,5 @@
 import type { DriverConfig, Health } from './driver.ts';
+import type { ClientLaunch, Obstacle } from './launch.ts';
 import type { InspectLayout } from './layout.ts';
 import type { RunProgram } from './node.ts';
 import type { StateTransfer } from './transfer.ts';
@@ -7,10 +8,19 @@ import type { StateTransfer } from './transfer.ts';
 
 export type Progress = Pick<Health, 'synced' | 'height'>;
 
+export interface StartContext {
+  readonly launch: ClientLaunch;
+  /** Reads a property of the client's unit. */
+  readonly property: (name: string) => Promise<string>;
+  readonly run: RunProgram;
+}
+
 export interface HandOverRules {
   /** Unlike `Driver.health`, this never acts on a client that has the key. */
   readProgress(config: DriverConfig, run: RunProgram, signal: AbortSignal): Promise<Progress>;
   readonly inspectLayout: InspectLayout;
+  /** What, apart from its keys, would keep the client from starting after the hand-over. */
+  checkStart?(context: StartContext): Promise<Obstacle[]>;
   /** Without it, the starting watermark comes from the chain's head alone. */
   readonly transfer?: StateTransfer;
   /** Without `transfer`: when the client may sign on its own again after a lease. */

@@ -4,6 +4,7 @@ import { parseNode } from './config.ts';
 import { inspectLayout } from './layout.ts';
 import { fetchSlot, requireHealthy } from './node-rpc.ts';
 import { transfer } from './transfer.ts';
+import { listXdpObstacles } from './xdp.ts';
 
 export const solanaHandOver: HandOverRules = {
   readProgress: async ({ chain }, _, signal) => {
@@ -16,5 +17,6 @@ export const solanaHandOver: HandOverRules = {
     return { synced, height };
   },
   inspectLayout,
+  checkStart: listXdpObstacles,
   transfer,
 };

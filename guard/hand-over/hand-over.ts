@@ -78,7 +78,10 @@ const requireNamedPaths = ({ config }: NodeMachine, { keyFiles, home }: HandOpti
   }
 };
 
-const requireNoObstacle = ({ config }: NodeMachine, inventory: Inventory): void => {
+const requireNoObstacle = async (
+  { config, property, run }: NodeMachine,
+  inventory: Inventory,
+): Promise<void> => {
   const { unknown, vanished, loaded, unused, layout } = inventory;
   if (unknown) throw refuse(unknown.cause, unknown.fix);
   if (vanished.length > 0 && loaded.length + unused.length === 0) {
@@ -93,9 +96,15 @@ const requireNoObstacle = ({ config }: NodeMachine, inventory: Inventory): void 
       'Name it with --key-file PATH.',
     );
   }
-  if (layout.obstacles.length === 0) return;
+  const ofStart = await getHandOverRules(config.chain).checkStart?.({
+    launch: inventory.context.launch,
+    property: (name) => property(config.unit, name),
+    run,
+  });
+  const obstacles = [...layout.obstacles, ...(ofStart ?? [])];
+  if (obstacles.length === 0) return;
   const list = (part: keyof Obstacle): string[] => [
-    ...new Set(layout.obstacles.map((obstacle) => obstacle[part])),
+    ...new Set(obstacles.map((obstacle) => obstacle[part])),
   ];
   throw refuse(
     `${config.unit} is not ready for its guard: ${list('cause').join('; ')}`,
@@ -167,7 +176,7 @@ const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void
   requireNamedPaths(machine, options);
   await systemctl('daemon-reload');
   const inventory = await takeInventory(machine, options);
-  requireNoObstacle(machine, inventory);
+  await requireNoObstacle(machine, inventory);
   const wayBack = await setup.plan(machine, inventory);
 
   const earlier = readRecord(stateDir);

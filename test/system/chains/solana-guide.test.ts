@@ -33,6 +33,7 @@ test('the three files of the Solana guide are valid and agree with each other', 
     `--identity ${node.spareKeypair}`,
     `--vote-account ${chain.voteAccount}`,
     `--expected-genesis-hash ${chain.genesisHash}`,
+    '--no-xdp',
     `--ledger ${node.ledger}`,
     `--rpc-port ${new URL(node.rpc).port}`,
   ]) {
