@@ -1,5 +1,6 @@
 import type { ChainConfig } from '../core/config/config.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
+import type { RunProgram } from './node.ts';
 
 /** How systemd runs the validator's client. */
 export interface Launch {
@@ -10,7 +11,25 @@ export interface Launch {
   readonly read: (file: string) => string | null;
 }
 
+/** What an admin command needs beyond the guard's sandbox. */
+export interface AdminAccess {
+  /** The user that the client becomes by itself, whoever starts it. */
+  readonly user?: string | undefined;
+  /** Folders that need not exist yet. */
+  readonly writes?: readonly string[];
+  readonly addressFamilies?: readonly string[];
+}
+
+/** `chain.command` controls the running client, so it runs as that client's user. */
+export interface AdminCommand {
+  /** @throws if the client's settings cannot be read. */
+  readAccess(node: ChainConfig): AdminAccess;
+  /** Makes a call that changes nothing. Resolves with null, or with the reason why it failed. */
+  rehearse(node: ChainConfig, run: RunProgram, timeoutMs: number): Promise<string | null>;
+}
+
 export interface ClientCheck {
+  readonly admin?: AdminCommand;
   /** Queries the client on this node. @throws if it does not report its version. */
   release(node: ChainConfig, signal: AbortSignal): Promise<NonNullable<ClientInfo['release']>>;
   setting?(launch: Launch): NonNullable<ClientInfo['setting']>;

@@ -16,7 +16,7 @@ import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { readMarker } from './hand-over/marker.ts';
 import { thisMachine, type Machine } from './machine/machine-facts.ts';
 import { requireSafeMachine } from './machine/preflight.ts';
-import { listUserCommands } from './machine/programs.ts';
+import { listUserCommands, loadAdminCommand } from './machine/programs.ts';
 import { createValidatorUnit } from './machine/unit-host.ts';
 
 /**
@@ -59,6 +59,37 @@ const checkWatermark = (config: GuardConfig): void => {
   if (existsSync(file)) parseSignState(readFileSync(file, 'utf8'), file);
 };
 
+/** What the guard's unit must allow, so that its commands work. */
+const describeCommands = async (
+  config: GuardConfig,
+  machine: Machine,
+): Promise<Record<string, string>> => {
+  const admin = await loadAdminCommand(config);
+  if (!admin) return listUserCommands(config, machine).length > 0 ? { userCommands: 'yes' } : {};
+  try {
+    const { writes = [], addressFamilies = [] } = admin.readAccess(config.chain);
+    // These come from a file of the client's user, and go into a unit that root runs.
+    const invalid = writes.find((path) => !/^\/[\w./-]+$/.test(path));
+    if (invalid !== undefined) {
+      throw new Error(
+        `${JSON.stringify(invalid)} is not an absolute path of letters, digits and _ . / -`,
+      );
+    }
+    return {
+      userCommands: 'yes',
+      adminCommand: 'yes',
+      adminWrites: writes.map((path) => `-${path}`).join(' '),
+      adminFamilies: addressFamilies.join(' '),
+    };
+  } catch (cause) {
+    throw new BatonError('ConfigInvalid', `the client's settings: ${(cause as Error).message}`, {
+      cause,
+      field: 'chain.configFile',
+      fix: 'Correct chain.configFile, or the file that it names.',
+    });
+  }
+};
+
 /**
  * Validates the configuration, and returns NAME=VALUE lines for the installer.
  * @throws BatonError GuardRefused, ConfigInvalid, TimingUnsafe, or what preflight found.
@@ -93,7 +124,7 @@ export const describeCheckedConfig = async (
     leaseMs: timing.leaseMs,
     onControlPlaneLoss,
     build,
-    ...(listUserCommands(config, machine).length > 0 ? { userCommands: 'yes' } : {}),
+    ...(await describeCommands(config, machine)),
     ...(config.companions?.length ? { companions: config.companions.join(' ') } : {}),
     ...(warning ? { warning } : {}),
   };

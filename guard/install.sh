@@ -85,6 +85,7 @@ guard_file="/usr/local/lib/systemd/system/$guard"
 companions_unit="baton-companions@$validator.service"
 companions_file="/usr/local/lib/systemd/system/$companions_unit"
 proxy_file="/etc/baton/$validator.proxy"
+needrestart_file="/etc/needrestart/conf.d/baton-$validator.conf"
 state_dir="/var/lib/baton/$validator"
 # While this file exists the validator is not bound to its guard (guard/hand-over/marker.ts).
 marker="$state_dir/own-key"
@@ -138,6 +139,44 @@ release_companions() {
   rm -f "$companions_file"
 }
 
+# After a library upgrade, needrestart restarts every service that uses the library; on Ubuntu it
+# does not ask. Its configuration is Perl, so the second rule follows a hand-over or hand-back.
+exclude_from_needrestart() { # KIND
+  {
+    log "# Written by Baton's installer: restarting these units would interrupt the validator $validator."
+    log "\$nrconf{override_rc}{'^' . quotemeta('$guard') . '\$'} = 0;"
+    [ "$1" = cometbft ] || log "\$nrconf{override_rc}{'^' . quotemeta('$unit') . '\$'} = 0 if -e '$dropin/baton.conf';"
+  } | place /dev/stdin "$needrestart_file" 0644
+}
+
+remove_guard_files() {
+  rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file" "$needrestart_file" "$state_dir"/.spare-*
+  [ -e /etc/needrestart/needrestart.conf ] || rmdir /etc/needrestart/conf.d /etc/needrestart 2>/dev/null || true
+}
+
+# Makes a harmless admin call to the client, from a temporary unit with the settings of the guard's
+# unit and its drop-ins. That unit must not share the guard's folders: its end would delete the keys.
+rehearse() { # RELEASE
+  from="$home/$1/installed"
+  grep -qsx adminCommand=yes "$from/facts" || return 0
+  rehearsal="baton-rehearsal@$validator.service"
+  output=$(mktemp -p /run)
+  {
+    for entry in "$from/guard.service" /etc/systemd/system/baton-guard@.service.d/*.conf "/etc/systemd/system/$guard.d"/*.conf; do
+      [ ! -f "$entry" ] || awk '/^\[/ { keep = /^\[Service\]/ } keep' "$entry"
+    done
+    printf '%s=\n' RuntimeDirectory StateDirectory ExecStartPre ExecStart ExecStartPost ExecStop ExecStopPost
+    printf '%s\n' Type=oneshot Restart=no WatchdogSec=0 TimeoutStartSec=90 "StandardOutput=file:$output" StandardError=inherit \
+      "ExecStart=$home/$1/run --config $from/guard.json --hand rehearse"
+  } | place /dev/stdin "/run/systemd/system/$rehearsal" 0600
+  systemctl daemon-reload
+  if systemctl start "$rehearsal" 2>/dev/null; then passed=yes; else passed=no; fi
+  if [ "$passed" = yes ]; then cat "$output"; else cat "$output" >&2; fi
+  systemctl reset-failed "$rehearsal" 2>/dev/null || true
+  rm -f "$output" "/run/systemd/system/$rehearsal"
+  [ "$passed" = yes ] || fail "chain.command failed in the guard's sandbox (journalctl -u $rehearsal), so $unit and its guard were left as they are" 4
+}
+
 # Activates the files of a release. Both units must be stopped.
 switch_to() { # RELEASE
   from="$home/$1/installed"
@@ -147,6 +186,7 @@ switch_to() { # RELEASE
   # A CometBFT node's drop-in binds nothing, and a hand-over by hand needs it.
   if [ "$keeps_key" = no ] || [ "$(read_kind "$1")" = cometbft ]; then place "$from/validator.conf" "$dropin/baton.conf" 0644; fi
   place "$from/facts.env" "/etc/baton/$validator.env" 0644
+  exclude_from_needrestart "$(read_kind "$1")"
   release_companions
   companions=$(sed -n 's/^companions=//p' "$from/facts")
   for companion in $companions; do place "$from/companion.conf" "$(companion_dropin "$companion")" 0644; done
@@ -247,6 +287,7 @@ PLACES
 fi
 if [ "$act" = over ] || [ "$act" = back ] || [ "$act" = places ]; then
   grep -qs -- "act=$act" "$home/current/install.sh" || fail "the guard of $validator is missing or too old for this: baton upgrade $validator"
+  [ "$act" != over ] || rehearse current
   with_places run_hand "$act" ${state:+--state "$state"}
   exit 0
 fi
@@ -264,7 +305,8 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   systemctl disable "$guard" >/dev/null 2>&1 || true
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
-  rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file" "/etc/baton/$validator.env"
+  remove_guard_files
+  rm -f "/etc/baton/$validator.env"
   had_key=yes
   ! grep -qsx unbound "$marker" || had_key=no
   rmdir "/run/baton/$validator" 2>/dev/null || true
@@ -327,7 +369,7 @@ if [ "$act" = uninstall ]; then
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
   for companion in $(list_companions); do systemctl stop --no-block "$companion" || log "Warning: $companion may still run. Stop it yourself."; done
-  rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file"
+  remove_guard_files
   rmdir "/run/baton/$validator" 2>/dev/null || true
   rm -rf "/run/baton-companions/$validator" "$home"
   systemctl daemon-reload
@@ -467,7 +509,7 @@ binds=no
 if [ "$stop" = yes ] && [ "$keeps_key" = yes ] && [ "$kind" != cometbft ]; then binds=yes keeps_key=no; fi
 
 # --- Staging. Files are written, but none of them runs yet.
-release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; } | sha256sum | cut -c 1-12)
+release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; fact adminWrites; } | sha256sum | cut -c 1-12)
 now=$(read_release current)
 [ "$binds" = yes ] || [ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { log "Release $release of the guard of $validator is already installed and running."; exit 0; }
 install -d -m 0755 /opt/baton "$home" /etc/baton
@@ -500,9 +542,11 @@ if [ "$standby" = yes ] && [ "$kind" != cometbft ]; then
 elif [ -n "$writes" ]; then
   sed -i "s|^\[Install\]\$|ReadWritePaths=$writes\n\n[Install]|" "$stage/installed/guard.service"
 fi
-# A command that another user owns runs as that user, and the guard must still be able to kill it.
+# The guard must be able to run a command as another user, and to kill it. agave always calls capset.
 if [ "$(fact userCommands)" = yes ]; then
   opened='CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_KILL\nSystemCallFilter=@setuid capset\n'
+  [ -z "$(fact adminWrites)" ] || opened="${opened}ReadWritePaths=$(fact adminWrites)\n"
+  [ -z "$(fact adminFamilies)" ] || opened="${opened}RestrictAddressFamilies=$(fact adminFamilies)\n"
   sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
 fi
 # BindsTo stops the unit with its guard, but not the unit's container. At boot, the guard's first
@@ -510,6 +554,9 @@ fi
 if [ "$(fact launches)" = container ]; then
   sed -i -e "s|^Restart=always\$|ExecStopPost=-$command --stop-unit /etc/baton/%i.json\n&|" -e 's|^After=.*|& docker.service\nBefore=podman-restart.service|' "$stage/installed/guard.service"
 fi
+# The reference keeps systemd from unloading the stopped unit, whose timestamps tell the guard whether
+# it ended by itself or was stopped on request.
+[ "$kind" = cometbft ] || sed -i "s|^After=.*|&\nBefore=$unit|" "$stage/installed/guard.service"
 if [ -n "$(fact companions)" ]; then
   sed -i -e "s|^Wants=.*|& $companions_unit|" -e 's|^RuntimeDirectory=.*|& baton-companions/%i|' "$stage/installed/guard.service"
   sed "s|@VALIDATOR@|$validator|g" "$stage/systemd/companion.conf" >"$stage/installed/companion.conf"
@@ -526,6 +573,7 @@ FACTS
 rm -rf "${home:?}/$release"
 mv -T "$stage" "$home/$release"
 getent group baton >/dev/null || groupadd --system baton
+rehearse "$release"
 # Never mount over another guard's keys, because a fence would not find them.
 mount_file=/etc/systemd/system/run-baton.mount
 if [ ! -e "$mount_file" ] && [ -z "$(ls -A /run/baton 2>/dev/null)" ] && [ -z "$(ls -d /etc/baton/*.env 2>/dev/null)" ]; then

@@ -38,6 +38,8 @@ export const runCommand = (
     env?: Readonly<Record<string, string>>;
     input?: Buffer;
     maxOutputBytes?: number;
+    /** Appends its standard error to `stdout` if it fails. */
+    includesErrors?: boolean;
     signal?: AbortSignal | undefined;
   },
 ): Promise<CommandResult> =>
@@ -55,9 +57,9 @@ export const runCommand = (
         env: environment(options.env),
         signal: options.signal,
       },
-      (error, stdout) => {
-        const code = getExitCode(error);
-        resolve({ exitCode: code, stdout });
+      (error, stdout, stderr) => {
+        const errors = error !== null && options.includesErrors === true ? stderr : '';
+        resolve({ exitCode: getExitCode(error), stdout: stdout + errors });
       },
     );
     // A program may exit without reading its input. Only its exit code matters.

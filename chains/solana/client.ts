@@ -1,6 +1,9 @@
+import { accessSync, constants, existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import type { RunProgram } from '../node.ts';
 import type { SolanaNode } from './config.ts';
 import type { SolanaConsensus } from './saved-votes.ts';
+import { readFiredancerAccess } from './start-settings.ts';
 
 /**
  * The admin commands of Agave and Firedancer. Each has a timeout, and succeeds only on exit code 0.
@@ -78,6 +81,21 @@ const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): 
   };
 };
 
+/** Why `set-identity` would fail although `get-identity`, which only reads, works. */
+const findSwitchFailure = (command: readonly string[], configFile: string): string | null => {
+  if (basename(command[0] ?? '') === 'firedancer') {
+    return 'the program firedancer cannot be told to load a tower; only fdctl is supported';
+  }
+  try {
+    const { sharedMemory } = readFiredancerAccess(configFile);
+    const mounts = ['.huge', '.gigantic'].map((name) => join(sharedMemory, name));
+    for (const mount of mounts.filter(existsSync)) accessSync(mount, constants.W_OK);
+    return null;
+  } catch (error) {
+    return `fdctl could not write to its shared memory (${(error as Error).message}); install the guard again`;
+  }
+};
+
 const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: RunProgram): Client => {
   const setIdentity = async (
     args: readonly string[],
@@ -100,8 +118,12 @@ const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: RunP
     toStaked: async (key, { earlierVotes, timeoutMs }) =>
       (await setIdentity([...toVoteFlags(earlierVotes), '-'], timeoutMs / 2, key)) ||
       setIdentity([...toVoteFlags(earlierVotes), '--force', '-'], timeoutMs / 2, key),
-    rehearse: (timeoutMs) =>
-      findFailure(run, [...command, 'get-identity', '--config', configFile ?? ''], timeoutMs),
+    rehearse: async (timeoutMs) =>
+      (await findFailure(
+        run,
+        [...command, 'get-identity', '--config', configFile ?? ''],
+        timeoutMs,
+      )) ?? findSwitchFailure(command, configFile ?? ''),
   };
 };
 

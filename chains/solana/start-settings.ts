@@ -1,10 +1,12 @@
+import { dirname } from 'node:path';
 import { parse, TomlError } from 'smol-toml';
 import * as z from 'zod';
 import { readClientFile } from '../../adapters/os/client-files.ts';
+import type { AdminAccess } from '../client-check.ts';
 import { getProgramName } from '../client-search.ts';
 import { listFlagValues, type Invocation } from '../launch.ts';
 
-/** The settings of agave and Firedancer that concern a key or the tower. */
+/** The settings of agave and Firedancer that concern a key, the tower or the admin commands. */
 
 export interface Setting {
   /** As the operator finds it: a flag, or a key and its file. */
@@ -70,6 +72,8 @@ const firedancerFile = z.object({
   name: z.string().default('fd1'),
   user: z.string().default(''),
   scratch_directory: path,
+  hugetlbfs: z.object({ mount_path: z.string().default('/mnt/.fd') }).prefault({}),
+  log: z.object({ path }).prefault({}),
   ledger: z.object({ path, require_tower: z.boolean().default(false) }).prefault({}),
   consensus: z
     .object({ identity_path: path, vote_account_path: path, authorized_voter_paths: pathList })
@@ -98,6 +102,23 @@ const readFiredancerFile = (file: string): z.infer<typeof firedancerFile> => {
     place = `line ${error.line}`;
   }
   throw new Error(`${file} is invalid at ${place}`);
+};
+
+/**
+ * Every `fdctl` command appends to the validator's log, and asks netlink for the default route.
+ * `set-identity` then writes to the validator's shared memory.
+ */
+export const readFiredancerAccess = (file: string): AdminAccess & { sharedMemory: string } => {
+  const { name, user, hugetlbfs, log } = readFiredancerFile(file);
+  // Rotation replaces the file, so its folder must be writable. The guard has its own /tmp.
+  const logFolder = dirname(log.path.replace('{user}', user).replace('{name}', name));
+  const hasLogFolder = /^\/(?!(tmp|var\/tmp|dev)?$)/.test(logFolder);
+  return {
+    user: user || undefined,
+    sharedMemory: hugetlbfs.mount_path,
+    writes: [hugetlbfs.mount_path, ...(hasLogFolder ? [logFolder] : [])],
+    addressFamilies: ['AF_NETLINK'],
+  };
 };
 
 export const readFiredancerSettings = (client: Invocation, file: string): StartSettings => {

@@ -14,6 +14,7 @@ import { connectToAws, requireRegion } from '../aws/aws-connection.ts';
 import type { GuardConfig } from '../config.ts';
 import { readLaunch } from '../launch/read-launch.ts';
 import { findUser } from '../launch/user.ts';
+import { rehearseAdminCall } from '../machine/rehearsal.ts';
 import { createValidatorUnit } from '../machine/unit-host.ts';
 import { handBack } from './hand-back.ts';
 import { handOver, setUpStandby } from './hand-over.ts';
@@ -98,6 +99,7 @@ const actions: Readonly<
   release: releaseStandby,
   inventory: printInventory,
   places: namePlaces,
+  rehearse: rehearseAdminCall,
 };
 
 /** @returns the exit code: 4 if it was refused and changed nothing, 3 if it failed halfway. */

@@ -3,6 +3,7 @@ import type { RunProgram } from '../../chains/node.ts';
 import { thisMachine, type FileFacts, type Machine } from './machine-facts.ts';
 import { createCommandRunner } from './programs.ts';
 
+const unit = 'sol.service';
 const files: Record<string, FileFacts> = {
   '/usr/bin/ready': { kind: 'file', mode: 0o755, uid: 0 },
   '/usr/bin/link': { kind: 'link', mode: 0o777, uid: 0 },
@@ -34,7 +35,7 @@ const commandLine = async (healthCommand: string[], argv: string[], setprivExitC
     watermarkCommand: null,
     stateCheckCommand: null,
   };
-  const run = await createCommandRunner({ chain }, machine, host);
+  const run = await createCommandRunner({ chain, unit }, machine, host);
   return (await run(argv, { timeoutMs: 1_000 })).stdout;
 };
 
@@ -64,4 +65,21 @@ test('a guard that cannot become the owner does not start', async () => {
     code: 'PathUnsafe',
     field: 'chain.healthCommand',
   });
+});
+
+test("root's admin command runs as the unit's user, and not at all while that is unknown", async () => {
+  const replies: Record<string, string> = { systemctl: '', getent: 'sol:x:1001:1005::/home/sol:' };
+  const chain = {
+    ...{ kind: 'solana', client: 'agave', command: ['ready'], ledger: '/ledger' },
+    ...{ identity: '1'.repeat(32), spareIdentity: '2'.repeat(32), spareKeypair: '/spare.json' },
+    rpc: 'http://127.0.0.1:1',
+  };
+  const run = await createCommandRunner({ chain, unit }, machine, async (args) => ({
+    exitCode: 0,
+    stdout: replies[args[0] ?? ''] ?? args.join(' '),
+  }));
+  const call = () => run(['ready', 'contact-info'], { timeoutMs: 1_000 });
+  expect((await call()).exitCode).toBe(127);
+  replies['systemctl'] = 'User=sol\n';
+  await expect.poll(async () => (await call()).stdout).toContain('--reuid=1001 --regid=1005');
 });

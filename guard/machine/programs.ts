@@ -1,8 +1,10 @@
 import { basename, dirname, join, resolve } from 'node:path';
+import type { AdminCommand } from '../../chains/client-check.ts';
 import type { RunProgram } from '../../chains/node.ts';
 import { registry } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
-import { runCommand } from '../../adapters/os/commands.ts';
+import { runCommand, Systemctl } from '../../adapters/os/commands.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { GuardConfig } from '../config.ts';
 import {
   resolveExistingPart,
@@ -14,7 +16,8 @@ import {
 
 /**
  * Which user runs each of the guard's programs. A user who can replace a program must not become
- * root through it, so a configured command runs as the user who owns it or a folder above it.
+ * root through it, so a configured command runs as the user who owns it or a folder above it. An
+ * admin command that root owns runs as the client's user: agave gives up root's access to files.
  */
 
 type ChainSettings = Pick<GuardConfig, 'chain'>;
@@ -132,41 +135,116 @@ export const findUnsafePrograms = (
   );
 };
 
-/** `setpriv` and `env` replace themselves with the command, so a timeout kills the command. */
-const buildPrefix = async (uid: number, run: RunProgram): Promise<string[]> => {
-  const { exitCode, stdout } = await run(['getent', 'passwd', String(uid)], { timeoutMs });
-  const [name = '', , , gid = nogroup, , home = '/'] = exitCode === 0 ? stdout.split(':') : [];
-  const groups = exitCode === 0 ? '--init-groups' : '--clear-groups';
+/**
+ * `setpriv` and `env` replace themselves with the command, so a timeout kills the command.
+ * @param user a name or a uid.
+ */
+const buildPrefix = async (
+  user: string,
+  run: RunProgram,
+  unitGroups: readonly string[] = [],
+): Promise<string[]> => {
+  const { exitCode, stdout } = await run(['getent', 'passwd', user], { timeoutMs });
+  const [name = '', , uid = user, gid = nogroup, , home = '/'] =
+    exitCode === 0 ? stdout.split(':') : [];
+  let groups = exitCode === 0 ? '--init-groups' : '--clear-groups';
+  if (unitGroups.length > 0) {
+    const own = (await run(['id', '-G', user], { timeoutMs })).stdout.match(/\d+/g) ?? [];
+    groups = `--groups=${[...own, ...unitGroups].join(',')}`;
+  }
   return [
     ...['setpriv', `--reuid=${uid}`, `--regid=${gid}`, groups, '--'],
     ...['env', `HOME=${home}`, `USER=${name}`, `LOGNAME=${name}`],
   ];
 };
 
+export const loadAdminCommand = async ({
+  chain,
+}: ChainSettings): Promise<AdminCommand | undefined> =>
+  (await registry[chain.kind]?.clientCheck?.())?.admin;
+
+type ClientSettings = Pick<GuardConfig, 'chain' | 'unit'>;
+
+/** @throws Error if the client's user is unknown. */
+const buildClientPrefix = async (
+  { chain, unit }: ClientSettings,
+  admin: AdminCommand,
+  run: RunProgram,
+): Promise<string[]> => {
+  const groupSettings = ['Group', 'SupplementaryGroups'];
+  const settings = await new Systemctl({ timeoutMs, run }).properties(unit, [
+    'User',
+    ...groupSettings,
+  ]);
+  const user = admin.readAccess(chain).user ?? settings.get('User');
+  if (user === undefined) throw new Error(`systemd did not report the user of ${unit}`);
+  const groups = groupSettings.flatMap((name) => settings.get(name)?.match(/\S+/g) ?? []);
+  return ['', 'root', '0'].includes(user) ? [] : buildPrefix(user, run, groups);
+};
+
 /**
- * Returns a runner that runs a user's command as that user, even with extra arguments, and any
- * other command as the guard.
- * @throws BatonError PathUnsafe if the guard cannot become that user.
+ * The client's user may change, so it is looked up again after a failure. No command waits for
+ * that, because a demotion has a deadline.
+ */
+const createClientRunner = async (
+  findPrefix: () => Promise<string[]>,
+  run: RunProgram,
+): Promise<RunProgram> => {
+  let prefix: readonly string[] | Error = await findPrefix().catch((error: Error) => error);
+  return async (argv, options) => {
+    const result =
+      prefix instanceof Error
+        ? { exitCode: 127, stdout: prefix.message }
+        : await run([...prefix, ...argv], options);
+    if (result.exitCode !== 0) {
+      findPrefix().then(
+        (found) => (prefix = found),
+        logAndReturn("Finding the client's user", null),
+      );
+    }
+    return result;
+  };
+};
+
+const createOwnerRunner = async (
+  { field, uid }: ConfiguredCommand,
+  run: RunProgram,
+): Promise<RunProgram> => {
+  const prefix = await buildPrefix(String(uid), run);
+  if ((await run([...prefix, 'true'], { timeoutMs })).exitCode !== 0) {
+    const message = `${field}: uid ${uid} owns this program, and the guard cannot run it as that user`;
+    throw new BatonError('PathUnsafe', message, {
+      field,
+      fix: "Install util-linux for setpriv, then install the guard again, which updates its unit's permissions.",
+    });
+  }
+  return (argv, options) => run([...prefix, ...argv], options);
+};
+
+/**
+ * Returns a runner that runs each configured command as its user, even with extra arguments, and
+ * any other command as the guard.
+ * @throws BatonError PathUnsafe if the guard cannot become a command's owner.
  */
 export const createCommandRunner = async (
-  config: ChainSettings,
+  config: ClientSettings,
   machine: Machine,
-  run: RunProgram = runCommand,
+  run: typeof runCommand = runCommand,
 ): Promise<RunProgram> => {
-  const commands: { argv: readonly string[]; prefix: readonly string[] }[] = [];
-  for (const { field, uid, argv } of listUserCommands(config, machine)) {
-    const prefix = await buildPrefix(uid, run);
-    if ((await run([...prefix, 'true'], { timeoutMs })).exitCode !== 0) {
-      const message = `${field}: uid ${uid} owns this program, and the guard cannot run it as that user`;
-      throw new BatonError('PathUnsafe', message, {
-        field,
-        fix: "Install util-linux for setpriv, then install the guard again, which updates its unit's permissions.",
-      });
+  const admin = await loadAdminCommand(config);
+  const runConfigured: RunProgram = (argv, options) =>
+    run(argv, { ...options, includesErrors: admin !== undefined });
+  const runners: { argv: readonly string[]; run: RunProgram }[] = [];
+  for (const command of listCommands(config, machine)) {
+    const { uid, argv } = command;
+    if (uid !== 0) runners.push({ argv, run: await createOwnerRunner(command, runConfigured) });
+    else if (admin) {
+      const findPrefix = (): Promise<string[]> => buildClientPrefix(config, admin, run);
+      runners.push({ argv, run: await createClientRunner(findPrefix, runConfigured) });
     }
-    commands.push({ argv, prefix });
   }
   return (argv, options) => {
-    const command = commands.find((known) => known.argv.every((arg, index) => argv[index] === arg));
-    return run([...(command?.prefix ?? []), ...argv], options);
+    const runner = runners.find((known) => known.argv.every((arg, index) => argv[index] === arg));
+    return (runner?.run ?? run)(argv, options);
   };
 };

@@ -8,7 +8,7 @@ import { join } from 'node:path';
  * debootstrap's default mirror, and the machines only read it.
  */
 
-const rigPackages: readonly string[] = [
+export const rigPackages: readonly string[] = [
   'systemd',
   'systemd-sysv',
   'dbus',

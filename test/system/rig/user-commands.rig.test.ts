@@ -90,6 +90,7 @@ test(
     systemctl daemon-reload; systemctl start sol.service; systemctl start ${guard}`);
     const identity = `sol sol ledger /home/sol ${'0'.repeat(16)}`;
     expect((await sh('cat /mnt/ledger/calls')).split('\n')).toEqual([
+      `${identity} contact-info`,
       `${identity} authorized-voter`,
       `${identity} set-identity`,
     ]);

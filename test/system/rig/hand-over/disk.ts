@@ -12,7 +12,7 @@ export type Snapshot = Readonly<Record<string, string>>;
 const operatorFolders = ['/etc', '/home', '/mnt', '/srv'];
 /** What an installed guard adds, and what a boot rewrites. */
 const ignored =
-  /^\/etc\/(baton|group|gshadow|resolv\.conf|localtime)|baton-guard@|run-baton\.mount|\.service\.d(\/baton\.conf)?$/;
+  /^\/etc\/(baton|needrestart|group|gshadow|resolv\.conf|localtime)|baton-guard@|run-baton\.mount|\.service\.d(\/baton\.conf)?$/;
 
 function* walk(node: RigNode, site: Site, path: string): Generator<[string, Stats]> {
   const stats = lstatSync(join(node.root, path), { throwIfNoEntry: false });
