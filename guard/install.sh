@@ -479,7 +479,7 @@ require_unmasked
 for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/lib/systemd/system/$unit.d"/*.conf "/usr/lib/systemd/system/$unit.d"/*.conf; do
   if [ ! -f "$entry" ] || [ "${entry##*/}" = baton.conf ]; then continue; fi
   [ "$(printf '%s\n' baton.conf "${entry##*/}" | LC_ALL=C sort | head -n 1)" = baton.conf ] || continue
-  undone=$(grep -En '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$entry" | head -n 1) || continue
+  undone=$(grep -En -m 1 '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$entry") || continue
   [ "$kind" = cometbft ] || fail "$entry is read after baton.conf and sets '$undone', which would detach $unit from its guard. Remove the line, or rename the file to sort before baton.conf"
 done
 # A first guard leaves a validator alone that runs, or that may have its own key: its driver would
