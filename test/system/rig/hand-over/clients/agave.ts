@@ -12,7 +12,7 @@ const loadPair = (file: string): Pair => readPair(readFileSync(file, 'utf8'));
 
 /** `agave-validator`. It does not start if a keypair that its flags name cannot be read. */
 export const agave = async (args: string[]): Promise<void> => {
-  if (args.includes('set-identity') || args.includes('authorized-voter')) {
+  if (['set-identity', 'authorized-voter', 'contact-info'].some((name) => args.includes(name))) {
     return asProgram(agaveValidator);
   }
   const text = { type: 'string', default: '' } as const;
