@@ -16,7 +16,7 @@ import { setUpNetwork } from './net.ts';
 const text = { type: 'string', default: '' } as const;
 const { values } = parseArgs({ options: { dir: text, rootfs: text, group: text, release: text } });
 
-/** Longer than the guard takes to restart a client that has crashed. */
+/** Longer than the guard takes to restart a client that has crashed, or to send a report. */
 const patienceMs = 20_000;
 
 const exitsWithZero = {
@@ -29,7 +29,10 @@ const resizeDisk = (size: string): void =>
 
 const rebootWithFullDisk = async (amber: ValidatorMachine): Promise<string> => {
   resizeDisk('64m');
-  await amber.sh('cat /dev/zero >/var/tmp/full; systemctl poweroff');
+  await amber.sh('cat /dev/zero >/var/tmp/full');
+  await sleep(patienceMs);
+  // The guard stops first, because the rest of the shutdown may free some space.
+  await amber.sh("systemctl stop 'baton-guard@*'; systemctl poweroff");
   await waitFor('the shutdown', async () => !amber.isUp());
   resizeDisk('256m');
   await amber.boot();
@@ -59,7 +62,12 @@ const main = async (): Promise<Record<string, string>> => {
   const site = await createDaemonSite({ dir: values.dir, fakeClient: '' });
   const controlPlane = await startControlPlane(site, 'release');
   const amber = new ValidatorMachine({ ...values, name: 'amber', site, log: () => undefined });
-  await amber.setUp({ ...site.settings, ...exitsWithZero }, controlPlane);
+  // Under this policy, no wait replaces the proof that the previous guard has ended.
+  const getGuardConfig = () => ({
+    ...controlPlane.getGuardConfig('amber'),
+    onControlPlaneLoss: 'hold',
+  });
+  await amber.setUp({ ...site.settings, ...exitsWithZero }, { ...controlPlane, getGuardConfig });
   await amber.installGuard();
   await amber.runInstaller(`--hand-over ${site.handOverFlags}`);
   await controlPlane.enrol();
