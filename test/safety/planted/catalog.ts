@@ -1,6 +1,7 @@
 import type { Bug } from './bug.ts';
 import { approvalBugs } from './bugs/approval.ts';
 import { batchBugs } from './bugs/batch.ts';
+import { clientBugs } from './bugs/clients.ts';
 import { evidenceBugs } from './bugs/evidence.ts';
 import { functionBugs } from './bugs/functions.ts';
 import { gateBugs } from './bugs/gate.ts';
@@ -24,6 +25,7 @@ const bugsByArea = {
   watermark: watermarkBugs,
   gate: gateBugs,
   guard: guardBugs,
+  clients: clientBugs,
   functions: functionBugs,
   workflow: workflowBugs,
   liveness: livenessBugs,
