@@ -92,7 +92,7 @@ export class Deployment {
   }
 
   #getProbes(caller: Caller): Chains {
-    const { openVantage: _dutyHealth, ...probes } = createChains(
+    const probes = createChains(
       ({ name }) =>
         (url, { body }, signal) =>
           this.world.wire.call(caller, {
@@ -109,6 +109,8 @@ export class Deployment {
               }),
           }) as Promise<Response>,
     );
+    // Duty health has its own simulation, in test/system/watch/.
+    delete probes.openVantage;
     return probes;
   }
 

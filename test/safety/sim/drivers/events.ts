@@ -77,7 +77,8 @@ const events: readonly ClientEvent[] = [
     id: 'move-admin-hangs',
     title: 'Planned move while admin calls hang',
     isMove: true,
-    begin: ({ process }, deployment) => {
+    begin: (_, deployment) => {
+      const { process } = deployment.holder;
       deployment.world.beforeState('TakeTerm', () => process.hang(hangMs));
       deployment.requestMove();
     },

@@ -52,9 +52,12 @@ export const drawPlan = (model: DriverModel, seed: number): Plan => {
     stopMs: model.pace.stopMs * random.pick([0.02, 0.2, 1, 3]),
     adminMs: model.pace.adminMs * random.pick([0.2, 1, 1, 8]),
   };
+  let needsOperator = false;
   const steps = Array.from({ length: 1 + random.int(3) }, (_, index): Step => {
     const event = random.pick(listEvents(model).filter((one) => index === 0 || one !== firstStart));
-    const overlaps = index > 0 && !event.isMove && random.chance(0.5);
+    const overlaps = index > 0 && !event.isMove && random.chance(0.5) && !needsOperator;
+    // Baton does not recover by itself from a fault between `setKeys` and the switchover.
+    needsOperator = event.isMove === true && model.hasDistinctKeys === true;
     return {
       event,
       target: random.chance(0.75) ? 'holder' : 'standby',

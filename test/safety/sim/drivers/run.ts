@@ -1,3 +1,4 @@
+import { endWithPeriod } from '../../../../core/format.ts';
 import { listEvents } from './events.ts';
 import { models, selectDrivers, type DriverName } from './models.ts';
 import { drawPlan, listSetups, planEvent, type Plan } from './plan.ts';
@@ -51,7 +52,8 @@ const runSeeds = async (driver: DriverName, options: DriverRunOptions): Promise<
     for (const code of new Set(findings.map((finding) => finding.code))) {
       runsWith[code] = (runsWith[code] ?? 0) + 1;
     }
-    for (const { code, detail } of findings) console.log(`Violated: ${code}: ${detail}.`);
+    for (const { code, detail } of findings)
+      console.log(`Violated: ${code}: ${endWithPeriod(detail)}`);
     console.log(`SEED=${seed} npm run sim -- --driver ${driver} --seed ${seed}${flags}`);
   }
   const cpuSeconds = Math.round(process.cpuUsage(cpu).user / 100_000) / 10;

@@ -123,7 +123,9 @@ export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
     world.log(`Setup ${setup}, client ${JSON.stringify(pace)}.`);
     await runSteps(deployment, plan);
     world.scheduler.end();
-    const ends = listAttempts(world).map(({ execution, end }) => `${execution}: ${end?.what}`);
+    const ends = listAttempts(world).map(
+      ({ execution, end }) => `${execution}: ${end?.what ?? 'no end recorded'}`,
+    );
     return {
       findings: listFindings(deployment, plan),
       missedMs: deployment.missedMs,

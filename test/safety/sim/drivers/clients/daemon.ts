@@ -31,6 +31,7 @@ const createDaemon = (ledger: Ledger, site: Site): Client & { tick(): void } => 
       readinessCommand: ['ready'],
       watermarkCommand: null,
       stateCheckCommand: null,
+      restMs: (recentSlots + 1) * 1_000,
     },
     hasKey: () => true,
     onStage: (stage) => {
