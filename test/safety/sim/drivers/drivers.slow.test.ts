@@ -18,7 +18,7 @@ test.each([
   if (!event) throw new Error(`there is no event ${id}`);
   const pace = { ...model.pace, loadMs: 100, replayMs: 0 };
   const run = (setup: 'plain' | 'unanswered') =>
-    simulateDriver({ ...planEvent(model, event, { seed: 1, setup }), pace });
+    simulateDriver({ ...planEvent(model, event, { seed: 2, setup }), pace });
   expect((await run('plain')).findings).toMatchObject([{ code: 'SignedTwice' }]);
   expect((await run('unanswered')).findings).toEqual([]);
 });
