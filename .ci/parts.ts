@@ -2,6 +2,7 @@ import { scenarioNames, scenarios } from '../cli/operations/sandbox/scenarios.ts
 import { controls, scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active/bugs.ts';
+import { driverNames } from '../test/safety/sim/drivers/models.ts';
 import { networks } from '../test/system/watch/networks.ts';
 import type { CiNeed } from './install.ts';
 import type { CiJob } from './job.ts';
@@ -85,11 +86,12 @@ export const defaultParts: readonly CiPart[] = [
   {
     name: 'sim',
     description:
-      '300 simulator seeds, 150 operator runs and 9 on shared machines; 50 seeds of active-active, and its controls',
+      '300 simulator seeds, 150 operator runs and 9 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver',
     needs: [],
     jobs: [
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
       sim('--machines'),
+      sim('--driver all --seeds 2'),
       sim('--gate --seeds 50'),
       ...Object.keys(plants).map((plant) =>
         simControl(`--gate --seeds 5 --plant ${plant}`, /^Violated: two signatures/m),
@@ -179,6 +181,12 @@ export const fullParts: readonly CiPart[] = [
     description: '90 more seeds of drains, lost machines and capacities',
     needs: [],
     jobs: [10, 55].map((from) => sim(`--machines --seeds 45 --from ${from}`)),
+  },
+  {
+    name: 'drivers',
+    description: '200 seeds of each driver against slow clients',
+    needs: [],
+    jobs: driverNames.map((name) => sim(`--driver ${name} --seeds 200`)),
   },
   {
     name: 'watch-days',

@@ -36,6 +36,7 @@ interface UnitStatus {
 }
 
 export interface UnitCheck {
+  readonly isStopping: boolean;
   /** Null while it runs. */
   readonly phase: 'failed' | 'stopped' | 'unknown' | null;
   /** Why the unit is not running, or null. */
@@ -117,6 +118,7 @@ export class UnitMonitor {
     if (state === 'inactive' || state === 'failed') phase = hasCrashed ? 'failed' : 'stopped';
     return {
       phase,
+      isStopping: state === 'deactivating',
       distress: this.#evaluate(status),
       hasCrashed,
       isMasked: loadState === 'masked',

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { node } from '../chains/systemd/config.ts';
@@ -101,6 +101,19 @@ test('a crashed daemon is restarted in the same term, above all that it may have
     await harness.during(2_000);
     expect([daemon.state, daemon.watermark]).toEqual(['active', { kind: 'slot', slot: 90 }]);
     expect(harness.stored).toMatchObject({ armedTerm: 1, signing: true, distress: null });
+  });
+});
+
+test('with restMs, a daemon that systemd may have killed in a restart returns like a crashed one', async () => {
+  await withHolder({ restMs: 4_000 }, async (harness, daemon) => {
+    daemon.state = 'deactivating';
+    await harness.during(2_000);
+    expect(readdirSync(daemon.keyDir)).toEqual([]);
+    daemon.state = 'active';
+    await harness.during(3_000);
+    expect(daemon.state).toBe('inactive');
+    await harness.during(5_000);
+    expect([daemon.state, daemon.watermark]).toEqual(['active', { kind: 'slot', slot: 90 }]);
   });
 });
 

@@ -225,7 +225,8 @@ export class KeymanagerDriver implements Driver {
       margin: slotsAhead,
     });
     if (upToHead === null) {
-      throw new Error(
+      throw new NotReadyError(
+        null,
         'the last signature of the client in this term is unknown, and the beacon node reports no head from which to derive a watermark',
       );
     }

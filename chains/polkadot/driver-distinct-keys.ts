@@ -161,12 +161,16 @@ export class DistinctKeysDriver implements Driver {
       else this.#keepDown ||= !(await this.#isUnregisteredWhileDown(deadline));
     } else {
       const isUnregistered = await this.#isUnregistered(chain.rpc, deadline).catch(
-        logAndReturn('Reading the registered keys', false),
+        logAndReturn('Reading the registered keys', null),
       );
-      this.#unregistered.record(isUnregistered);
-      if (!isUnregistered) {
+      if (isUnregistered !== null) this.#unregistered.record(isUnregistered);
+      if (isUnregistered !== true) {
         await this.#unit.stop();
         this.#onStoppedWithKeys();
+        // It may only have been silent, as at boot, when its start waits for this guard.
+        if (isUnregistered === null && !this.#active) {
+          this.#keepDown = !(await this.#isUnregisteredWhileDown(signal));
+        }
       }
     }
     this.#active = null;

@@ -159,6 +159,14 @@ export class SystemdDriver implements Driver {
 
   async #checkHolder(): Promise<Pick<Health, 'distress' | 'client'>> {
     const check = await this.#checkUnit();
+    // systemd kills a daemon that stops slowly. One that can lose its last signatures must then
+    // return through an activation, and not with this key and watermark.
+    const mustRest = this.#options.config.chain.restMs > 0;
+    if (check.isStopping && mustRest) this.#keyFolder.empty();
+    if (check.phase === null && mustRest && this.#keyFolder.isEmpty()) {
+      this.#isRestarting = this.#needsDelay = true;
+      return { distress: null, client: { phase: 'failed', mayHaveKey: true, mayStart: false } };
+    }
     const phase = check.phase ?? ((await this.#isReady()) ? 'signing' : 'starting');
     const notReady = starting(this.#options.config.unit, 'chain.readinessCommand has not passed.');
     return {

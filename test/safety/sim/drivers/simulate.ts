@@ -88,9 +88,9 @@ const listFindings = (deployment: Deployment, { steps, model }: Plan): Finding[]
   }));
   const conflicts = network.countConflicts();
   if (conflicts > 0) findings.push({ code: 'SignedTwice', detail: `conflicts: ${conflicts}` });
-  // An operator's restart brings a Polkadot node back with its keys, so the guard must stop it again.
+  // An operator's restart skips the wait that these clients need, so the guard starts them again.
   const restarts = steps.filter(
-    ({ event }) => model.kind === 'polkadot' && event.id === 'client-restart',
+    ({ event }) => ['polkadot', 'systemd'].includes(model.kind) && event.id === 'client-restart',
   );
   const maxStarts = steps.length + restarts.length + startsPerTerm * (world.lease().term - 1);
   for (const { name, process } of machines) {
