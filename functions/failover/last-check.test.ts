@@ -242,7 +242,9 @@ describe('the dry run of the release', () => {
   ])('that failed with %s decides about the move %o', async (error, plan, outcome) => {
     const world = makeWorld();
     world.observe = () => 'failing';
-    expect(await attempt(world, plan, { error, cause: '{"errorMessage":"why"}' })).toBe(outcome);
+    expect(await attempt(world, plan, { error, cause: '{"errorMessage":"the cause"}' })).toBe(
+      outcome,
+    );
   });
 });
 

@@ -198,7 +198,7 @@ describe('an alert test', () => {
     await deliver(event);
     expect((await world.stores.alertTests.read())?.relays).toMatchObject({
       chat: { taken: true, how: 'taken' },
-      hook: { taken: true, how: 'taken' },
+      hook: { taken: true, how: wording() },
     });
   });
   test('that is outdated changes nothing', async () => {
