@@ -17,6 +17,8 @@ const long = [
   'test/{safety/model,safety/sim,integration/drill,integration/accounts,system/chains}/**/*.slow.test.ts',
   'test/integration/cli/{recover*,gate-restore}.slow.test.ts',
   'test/integration/self-test/planted-faults.slow.test.ts',
+  'test/integration/documents/stop-cases.slow.test.ts',
+  'test/released/old-guards.slow.test.ts',
 ];
 
 /** Its 24 guards and their functions need two cores to themselves. */

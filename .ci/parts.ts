@@ -123,18 +123,6 @@ export const defaultParts: readonly CiPart[] = [
     // These tests often wait, so three workers leave a core for the parts below.
     jobs: [{ command: 'vitest run --project slow --maxWorkers 3', vitest: true }],
   },
-  {
-    name: 'deploy',
-    description: 'the template, its permissions and the built functions',
-    needs: ['python3-venv', 'shellcheck', 'systemd', 'venv'],
-    jobs: [{ command: npm('check:deploy') }],
-  },
-  {
-    name: 'rig',
-    description: 'one failover on real systemd and CometBFT, and its control',
-    needs: [...rigNeeds, 'cometbft'],
-    jobs: [{ command: npm('rig', "--only 'validator dies'"), output: /"controlsFired":1,/ }],
-  },
   { name: 'drill', description: "the README's drill", needs: [], jobs: [drill('')] },
   {
     name: 'hand-over',
@@ -165,8 +153,21 @@ export const defaultParts: readonly CiPart[] = [
 
 export const fullParts: readonly CiPart[] = [
   {
+    name: 'deploy',
+    description: 'the template, its permissions and the built functions',
+    needs: ['python3-venv', 'shellcheck', 'systemd', 'venv'],
+    jobs: [{ command: npm('check:deploy') }],
+  },
+  {
+    name: 'rig',
+    description: 'one failover on real systemd and CometBFT, and its control',
+    needs: [...rigNeeds, 'cometbft'],
+    jobs: [{ command: npm('rig', "--only 'validator dies'"), output: /"controlsFired":1,/ }],
+  },
+  {
     name: 'long',
-    description: 'the long scenarios of the simulator, drills, chains, accounts and recovery',
+    description:
+      'the long scenarios of the simulator, drills, chains, accounts, recovery and released guards',
     needs: ['cometbft'],
     jobs: [{ ...alone('vitest run --project long'), vitest: true }],
   },
