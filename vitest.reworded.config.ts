@@ -10,6 +10,8 @@ export default mergeConfig(config, {
   plugins: [rewordMessages(root)],
   test: {
     update: true,
+    // These compare the manual and the workflow with the messages.
+    exclude: ['test/repo/**'],
     resolveSnapshotPath: (file: string, extension: string) =>
       join(root, '.cache', 'reworded', relative(root, file) + extension),
   },
