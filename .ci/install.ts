@@ -19,6 +19,7 @@ const debianPackages = {
   shellcheck: 'command -v shellcheck',
   systemd: 'command -v systemd-analyze',
   'systemd-container': 'command -v systemd-nspawn',
+  xfsprogs: 'command -v mkfs.xfs',
   zsh: 'command -v zsh',
 };
 

@@ -204,7 +204,7 @@ export const fullParts: readonly CiPart[] = [
   {
     name: 'rig-tests',
     description: 'the installer, documents, commands and guides on real systemd',
-    needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'cometbft'],
+    needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'xfsprogs', 'cometbft'],
     jobs: [{ command: npm('test:rig', "--exclude '**/hand-over-cases.*'"), vitest: true }],
   },
   {
