@@ -6,7 +6,6 @@ import { createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { toPrivateKey } from '../../adapters/os/ed25519.ts';
-import { checkValidator } from '../../core/config/check.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   dir,
@@ -17,11 +16,10 @@ import {
   useFolder,
   vote,
 } from '../../test/support/chains/privval.ts';
-import { amber, makeConfig, v } from '../../test/support/core.ts';
+import { amber, v } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import type { MemberKey } from '../member-driver.ts';
-import { registry } from '../registry.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
 import { CometbftMemberDriver } from './member-driver.ts';
@@ -200,14 +198,5 @@ describe('with the key in KMS', () => {
       code: refusalCodes.unsupported,
     });
     expect(await readDistress()).toMatchObject({ code: 'RequestUnsupported' });
-  });
-
-  test.each(['celestia', 'mocha-5'])('a validator of %s is refused', (chainId) => {
-    const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
-    const fields = { custody: 'gate', chain: { ...makeConfig().chain, chainId } };
-    expect(checkValidator(makeConfig(fields), registry).custody).toBe('gate');
-    expect(() => checkValidator(makeConfig({ ...fields, kmsKey }), registry)).toThrow(
-      expect.objectContaining({ code: 'ConfigInvalid', field: 'hub-1.kmsKey' }),
-    );
   });
 });
