@@ -1,18 +1,24 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { fromSignState } from '../../../chains/cometbft/sign-state.ts';
+import { formatDuty, getHeight } from '../../../core/safety/watermark.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
+import { freePort } from '../../../local/loopback.ts';
 import { cometbftBinary } from '../../../local/testnet/binary.ts';
-import { active, editToml, standby, Testnet } from '../../../local/testnet/testnet.ts';
+import { active, editToml, standby } from '../../../local/testnet/testnet.ts';
 import { userArn } from '../../infra/iam/people.ts';
 import { answerPrompt, type Answers, type Typing } from '../../integration/accounts/terminal.ts';
+import { buildGaiad, buildTmkms, findWasmLibrary } from '../../support/chains/gaia-programs.ts';
 import { findMissingLines, Guide, type GuideStep } from '../../support/guide.ts';
+import { GaiaNet } from './gaia-net.ts';
+import { buildTmkmsSetup } from './tmkms.ts';
 import { Workstation } from './workstation.ts';
 
 /**
- * Runs the files and commands of docs/guides/cosmos.md for a validator of a real CometBFT chain, on
- * machines that boot systemd, and compares the outputs. The tests run in order.
+ * Runs the files and commands of docs/guides/cosmos.md for a validator of a real gaiad chain, on
+ * machines that boot systemd, and compares the outputs. The tests of each group run in order.
  */
 vi.setConfig({ testTimeout: 900_000 });
 
@@ -26,9 +32,9 @@ const home = '/var/lib/gaia/.gaia';
 const unitFile = '/etc/systemd/system/gaiad.service';
 
 const guide = Guide.read('docs/guides/cosmos.md');
-const station = new Workstation();
-let net: Testnet;
-let binary = '';
+let station: Workstation;
+let net: GaiaNet;
+let programs: { binary: string; gaiad: string; tmkms: string; library: string };
 let broken = false;
 
 /** The machines share one loopback, so each node has its own RPC port. */
@@ -57,10 +63,11 @@ const runOn = async (name: string, script: string): Promise<string> => {
 };
 
 /** The test is root on the machines, which have no sudo. */
-const runStepOn = async (name: MachineName, step: GuideStep | undefined): Promise<void> => {
+const runStepOn = async (name: MachineName, step: GuideStep | undefined): Promise<string> => {
   const output = await runOn(name, step?.script.replaceAll(/^sudo /gm, '') ?? 'false');
   if (process.env['BATON_RIG_TRANSCRIPT']) process.stderr.write(`$ ${step?.script}${output}\n`);
   expectOutput(step, output);
+  return output;
 };
 
 const runStep = async (step: GuideStep | undefined, typing = answering()): Promise<string> => {
@@ -92,7 +99,7 @@ const parseSettings = (toml: string): [section: string, key: string, value: stri
   });
 };
 
-const boot = async (name: MachineName): Promise<void> => {
+const boot = async (name: MachineName, signerSetup = ''): Promise<void> => {
   const { id, node } = machines[name];
   const source = net.homes[node]?.dir ?? '';
   const config = join(source, 'config/config.toml');
@@ -100,7 +107,9 @@ const boot = async (name: MachineName): Promise<void> => {
   const settings = parseSettings(guide.file(`${home}/config/config.toml`));
   writeFileSync(config, editToml(readFileSync(config, 'utf8'), settings));
   await station.boot(name, id, [
-    `${binary}:/usr/local/bin/gaiad`,
+    `${programs.gaiad}:/usr/local/bin/gaiad`,
+    `${programs.library}:/usr/lib/${basename(programs.library)}`,
+    `${programs.tmkms}:/usr/local/bin/tmkms`,
     `${source}:/opt/home`,
     `${process.execPath}:/usr/bin/node`,
   ]);
@@ -109,15 +118,27 @@ const boot = async (name: MachineName): Promise<void> => {
     `useradd --system --create-home --home-dir /var/lib/gaia gaia
     cp -r /opt/home ${home}; chown -R gaia: ${home}
     echo '${guide.file(unitFile)}' >${unitFile}
+    ${signerSetup}
     systemctl enable --now gaiad`,
   );
   station.aws.inventory.records.set(id, homeSite);
 };
 
 beforeAll(async () => {
+  const log = (line: string): void => void process.stderr.write(`${line}\n`);
+  const [binary, gaiad, tmkms] = await Promise.all([
+    cometbftBinary(log),
+    buildGaiad(log),
+    buildTmkms(log),
+  ]);
+  programs = { binary, gaiad, tmkms, library: await findWasmLibrary(gaiad) };
+}, 3_600_000);
+
+const startChain = async (): Promise<void> => {
+  broken = false;
+  station = new Workstation();
+  net = new GaiaNet({ ...programs, dir: join(station.dir, 'chain'), clock });
   await station.open();
-  binary = await cometbftBinary(() => undefined);
-  net = new Testnet({ dir: join(station.dir, 'chain'), binary, clock });
   await net.prepare({ guarded: false, commitMs: 2_000 });
   rmSync(join(net.homes[standby]?.dir ?? '', 'config/priv_validator_key.json'));
   net.startPeers();
@@ -133,7 +154,9 @@ beforeAll(async () => {
     // The machines have small disks.
     'mode: approve': 'minDiskFreeBytes: 1\n      mode: approve',
   });
-}, 900_000);
+};
+
+const stopAll = (): Promise<unknown> => Promise.all([station.close(), net.close()]);
 
 beforeEach(({ onTestFailed }) => {
   if (broken) throw new Error('an earlier step failed');
@@ -144,9 +167,7 @@ beforeEach(({ onTestFailed }) => {
   });
 });
 
-afterAll(() => Promise.all([station.close(), net.close()]), 60_000);
-
-test('stage 1 of the deployment, and two machines as the guide describes them', async () => {
+const deployAndBoot = async (signerSetup = ''): Promise<void> => {
   const [eject = '', ...rest] =
     Guide.read('docs/guides/deploy.md').steps('1. Watch')[0]?.commands ?? [];
   await station.must(
@@ -155,14 +176,11 @@ test('stage 1 of the deployment, and two machines as the guide describes them', 
       Region: homeSite.region,
       'Alert email': 'operator@example.com',
       'RPC endpoint': net.getRpcUrl(1),
-      Validator: net.address,
+      Validator: 'hub-1',
     }),
   );
-  // This chain has no names from which eject could take the id.
-  const file = join(station.cwd, 'validators.yaml');
-  writeFileSync(file, readFileSync(file, 'utf8').replace(/- id: .*/, '- id: hub-1'));
   await station.startAccount();
-  await Promise.all(names.map(boot));
+  await Promise.all([boot('amber', signerSetup), boot('birch')]);
   // stages.rig.test.ts runs the self-test.
   for (const command of rest.filter((line) => !line.includes('--self-test'))) {
     await station.must(command, answering());
@@ -170,9 +188,9 @@ test('stage 1 of the deployment, and two machines as the guide describes them', 
   await waitForSignature();
   selectMachine('birch');
   await runStepOn('birch', guide.steps('1. Check the two machines')[0]);
-});
+};
 
-test('the guards are installed without restarting the validator', async () => {
+const installGuards = async (): Promise<void> => {
   const readPid = (): Promise<string> => runOn('amber', 'systemctl show -p MainPID gaiad');
   const pid = await readPid();
   writeFileSync(join(station.cwd, 'validators.yaml'), guide.file('validators.yaml'));
@@ -185,9 +203,9 @@ test('the guards are installed without restarting the validator', async () => {
   }
   for (const step of guide.steps('3. Install the guards')) await runStep(step);
   expect(await readPid()).toBe(pid);
-});
+};
 
-test('an operator with the profiles of the guide seals the key', async () => {
+const setUpOperators = async (): Promise<void> => {
   for (const user of ['robin', 'alex']) {
     guide.substitute({ robin: user });
     for (const { script } of guide.steps('4. Set up the operators')) station.aws.people.run(script);
@@ -199,54 +217,131 @@ test('an operator with the profiles of the guide seals the key', async () => {
     writeFileSync(join(station.dir, `config-${user}`), guide.file('~/.aws/config'));
   }
   signIn('robin');
+  guide.substitute({ 'age1…': 'age1…' });
   const output = await runStep(guide.steps('5. Seal the key')[0]);
   guide.substitute({ 'age1…': /age1\w+/.exec(output)?.[0] ?? '' });
-  for (const step of guide.steps('5. Seal the key').slice(1)) await runStep(step);
-});
+};
 
-test('a hand-over that is abandoned can be undone', async () => {
-  await runStepOn('amber', guide.steps('6. Hand the key over')[1]);
-  await runStepOn('amber', guide.steps('If the hand-over fails')[0]);
-  await waitForSignature();
-});
-
-test('the hand-over leaves no plain key on the machine', async () => {
-  const [apply, handOver] = guide.steps('6. Hand the key over');
-  let handingOver: Promise<void> | undefined;
+/** Runs step 6 with this command on amber, and then step 7. @returns the command's output. */
+const handOver = async (step: GuideStep | undefined): Promise<string | undefined> => {
+  const [apply, printed] = guide.steps('6. Hand the key over');
+  let handingOver: Promise<string> | undefined;
   await runStep(apply, {
     ...answering({ 'Where was the key': 'Only on amber; the copy for sealing is deleted.' }),
     onOutput: (transcript) => {
-      if (!transcript.includes(handOver?.script.trim() ?? '')) return;
-      handingOver ??= runStepOn('amber', handOver);
+      if (!transcript.includes(printed?.script.trim() ?? '')) return;
+      handingOver ??= runStepOn('amber', step);
     },
   });
-  await handingOver;
+  const output = await handingOver;
   await runStepOn('amber', guide.steps('7. Remove the plain key')[0]);
+  return output;
+};
+
+/** The key file and the key of tmkms both begin with the seed in base64. */
+const findPlainKeys = (): Promise<string> => {
   const secret = (JSON.parse(net.key) as { priv_key: { value: string } }).priv_key.value;
-  expect(await station.on('amber', `grep -rlF '${secret}' /var/lib /etc /root`)).toBe('');
+  return station.on('amber', `grep -rlF '${secret.slice(0, 40)}' /var/lib /etc /root`);
+};
+
+describe('from a key file', () => {
+  beforeAll(startChain, 900_000);
+  afterAll(stopAll, 60_000);
+
+  test('stage 1 of the deployment, and two machines as the guide describes them', () =>
+    deployAndBoot());
+
+  test('the guards are installed without restarting the validator', installGuards);
+
+  test('an operator with the profiles of the guide seals the key', async () => {
+    await setUpOperators();
+    for (const step of guide.steps('5. Seal the key').slice(1)) await runStep(step);
+  });
+
+  test('a hand-over that is abandoned can be undone', async () => {
+    await runStepOn('amber', guide.steps('6. Hand the key over')[1]);
+    await runStepOn('amber', guide.steps('If the hand-over fails')[0]);
+    await waitForSignature();
+  });
+
+  test('the hand-over leaves no plain key on the machine', async () => {
+    await handOver(guide.steps('6. Hand the key over')[1]);
+    expect(await findPlainKeys()).toBe('');
+  });
+
+  test('after the switchover birch signs alone, and nothing was signed twice', async () => {
+    const [deploy, switchover] = guide.steps('8. Switch over');
+    await runStep(deploy);
+    let approving: Promise<string> | undefined;
+    await runStep(switchover, {
+      ...answering(),
+      onOutput: (transcript) => {
+        const [, plan] = /--plan ([\da-f]{12})/.exec(transcript) ?? [];
+        if (plan === undefined || approving) return;
+        guide.substitute({ '0123456789ab': plan });
+        signIn('alex');
+        approving = runStep(guide.steps('8. Switch over')[2]);
+        signIn('robin');
+      },
+    });
+    await approving;
+    await runStep(guide.steps('8. Switch over')[3]);
+    await runOn('amber', 'systemctl stop gaiad');
+    await net.waitHeight((await net.head()) + 2);
+    expect(await net.evidence(1, await waitForSignature())).toBe(0);
+    expect([...station.aws.court.refused]).toEqual([]);
+  });
 });
 
-test('after the switchover birch signs alone, and nothing was signed twice', async () => {
-  const [deploy, switchover] = guide.steps('8. Switch over');
-  await runStep(deploy);
-  let approving: Promise<string> | undefined;
-  await runStep(switchover, {
-    ...answering(),
-    onOutput: (transcript) => {
-      const [, plan] = /--plan ([\da-f]{12})/.exec(transcript) ?? [];
-      if (plan === undefined || approving) return;
-      guide.substitute({ '0123456789ab': plan });
-      signIn('alex');
-      approving = runStep(guide.steps('8. Switch over')[2]);
-      signIn('robin');
-    },
+describe('from tmkms', () => {
+  beforeAll(startChain, 900_000);
+  afterAll(stopAll, 60_000);
+
+  const readState = async () =>
+    fromSignState(await runOn('amber', 'cat /var/lib/tmkms/state.json'));
+
+  test('the guards are installed and the key is sealed while tmkms signs', async () => {
+    await deployAndBoot(buildTmkmsSetup({ home, chainId: net.chainId, port: await freePort() }));
+    await installGuards();
+    await setUpOperators();
+    await runStep(guide.steps('Example: tmkms on amber')[0]);
   });
-  await approving;
-  await runStep(guide.steps('8. Switch over')[3]);
-  await runOn('amber', 'systemctl stop gaiad');
-  await net.waitHeight((await net.head()) + 2);
-  expect(await net.evidence(1, await waitForSignature())).toBe(0);
-  expect([...station.aws.court.refused]).toEqual([]);
+
+  test('an abandoned hand-over returns to tmkms', async () => {
+    await runStepOn('amber', guide.steps('Example: tmkms on amber')[1]);
+    expect(await runOn('amber', 'journalctl UNIT=gaiad.service -o cat')).not.toContain('SIGKILL');
+    const [handBack] = guide.steps('If the hand-over fails');
+    await runStepOn('amber', handBack && { ...handBack, output: null });
+    await runOn('amber', 'systemctl enable --now tmkms gaiad');
+    const height = await waitForSignature();
+    expect(getHeight(await readState())).toBeGreaterThanOrEqual(height);
+  });
+
+  test('the guard takes over above the last vote of tmkms, and no plain key remains', async () => {
+    const [, command, removeKey] = guide.steps('Example: tmkms on amber');
+    expect(await handOver(command)).toContain(formatDuty(await readState()));
+    expect(await findPlainKeys()).toBe('/var/lib/tmkms/consensus.key');
+    await runStepOn('amber', removeKey);
+    rmSync(join(station.cwd, 'consensus.key'));
+    expect(await findPlainKeys()).toBe('');
+  });
+
+  test('tmkms signs again from the recovery copy, and nothing was signed twice', async () => {
+    const [retire, handBack, startSigner] = guide.steps('Going back to tmkms or horcrux');
+    const read = (file: string): string => readFileSync(join(station.cwd, file), 'utf8');
+    const signedByGuard = await waitForSignature();
+    await runStep(retire, answering({ 'hub-1 will stop signing': 'hub-1' }));
+    expect(getHeight(fromSignState(read('state.json')))).toBeGreaterThanOrEqual(signedByGuard);
+    for (const file of ['consensus.key', 'state.json']) {
+      await runOn('amber', `printf %s '${read(file)}' >${file}`);
+    }
+    await runStepOn('amber', handBack);
+    await runStepOn('amber', startSigner);
+    const height = await waitForSignature();
+    expect(getHeight(await readState())).toBeGreaterThanOrEqual(height);
+    expect(await net.evidence(1, height)).toBe(0);
+    expect([...station.aws.court.refused]).toEqual([]);
+  });
 });
 
 test('the guide marks as not run every section that this test leaves out', () => {
