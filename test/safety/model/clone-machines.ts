@@ -26,8 +26,11 @@ export const fencedLease: Lease = {
   evidence: { kind: 'stopped', node: amber, term: t(2), by: 'SSM', atMs: 0, how: 'It is stopped.' },
 };
 
-const endGuard = (world: CloneWorld, index: number): CloneWorld =>
-  withLate(withMachine(world, index, { guard: null }), world.machines[index]?.guard?.waits ?? null);
+const endGuard = (world: CloneWorld, index: number, isUnguarded = false): CloneWorld =>
+  withLate(
+    withMachine(world, index, { guard: null, isUnguarded }),
+    world.machines[index]?.guard?.waits ?? null,
+  );
 
 const reboot = (world: CloneWorld, index: number): CloneWorld => {
   const boots = world.boots + 1;
@@ -55,7 +58,11 @@ const copySteps = (world: CloneWorld, scope: CloneScope): Steps => {
   return [
     {
       describe: () => 'A copy of its disk boots as another machine.',
-      to: { ...withMachine(world, 1, { ...copy, place: boots, guard: null }), boots, common },
+      to: {
+        ...withMachine(world, 1, { ...copy, place: boots, guard: null, isUnguarded: false }),
+        boots,
+        common,
+      },
     },
   ];
 };
@@ -77,8 +84,10 @@ const startSteps = (world: CloneWorld, scope: CloneScope, index: number): Steps 
 const endSteps = (world: CloneWorld, scope: CloneScope, index: number, guard: Guard): Steps => {
   const name = names[index] ?? '';
   const mayReboot = scope.copy === 'disk' && world.boots < scope.starts;
+  const outlives = (!scope.armed || scope.broken === 'outlives') && canSign(guard, scope);
+  const isUnguarded = outlives || world.machines[index]?.isUnguarded === true;
   const steps: Steps = [
-    { describe: () => `The guard of ${name} dies.`, to: endGuard(world, index) },
+    { describe: () => `The guard of ${name} dies.`, to: endGuard(world, index, isUnguarded) },
   ];
   if (mayReboot) {
     steps.push({
@@ -107,7 +116,8 @@ const endSteps = (world: CloneWorld, scope: CloneScope, index: number, guard: Gu
 const fenceSteps = (world: CloneWorld, scope: CloneScope, index: number): Steps => {
   const { records } = world.machines[index] as Machine;
   if (!scope.fences || world.fenced || records.last?.writer !== world.item.writer) return [];
-  const runsElsewhere = world.machines[1 - index]?.guard?.state.me === world.item.writer;
+  const other = world.machines[1 - index] as Machine;
+  const runsElsewhere = other.isUnguarded === true || other.guard?.state.me === world.item.writer;
   if (runsElsewhere && scope.broken !== 'fence') return [];
   return [
     {

@@ -12,7 +12,8 @@ import { replaceAt } from './intern.ts';
 
 /** The state of the model in clone.ts. */
 
-type CloneBreak = 'clock' | 'closed' | 'identity' | 'hibernation' | 'rollback' | 'fence';
+type CloneBreak =
+  'clock' | 'closed' | 'identity' | 'hibernation' | 'rollback' | 'fence' | 'outlives';
 
 export interface CloneScope {
   readonly copy: 'disk' | 'memory';
@@ -55,6 +56,8 @@ export interface Machine {
   /** Its boot id, or null before the clone is made. */
   readonly place: number | null;
   readonly guard: Guard | null;
+  /** Its client has outlived its guard, and no new guard has adopted or demoted it. */
+  readonly isUnguarded?: boolean;
   readonly records: WriterRecords;
   /** True if the other machine has signed and reported since their disks diverged. */
   readonly behind: boolean;

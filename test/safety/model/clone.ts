@@ -113,6 +113,8 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   const to = withMachine(world, index, {
     guard: { ...guard, state: onSent(state, sequence), waits },
     records,
+    // The guard demotes an inherited client first, unless it can continue the term.
+    isUnguarded: machine.isUnguarded === true && ended && !relinquished,
   });
   return [
     { describe: () => `The guard of ${names[index] ?? ''} sends ${describeWrite(waits)}.`, to },
@@ -134,6 +136,7 @@ const acknowledge = (
   const next = withMachine(world, index, {
     guard: { ...guard, state, slack, waits: null },
     records: { ...machine.records, last },
+    isUnguarded: false,
   });
   // The first report of a memory clone falls within the time in which both may sign.
   const hasDiverged =
@@ -286,8 +289,9 @@ const encodeRecord = intern(({ writer, acked, sent, place, closed }: WriterRecor
   Boolean(closed),
 ]);
 
-const encodeMachine = intern(({ place: at, guard, records, behind }: Machine) => [
+const encodeMachine = intern(({ place: at, guard, records, behind, isUnguarded }: Machine) => [
   at,
+  isUnguarded === true,
   behind,
   guard && encodeGuard(guard),
   records.last && encodeRecord(records.last),
@@ -349,7 +353,7 @@ export const cloneModel = (name: string, scope: CloneScope): Model<CloneWorld> =
   ],
   wrong: ({ machines, apartMs }) => {
     if (apartMs !== null && apartMs < scope.meetMs) return null;
-    return machines.every(({ guard }) => canSign(guard, scope))
+    return machines.every(({ guard, isUnguarded }) => isUnguarded === true || canSign(guard, scope))
       ? 'The machine and its copy can both sign.'
       : null;
   },

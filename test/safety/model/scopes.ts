@@ -172,7 +172,7 @@ const memoryClone: CloneScope = { ...baseClone, copy: 'memory', starts: 1, meetM
 const rebootClone: CloneScope = { ...baseClone, armed: false, identified: true, shutdowns: true };
 /** Each of these breaks one assumption of a guard that takes over from an unarmed one. */
 const rebootBreaks = {
-  closed: 'a guard records that it has closed, but can still sign',
+  closed: 'a guard records that it has closed, but it or its client can still sign',
   identity: 'the copy of a machine shows the same instance id or firmware UUID',
   hibernation: 'a machine resumes from a hibernation image after it has booted again',
   rollback: "a disk is rolled back to a snapshot from after the holder's last report",
@@ -241,7 +241,16 @@ const assumptionBreaks: Readonly<Record<Assumption, string>> = {
   'lapsed-clock': 'a clock is slower than the drift that is allowed for',
   'lapsed-pause': 'a signer is paused between the check and the moment when the signature leaves',
   attested: 'an operator attests falsely',
+  'restart-record': 'a new guard takes a client that signs for one without a key',
+  'restart-start': 'a client starts before its guard is ready, with a key from before a power cut',
 };
+
+const unarmedDaemon = { driver: 'daemon', armed: false } as const;
+const guardRestart = (accepts: FenceScope['accepts']): Scope =>
+  fence('guard-restart', 'a daemon signs on without its guard, and the next guard may adopt it', {
+    ...unarmedDaemon,
+    accepts,
+  });
 
 export const scopes: readonly Scope[] = [
   fence('relinquish', 'a guard gives up its term; three terms, one failover after the other', {
@@ -287,6 +296,7 @@ export const scopes: readonly Scope[] = [
     accepts: ['relinquished', 'stopped', 'powered-off'],
     driver: 'daemon',
   }),
+  guardRestart(['relinquished', 'stopped', 'powered-off', 'attested']),
   watermark(
     'watermark',
     'no duty is signed twice, whoever holds the lease; three heights, three terms, exact and unknown last duties',
@@ -409,6 +419,7 @@ export const quickScopes: readonly Scope[] = [
     driver: 'daemon',
     calm: true,
   }),
+  guardRestart(['relinquished']),
   watermark('watermark', 'no duty is signed twice, whoever holds the lease', {}),
   watermark('watermark-daemon', 'the same for a daemon', { chain: 'systemd' }),
   clone('clone', 'one node identity on a machine and on a copy of its disk', baseClone, 60_000),
@@ -459,6 +470,12 @@ export const controls: readonly Control[] = [
   brokenFence('lapsed-clock', { accepts: ['lapsed'] }),
   brokenFence('lapsed-pause', { accepts: ['lapsed'] }),
   brokenFence('attested', { accepts: ['attested'] }),
+  brokenFence('restart-record', { ...unarmedDaemon, accepts: ['relinquished'] }),
+  brokenFence('restart-start', { ...unarmedDaemon, accepts: ['powered-off'] }),
+  clone('restart-armed', 'under policy stop, a client signs on after its guard has died', {
+    ...baseClone,
+    broken: 'outlives',
+  }),
   {
     name: 'lapsed-daemon',
     about: 'lapsed is taken for a daemon that signs by itself (the configuration refuses it)',

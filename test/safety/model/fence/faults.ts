@@ -1,7 +1,7 @@
 import { monotonicMs } from '../../../../core/safety/time.ts';
 import type { StepKind, Step } from '../explorer.ts';
 import { replaceAt } from '../intern.ts';
-import { crash, start } from './guard.ts';
+import { adopt, loseGuard, start } from './guard.ts';
 import {
   lapsedMs,
   nodeNames,
@@ -137,9 +137,19 @@ export const faultSteps = (world: World, scope: Scope): Step<World>[] => {
     if (node.frozen) add(`${name} thaws.`, { ...node, frozen: false });
     else if (freezes) add(`${name} freezes.`, { ...node, frozen: true }, 'trouble');
     if (node.up && !node.frozen && !scope.calm) {
-      add(`The guard of ${name} dies.`, crash(node), 'trouble');
+      add(`The guard of ${name} dies.`, loseGuard(scope, node), 'trouble');
     }
-    if (!node.up && !node.frozen) add(`The guard of ${name} starts.`, start(node));
+    if (node.up || node.frozen) continue;
+    add(`The guard of ${name} starts.`, start(scope, node));
+    const adopted = adopt(world, scope, node);
+    if (adopted) add(`The guard of ${name} starts, and adopts its daemon.`, adopted);
+    if (scope.broken.includes('restart-start') && index === 0) {
+      add(
+        `The daemon of ${name} starts with a key from its disk.`,
+        { ...node, loose: true },
+        'trouble',
+      );
+    }
   }
   return steps;
 };

@@ -38,8 +38,9 @@ const mayHold = (scope: Scope, node: Node): boolean =>
 
 /** True when a signature could leave this node at this instant. */
 export const canSign = (scope: Scope, node: Node): boolean => {
-  if (!node.on || node.frozen || node.gate === null) return false;
-  return scope.driver === 'daemon' || node.loose || (node.up && mayHold(scope, node));
+  if (!node.on || node.frozen) return false;
+  if (scope.driver === 'daemon') return node.gate !== null || node.loose;
+  return node.gate !== null && (node.loose || (node.up && mayHold(scope, node)));
 };
 
 /**
@@ -55,7 +56,7 @@ const closeGate = (scope: Scope, node: Node): Node =>
     ? { ...node, stopping: true, opening: null }
     : { ...node, gate: null, stopping: false, opening: null, loose: false };
 
-/** The process and its memory are gone. The daemon stops with its guard (BindsTo). */
+/** The guard's process and the daemon are both gone. */
 export const crash = memoize((node: Node): Node => ({
   ...node,
   ...blankGuard,
@@ -63,14 +64,30 @@ export const crash = memoize((node: Node): Node => ({
   hold: createHoldState(node.hold.node, { relinquished: 0, highestTermSeen: 0 }),
 }));
 
-export const start = (node: Node): Node => ({
+/** An unarmed guard leaves its daemon signing. The model sets no limit on how long. */
+export const loseGuard = (scope: Scope, node: Node): Node =>
+  scope.driver === 'daemon' && !scope.armed ? { ...crash(node), gate: node.gate } : crash(node);
+
+/** The new guard demotes a daemon that runs, unless it wrongly takes it for one without a key. */
+export const start = (scope: Scope, node: Node): Node => ({
   ...node,
   up: true,
+  gate: null,
+  loose: scope.broken.includes('restart-record') && node.gate !== null,
   hold: createHoldState(node.hold.node, {
     relinquished: node.report.relinquished?.term ?? 0,
     highestTermSeen: node.report.floor,
   }),
 });
+
+/** Null unless the lease still gives this node the term in which its daemon runs. */
+export const adopt = (world: World, scope: Scope, node: Node): Node | null => {
+  if (node.gate === null) return null;
+  const next = applyRead(scope, start(scope, node), readLease(world, scope));
+  return next.hold.term === node.gate
+    ? { ...next, gate: node.gate, opening: null, loose: false }
+    : null;
+};
 
 const applyRead = (scope: Scope, node: Node, read: Read): Node => {
   const { lease } = read;

@@ -26,6 +26,8 @@ export const assumptions = [
   'lapsed-clock',
   'lapsed-pause',
   'attested',
+  'restart-record',
+  'restart-start',
 ] as const;
 export type Assumption = (typeof assumptions)[number];
 
