@@ -38,6 +38,10 @@ export const unitDead: Distress = {
 export const reportsUnitDead = (report: Report): boolean =>
   report?.distress === formatDistress(unitDead);
 
+/** The unit was stopped on request, as in a reboot. After a crash, the message names the crash. */
+export const reportsUnitStopped = (report: Report): boolean =>
+  /^ValidatorDown: \S+ is (inactive|deactivating)\.$/.test(report?.distress ?? '');
+
 /**
  * The prefix of a `setting` that explains why the node cannot prove a stop. This has no field of
  * its own, because released CLIs reject unknown fields.

@@ -17,6 +17,10 @@ export type DistressCode =
   | 'KeyUnknown'
   /** The guard only reports: the validator has no key of its own, but is not bound to it yet. */
   | 'NotHandedOver'
+  /** The client is loading, or waits until it may start. */
+  | 'Starting'
+  /** The client has confirmed that its keys are deleted, and restarts to prove it. */
+  | 'VerifyingStop'
   /** The guard could not check its node. */
   | 'HealthUnknown'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */
@@ -69,6 +73,11 @@ export const starting = (unit: string, detail: string): Distress => ({
   code: 'Starting',
   message: `${unit} is starting: ${detail}`,
 });
+
+export const verifyingStop: Distress = {
+  code: 'VerifyingStop',
+  message: 'the guard is restarting the client, to verify that its keys are deleted.',
+};
 
 export const ownKey: Distress = {
   code: 'OwnKey',

@@ -6,6 +6,7 @@ import {
   proveRelinquished,
   type Proof,
 } from '../../core/safety/proofs.ts';
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { checkLapseAllowed } from '../../core/safety/table-identity.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { isSameReport } from '../../core/watch/holder-health.ts';
@@ -113,8 +114,23 @@ const waitForAll = async (
   );
 };
 
+/**
+ * The keys are deleted, and the guard waits for its restarted client to confirm that. Force would lose
+ * the client's export, which costs more than the wait.
+ */
+const isVerifyingStop = ({ config, lease, report, waitedMs }: ProofSearch): boolean =>
+  report !== undefined &&
+  report.floor >= lease.term &&
+  reportsDistress(report, 'VerifyingStop') &&
+  acceptsEvidence(config.policy, 'relinquished') &&
+  waitedMs < config.timing.fenceDeadlineMs / 2;
+
 /** Seeks one kind of evidence. An error is a reason, never a proof. */
 const seekEvidence = async (kind: EvidenceKind, search: ProofSearch): Promise<Proof> => {
+  const isForce = kind === 'stopped' || kind === 'powered-off';
+  if (isForce && search.pass.progress.cutMs === undefined && isVerifyingStop(search)) {
+    return noProof('its guard is verifying that the client has stopped');
+  }
   try {
     return await seekers[kind](search);
   } catch (error) {

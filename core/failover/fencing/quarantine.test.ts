@@ -38,6 +38,9 @@ describe("the holder's fault", () => {
     ['BlockNotApplied: old', true, 'hidden'],
     ['BlockNotApplied: old', false, 'visible'],
     ['HealthUnknown: no response', true, 'visible'],
+    ['Starting: x.service is starting', true, 'visible'],
+    ['ValidatorDown: x.service is deactivating.', true, 'visible'],
+    ['ValidatorDown: x.service keeps crashing.', true, 'hidden'],
     ['RecordLost: no file', true, 'visible'],
     ['OpenInterrupted: it restarted', true, 'visible'],
   ])(

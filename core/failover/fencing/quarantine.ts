@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { reportsDistress } from '../../compat/legacy-text.ts';
+import { reportsDistress, reportsUnitStopped } from '../../compat/legacy-text.ts';
 import { evidenceKinds } from '../../safety/evidence.ts';
 import { term } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -63,7 +63,11 @@ export const quarantineNotes = z.strictObject({
 export type QuarantineNotes = z.infer<typeof quarantineNotes>;
 
 /** Distress that says nothing against the daemon. */
-const codesOfOtherParts = ['HealthUnknown', 'RecordLost', 'OpenInterrupted'] as const;
+const sparesDaemon = (report: NodeReport): boolean =>
+  reportsUnitStopped(report) ||
+  (['HealthUnknown', 'RecordLost', 'OpenInterrupted', 'Starting'] as const).some((code) =>
+    reportsDistress(report, code),
+  );
 
 /**
  * Classifies the failure of the holder that a plan replaces, or returns null if it has not failed.
@@ -78,8 +82,7 @@ export const findHolderFault = (
   const isFenced = plan.phase === 'FENCING' || plan.phase === 'FENCED';
   if (!report || isFenced || plan.candidate === plan.holder) return null;
   if (report.distress !== null) {
-    const isHidden =
-      runsOnlyWithKey && !codesOfOtherParts.some((code) => reportsDistress(report, code));
+    const isHidden = runsOnlyWithKey && !sparesDaemon(report);
     return { kind: isHidden ? 'hidden' : 'visible', message: report.distress };
   }
   if (plan.kind !== 'failover') return null;
