@@ -79,6 +79,8 @@ export interface Chain extends ChainRules {
    * The node runs on the holder and on standbys. Otherwise the guard starts it only on the holder.
    */
   readonly standbyRuns?: true;
+  /** The driver gives the key folder to the client's user. */
+  readonly ownsKeyFolder?: true;
   /** The daemon cannot run without the key, so a standby's health says nothing about it. */
   readonly runsOnlyWithKey?: true;
   /**

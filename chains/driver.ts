@@ -28,8 +28,8 @@ export interface Activation {
   /** For drivers that keep their own record of the term. */
   readonly term?: Term;
   /**
-   * An earlier guard process declared this term, or the daemon has crashed in it. So this node may
-   * already have signed in it, and a power cut or the crash may have erased the daemon's record of
+   * An earlier guard process declared this term, or the daemon has ended in it. So this node may
+   * already have signed in it, and a power cut or a crash may have erased the daemon's record of
    * that. The driver must start above anything that it could have signed.
    */
   readonly isResumed?: boolean;
@@ -60,10 +60,19 @@ export interface Declaration {
   readonly acknowledged: () => void;
 }
 
+/** How the previous guard of this boot left a client that signs by itself. */
+export type InheritedClient =
+  | { readonly kind: 'keyless' }
+  | { readonly kind: 'signing'; readonly term: Term; readonly run: string | null };
+
 /** How the guard starts and stops signing for one kind of validator. */
 export interface Driver {
   /** Default: `remote`. */
   readonly keyMode?: KeyMode;
+  /** systemd's id of the run that was activated, if a later run must not sign. */
+  readonly keyRun?: string | null;
+  /** Continues as if this driver had done the last activation or demotion. Called before either. */
+  inherit?(client: InheritedClient): void;
   /** Starts the client, after `health` has allowed that. It does not wait for a response. */
   start?(signal: AbortSignal): Promise<void>;
   /** Runs what both holder and standby need, until the signal aborts. */

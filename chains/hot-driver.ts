@@ -4,7 +4,13 @@ import { isDown, type ClientPhase } from '../core/guard/next-action.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import { ClientUnit } from './client-unit.ts';
-import { untilAborted, type Activation, type Driver, type Health } from './driver.ts';
+import {
+  untilAborted,
+  type Activation,
+  type Driver,
+  type Health,
+  type InheritedClient,
+} from './driver.ts';
 import type { KeyFolder } from './key-folder.ts';
 import type { NodeDeps } from './node.ts';
 
@@ -88,6 +94,15 @@ export abstract class HotDriver<Node extends { readonly rpc: string }> implement
   /** Keeps the client down once it has stopped. */
   protected onForeignKey(): void {
     this.#hadForeignKey = true;
+  }
+
+  get keyRun(): string | null {
+    return this.#keyRun;
+  }
+
+  inherit(client: InheritedClient): void {
+    this.#key = client.kind === 'signing' ? 'given' : 'none';
+    if (client.kind === 'signing') this.#keyRun = client.run;
   }
 
   run(signal: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
 import {
+  existsSync,
   lstatSync,
   mkdirSync,
   readdirSync,
@@ -40,7 +41,7 @@ export class KeyFolder {
   /** Tells the next guard which files were this one's. */
   readonly #recordFile: string;
   /**
-   * The guard's files, with the hash of each that this process wrote. Hashes are never stored,
+   * The guard's files, with the hash of each that a guard wrote. Hashes are never stored,
    * because a key may be a password that can be guessed.
    */
   readonly #own = new Map<string, string | null>();
@@ -52,7 +53,10 @@ export class KeyFolder {
     mkdirSync(paths.keyDir, { recursive: true, mode: 0o700 });
     try {
       const recorded = readFileSync(this.#recordFile, 'utf8').split('\n');
-      for (const path of recorded) this.#own.set(path, null);
+      for (const path of recorded) {
+        const isFile = lstatSync(path, { throwIfNoEntry: false })?.isFile() === true;
+        if (isFile) this.#own.set(path, hashKeyFile(path));
+      }
     } catch (error) {
       logUnlessMissing('Reading the list of key files', error);
     }
@@ -86,7 +90,7 @@ export class KeyFolder {
     return this.#own.get(path) === null || [...this.#own.values()].includes(hashKeyFile(path));
   }
 
-  /** Copies new foreign files aside, because the folder vanishes if the guard or its machine dies. */
+  /** Copies new foreign files aside, because the folder vanishes with the machine's power. */
   preserveForeign(): void {
     try {
       for (const entry of listEntries(this.#paths.keyDir)) {
@@ -113,7 +117,7 @@ export class KeyFolder {
       if (this.#own.has(path) || stats.nlink === 1) wipeFile(path);
       else unlinkSync(path);
     }
-    if (this.#own.size > 0) rmSync(this.#recordFile, { force: true });
+    if (existsSync(this.#recordFile)) rmSync(this.#recordFile, { force: true });
     this.#own.clear();
     this.#copied.clear();
     for (const { path, stats } of listEntries(keyDir)) {

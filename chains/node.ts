@@ -199,7 +199,7 @@ export class StartupDelay {
     });
     if (!ended) {
       throw new NotReadyError(
-        null,
+        'Starting',
         `the validator may have signed just before it stopped, so it stays down for another ${Math.ceil(leftMs() / 1_000)} s`,
       );
     }

@@ -33,6 +33,8 @@ interface UnitStatus {
   readonly run: string | null;
   /** It ended by itself: nobody stopped it, and no fence has masked it. */
   readonly hasCrashed: boolean;
+  /** Its process has ended through its own shutdown code. */
+  readonly hasExitedCleanly: boolean;
 }
 
 export interface UnitCheck {
@@ -102,6 +104,11 @@ export class UnitMonitor {
       state,
       loadState,
       hasCrashed: hasEnded && endedByItself && loadState !== 'masked',
+      hasExitedCleanly:
+        hasEnded &&
+        properties.get('Result') !== 'timeout' &&
+        Number(properties.get('ExecMainExitTimestampMonotonic')) > 0 &&
+        ['0', terminatedStatus].includes(properties.get('ExecMainStatus') ?? ''),
       restarts: Number.parseInt(properties.get('NRestarts') ?? '', 10),
       isRestartPending: properties.get('SubState')?.startsWith('auto-restart') === true,
     };

@@ -1,7 +1,6 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { LeaseStore } from '../adapters/aws/stores/lease.ts';
-import { ensureStopped } from '../chains/node.ts';
 import { registry } from '../chains/registry.ts';
 import { parseSignState } from '../chains/watermark-file.ts';
 import type { ChainConfig } from '../core/config/config.ts';
@@ -17,7 +16,7 @@ import { readMarker } from './hand-over/marker.ts';
 import { thisMachine, type Machine } from './machine/machine-facts.ts';
 import { requireSafeMachine } from './machine/preflight.ts';
 import { listUserCommands, loadAdminCommand } from './machine/programs.ts';
-import { createValidatorUnit } from './machine/unit-host.ts';
+import { createValidatorUnit, stopUnguarded } from './machine/unit-host.ts';
 
 /**
  * The checks that the installer runs before it writes anything: would the guard start with this
@@ -169,24 +168,6 @@ const checkUnit = async (file: string): Promise<string> => {
   return `launches=${kind}\nobstacle=${obstacle ?? ''}\n`;
 };
 
-/**
- * Stops the unit and its container while no guard is running, unless the validator has its own key.
- * @throws Error if the stop cannot be confirmed.
- */
-const stopUnit = async (file: string): Promise<string> => {
-  const config = loadGuardConfig(file);
-  if (readMarker(config.paths.stateDir) !== null) return '';
-  const units = createValidatorUnit(config, { isSandboxed: true });
-  await ensureStopped({
-    unit: config.unit,
-    units,
-    stopMs: config.timing.stopMs,
-    clock: systemClock,
-  });
-  await units.confirmStop();
-  return '';
-};
-
 const stopCompanions = async (file: string): Promise<string> => {
   const config = loadGuardConfig(file);
   const lines: string[] = [];
@@ -218,7 +199,11 @@ export const runInstallerCommand = async (
   } = argv;
   if (wantsVersion === true) return `${version}\n`;
   if (typeof argv['check-unit'] === 'string') return checkUnit(argv['check-unit']);
-  if (typeof argv['stop-unit'] === 'string') return stopUnit(argv['stop-unit']);
+  if (typeof argv['stop-unit'] === 'string') {
+    const unit = await stopUnguarded(loadGuardConfig(argv['stop-unit']));
+    await unit?.confirmStop();
+    return '';
+  }
   if (typeof argv['stop-companions'] === 'string') return stopCompanions(argv['stop-companions']);
   if (typeof held === 'string') return `${await checkHeldHere(held, signal())}\n`;
   return typeof file === 'string'

@@ -1,8 +1,6 @@
-import { DistressError, NotReadyError, starting, type Distress } from '../core/guard/distress.ts';
-import { chooseAction, isDown, type GuardAction } from '../core/guard/next-action.ts';
+import { NotReadyError, type Distress } from '../core/guard/distress.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
-import { CrashBackoff } from '../chains/crash-backoff.ts';
-import type { Driver, Health } from '../chains/driver.ts';
+import { untilAborted, type Activation, type Driver } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
@@ -16,18 +14,16 @@ import {
   type HoldState,
   type HoldStep,
 } from '../core/safety/right-to-sign.ts';
-import { durationMs, elapsedMs, type MonotonicMs } from '../core/safety/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import type { GateState } from './companions/supervisor.ts';
+import { Gate } from './gate.ts';
 import { KeptKey } from './kept-key.ts';
 import type { GuardStatus } from './reporting/metrics.ts';
 import { describeOpenFailure, type OpenFailure } from './open-failure.ts';
-import {
-  buildDeclaration,
-  readHandover,
-  isDeclarationChanged,
-  type GuardOptions,
-} from './options.ts';
+import { checkOpening } from './open-checks.ts';
+import { readHandover, type GuardOptions } from './options.ts';
+import { Reconciler, type TermAction } from './reconciler.ts';
 import { Pacer } from './reporting/pacer.ts';
 import type { GuardView } from './peers/peers.ts';
 import { runReportLoop } from './reporting/report-loop.ts';
@@ -35,46 +31,51 @@ import { isAcknowledged, type ReportFields } from './reporting/reporter.ts';
 
 /**
  * The guard of a validator with a lease. Its loops only observe: the lease, the deadline and the
- * client. core/safety/right-to-sign.ts decides whether this node may sign, and
- * core/guard/next-action.ts what to do about it. One action runs at a time.
+ * client. core/safety/right-to-sign.ts decides whether this node may sign, and the reconciler what
+ * to do about it.
  */
 
 const defaultDeadlineTickMs = durationMs(25);
 /** An activation may wait this long for the chain, before it gives up and is tried again. */
 const maxActionMs = 60_000;
-
-const formatNewTermAdvice = ({ validator }: GuardOptions['config']): string =>
-  `Begin a new term: baton switchover ${validator} (without a standby: baton recover ${validator}).`;
+/** How long an inherited client goes on signing while the table does not respond. */
+const maxAdoptionMs = durationMs(10_000);
 
 export class Guard {
   readonly #options: GuardOptions;
   readonly #driver: Driver;
   readonly #pacer: Pacer;
   readonly #keptKey = new KeptKey();
+  readonly #gate: Gate;
+  readonly #reconciler: Reconciler;
   #hold: HoldState;
-  /** It is `closed` only after a verified demotion. */
-  #gate: 'closed' | 'opening' | 'open' | 'closing' = 'closed';
-  #action: { readonly sinceMs: MonotonicMs; readonly done: Promise<void> } | null = null;
-  #actionsEnded = 0;
-  /** The last health check that began after the last action. */
-  #observed: Health | null = null;
   #openFailure: OpenFailure | null = null;
   #readMs: number | null = null;
   #termToRelinquish: Term | null = null;
   #lastMessage = '';
   #lastReason = '';
   #readFailed = false;
-  /** The last term that this guard process declared, unless the daemon has crashed since. */
+  /** The last term that this guard process declared, unless the client may have lost its record. */
   #declaredTerm: Term | null = null;
-  /** The client's crashes in the lease's current term. */
-  #backoff: CrashBackoff;
 
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#hold = createHoldState(options.config.node, { relinquished: 0, highestTermSeen: 0 });
-    this.#backoff = new CrashBackoff(options.config.unit, options.clock);
     this.#driver = options.driver(() => this.#maySignNow());
     this.#pacer = new Pacer(options);
+    const log = (message: string): void => this.#log(message);
+    this.#gate = new Gate(this.#driver, { ...options, log });
+    this.#reconciler = new Reconciler({
+      ...options,
+      log,
+      driver: this.#driver,
+      gate: this.#gate,
+      getRights: () => ({
+        holdsTerm: (this.#hold.term ?? 0) > this.#hold.relinquished,
+        mustRelinquish: (this.#termToRelinquish ?? 0) > this.#hold.relinquished,
+      }),
+      perform: (action, signal) => this.#perform(action, signal),
+    });
   }
 
   // Under policy `hold`, a table outage does not close the gate. A read that shows a newer term
@@ -88,7 +89,7 @@ export class Guard {
   get status(): GuardStatus {
     const { health, distress } = this.#options.reporter;
     return {
-      maySign: this.#gate === 'open' && this.#maySignNow(),
+      maySign: this.#gate.phase === 'open' && this.#maySignNow(),
       term: this.#pacer.lease?.term ?? null,
       readMs: this.#readMs,
       health,
@@ -101,17 +102,12 @@ export class Guard {
     return this.#pacer.lease && !this.#isHolder ? 'closed' : 'pending';
   }
 
-  #closeGate(): void {
-    if (this.#gate !== 'closed') this.#gate = 'closing';
-    this.#driver.closeGate();
-  }
-
   /** Also true for a holder whose gate has closed at its deadline, and that waits to reopen it. */
   get #isHolder(): boolean {
     const { lease } = this.#pacer;
     const { node, term, relinquished } = this.#hold;
     return (
-      this.#gate !== 'closed' ||
+      this.#gate.phase !== 'closed' ||
       term !== null ||
       (lease?.holder === node && lease.term > relinquished)
     );
@@ -121,7 +117,7 @@ export class Guard {
     const { clock, config } = this.#options;
     return {
       hold: () => this.#hold,
-      idle: () => this.#gate === 'closed' && this.#action === null,
+      idle: () => this.#gate.phase === 'closed' && this.#reconciler.busyMs === null,
       readFailed: () => this.#readFailed,
       extend: (round) => {
         this.#hold = onPromises(this.#hold, round, config.timing, clock.monotonicMs());
@@ -143,23 +139,17 @@ export class Guard {
   }
 
   /**
-   * Runs until the signal aborts, then closes the gate, demotes the validator and wipes the key. It
+   * Runs until the signal aborts, then demotes the client, unless the next guard may adopt it. It
    * relinquishes nothing on exit, so that the next guard can continue the term.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const { reporter, config } = this.#options;
     const running = this.#driver.run(signal);
-    await this.#driver.demote(signal);
-    this.#options.onDemoted?.();
-    const lastReport = await reporter.start(signal);
-    this.#hold = createHoldState(config.node, {
-      relinquished: lastReport?.relinquished?.term ?? 0,
-      highestTermSeen: lastReport?.floor ?? 0,
-    });
+    await this.#begin(signal);
     // If the previous guard on this machine has exited, this takes over immediately.
     await this.#tryReport();
     const stopLoops = new AbortController();
     const loopSignal = AbortSignal.any([signal, stopLoops.signal]);
+    let leavesClient = false;
     try {
       await Promise.all([
         this.#readLoop(loopSignal),
@@ -167,19 +157,76 @@ export class Guard {
         this.#reportLoop(loopSignal),
         this.#options.peers?.run(this.#view(), loopSignal),
       ]);
+      leavesClient = await this.#mayLeaveClient();
     } finally {
       // If one loop throws, the deadline may no longer be enforced, so all loops stop and the gate
       // closes.
       stopLoops.abort();
-      this.#closeGate();
+      if (!leavesClient) this.#gate.close();
       this.#hold = { ...this.#hold, term: null, deadlineMs: null };
       this.#keptKey.wipe();
     }
-    await this.#action?.done;
-    await this.#driver.demote(this.#options.clock.timeout(durationMs(config.timing.stopMs * 2)));
-    this.#gate = 'closed';
-    await this.#recordClosed().catch(logAndReturn('Confirming the stop', undefined));
+    await this.#reconciler.finishAction();
+    if (leavesClient) this.#log('The client goes on signing while its guard restarts.');
+    else {
+      await this.#gate.demote();
+      await this.#recordClosed().catch(logAndReturn('Confirming the stop', undefined));
+    }
     await running;
+  }
+
+  /** Adopts or demotes the client. That comes before any report, which may give up a term. */
+  async #begin(signal: AbortSignal): Promise<void> {
+    const term = this.#gate.inherit();
+    const started = term === null ? null : this.#readLastReport(signal);
+    if (term !== null && started) {
+      await this.#adopt(term, started, signal).catch((error: Error) =>
+        this.#log(`The client cannot go on signing in term ${term}: ${error.message}`),
+      );
+    }
+    if (this.#gate.phase !== 'open') await this.#gate.demote();
+    this.#options.onReady?.();
+    await (started ?? this.#readLastReport(signal));
+  }
+
+  async #readLastReport(signal: AbortSignal): Promise<void> {
+    const { reporter, config } = this.#options;
+    const lastReport = await reporter.start(signal);
+    this.#hold = createHoldState(config.node, {
+      relinquished: lastReport?.relinquished?.term ?? 0,
+      highestTermSeen: lastReport?.floor ?? 0,
+    });
+  }
+
+  /** Continues the term of a client that signs already, with every check of an activation. */
+  async #adopt(term: Term, started: Promise<void>, signal: AbortSignal): Promise<void> {
+    const { reporter, config, clock, readLease, openKey } = this.#options;
+    const timeout = (): AbortSignal => clock.timeout(config.timing.readTimeoutMs);
+    await Promise.race([started, untilAborted(clock.timeout(maxAdoptionMs))]);
+    if (!reporter.canContinue(term)) throw new Error("this node's report does not confirm it");
+    const sentMs = clock.monotonicMs();
+    const lease = await readLease(timeout());
+    const { state, message } = onRead(this.#hold, { sentMs, lease }, config.timing);
+    if (!lease || state.term !== term) throw new Error(message);
+    await checkOpening(this.#options, this.#driver, { term, lease });
+    reporter.health = await this.#driver.health(true, timeout());
+    await reporter.write({ floor: state.highestTermSeen, signing: true });
+    this.#hold = state;
+    this.#gate.confirmOpen(term, { mayOutliveGuard: true });
+    this.#log(`The gate is open in term ${term}, and the client has kept its key.`);
+    // Only a restart of the client during an outage needs it.
+    const key = await openKey(lease, AbortSignal.any([signal, timeout()])).catch(
+      logAndReturn('Opening the key', null),
+    );
+    if (key) this.#keptKey.keep(term, key);
+    key?.fill(0);
+  }
+
+  /** Only under `hold`: otherwise a copy of the machine takes a silent guard for a silent client. */
+  async #mayLeaveClient(): Promise<boolean> {
+    const { succession, reporter } = this.#options;
+    if (!succession || !reporter.isUnarmed || !this.status.maySign) return false;
+    return succession.hasSuccessor().catch(logAndReturn('Checking for a restart', false));
   }
 
   /** The record is a proof for the next guard, so it needs the same checks as a relinquish. */
@@ -214,9 +261,7 @@ export class Guard {
       this.#readMs = clock.epochMs();
       const step = onRead(this.#hold, { sentMs, lease }, config.timing);
       if (step.action !== 'ignore') {
-        if (lease?.term !== this.#pacer.lease?.term) {
-          this.#backoff = new CrashBackoff(config.unit, clock);
-        }
+        if (lease?.term !== this.#pacer.lease?.term) this.#reconciler.onNewTerm();
         this.#options.reporter.lease = lease;
         this.#pacer.onLeaseRead(lease);
         this.#driver.expectKey?.(lease?.candidate === config.node ? lease.version : null);
@@ -241,8 +286,7 @@ export class Guard {
     while (!signal.aborted) {
       this.#enforceDeadline(signal);
       // An action that hangs blocks all later ones, including a demotion.
-      const busyMs = this.#action ? elapsedMs(this.#action.sinceMs, clock.monotonicMs()) : 0;
-      if (busyMs <= maxActionMs + config.timing.stopMs * 4) {
+      if ((this.#reconciler.busyMs ?? 0) <= maxActionMs + config.timing.stopMs * 4) {
         this.#options.onCycle?.('gate');
       }
       await clock.sleep(deadlineTickMs, signal).catch(() => undefined);
@@ -271,47 +315,17 @@ export class Guard {
       return;
     }
     if (step.action !== 'keep' && step.action !== 'ignore') this.#log(step.message);
-    if (step.action === 'close') this.#closeGate();
+    if (step.action === 'close') this.#gate.close();
     if (step.relinquish !== null && unprovenReason === null) {
       this.#termToRelinquish = step.relinquish;
     }
-    this.#reconcile(signal);
+    this.#reconciler.reconcile(signal);
   }
 
-  /** @param failed an action that has just failed. Only a new observation repeats it. */
-  #reconcile(signal: AbortSignal, failed?: GuardAction): void {
-    if (this.#action || this.#gate === 'opening' || signal.aborted) return;
-    const { term, relinquished } = this.#hold;
-    const action = chooseAction({
-      keyMode: this.#driver.keyMode ?? 'remote',
-      gate: this.#gate,
-      holdsTerm: (term ?? 0) > relinquished,
-      mustRelinquish: (this.#termToRelinquish ?? 0) > relinquished,
-      client: this.#observed?.client ?? null,
-      isStalled: this.#observed?.stalled === true,
-      isBackingOff: this.#backoff.isWaiting,
-    });
-    if (action === 'wait' || action === failed) return;
-    const end = (hasFailed: boolean): void => {
-      this.#action = this.#observed = null;
-      this.#actionsEnded += 1;
-      this.#reconcile(signal, hasFailed ? action : undefined);
-    };
-    const done = this.#perform(action, signal).then(
-      () => end(false),
-      (error: Error) => {
-        this.#log(`${action} failed: ${error.message}`);
-        end(true);
-      },
-    );
-    this.#action = { sinceMs: this.#options.clock.monotonicMs(), done };
-  }
-
-  async #perform(action: GuardAction, signal: AbortSignal): Promise<void> {
+  async #perform(action: TermAction, signal: AbortSignal): Promise<void> {
     const { term } = this.#hold;
     const { lease } = this.#pacer;
     if (action === 'demote') return this.#close();
-    if (action === 'start') return this.#start(signal);
     if (action === 'open' && term !== null && lease) return this.#open(term, lease, signal);
     if (action === 'relinquish' && this.#termToRelinquish !== null) {
       return this.#relinquish(this.#termToRelinquish, signal);
@@ -319,99 +333,28 @@ export class Guard {
     throw new Error('it names no term');
   }
 
-  /** Checks the client, acts on the result, and adds what only the guard knows. */
-  async #observe(timeout: AbortSignal, signal: AbortSignal): Promise<Health> {
-    const actionsEnded = this.#actionsEnded;
-    const health = await this.#driver.health(this.#gate === 'open', timeout);
-    if (this.#action === null && actionsEnded === this.#actionsEnded) {
-      this.#observed = health;
-      this.#countCrash(health);
-      this.#reconcile(signal);
-    }
-    const isAwaited = this.#hold.term !== null && this.#gate === 'closed';
-    const behind =
-      isAwaited && health.client?.phase === 'catching-up'
-        ? starting(this.#options.config.unit, 'it gets the key once it has caught up.')
-        : null;
-    return { ...health, distress: this.#backoff.distress ?? health.distress ?? behind };
-  }
-
-  #countCrash({ client }: Health): void {
-    if (!client || client.phase === 'unknown') return;
-    if (!isDown(client)) this.#backoff.onStarted();
-    const isNeeded = client.mayStart || this.#gate === 'open';
-    if (client.phase !== 'failed' || !isNeeded || this.#backoff.isDown) return;
-    this.#backoff.onCrash();
-    // The crash may have erased the daemon's record, so the term continues as a resumed one.
-    if (client.mayHaveKey && !client.mayStart) this.#declaredTerm = null;
-    this.#log(`${this.#options.config.unit} has crashed. The guard will restart it.`);
-  }
-
-  async #start(signal: AbortSignal): Promise<void> {
-    try {
-      await this.#driver.start?.(signal);
-      this.#backoff.onStarted();
-    } catch (error) {
-      this.#backoff.onFailedStart((error as Error).message);
-      throw error;
-    }
-  }
-
   /** Drops a term that could not be opened, so that the next read tries again. */
   #dropTerm(term: Term): void {
     if (this.#hold.term === term) this.#hold = { ...this.#hold, term: null, deadlineMs: null };
   }
 
-  // A stop may take longer than `stopMs`. It is still verified.
-  #stopSignal(): AbortSignal {
-    return this.#options.clock.timeout(durationMs(this.#options.config.timing.stopMs * 4));
-  }
-
-  async #demote(): Promise<void> {
-    const wasClosed = this.#gate === 'closed';
-    this.#gate = 'closing';
-    this.#driver.closeGate();
-    await this.#driver.demote(this.#stopSignal());
-    this.#gate = 'closed';
-    if (!wasClosed) this.#log('The gate is closed: this node cannot sign, and its key is wiped.');
-  }
-
   async #close(): Promise<void> {
     // If the node still holds the term, the next read opens it again from the state on disk.
-    if (this.#gate === 'open' && this.#hold.term !== null) this.#dropTerm(this.#hold.term);
-    await this.#demote();
+    if (this.#gate.phase === 'open' && this.#hold.term !== null) this.#dropTerm(this.#hold.term);
+    await this.#gate.demote();
     await this.#tryReport();
   }
 
   async #open(term: Term, lease: Lease, signal: AbortSignal): Promise<void> {
-    const { config, reporter, peers } = this.#options;
-    const backoff = this.#backoff;
+    const { reporter } = this.#options;
+    const { backoff } = this.#reconciler;
+    const isCold = this.#driver.keyMode === 'cold';
     try {
-      if (this.#options.requireNoOwnKey) await this.#options.requireNoOwnKey();
-      const { lastReport } = reporter;
-      const declaration = buildDeclaration(term, config, { peers: peers?.peerIds, lastReport });
-      if (lastReport?.armedTerm === term) {
-        if (isDeclarationChanged(lastReport, declaration)) {
-          throw new DistressError(
-            'GuardRefused',
-            `the timing or the peers have changed since this node began term ${term}; switch over to begin a new term`,
-          );
-        }
-        if (this.#driver.lostWatermark()) {
-          throw new DistressError(
-            'GuardRefused',
-            `the watermark of term ${term} is gone, or is a copy without the last signatures. ${formatNewTermAdvice(config)}`,
-          );
-        }
-      }
-      const startingWatermark = lease.watermark;
-      if (!startingWatermark) {
-        throw new DistressError(
-          'GuardRefused',
-          'the lease names no watermark; switch over to begin a new term',
-        );
-      }
-      const isReopening = lastReport?.armedTerm === term && this.#declaredTerm !== term;
+      const { declaration, startingWatermark } = await checkOpening(this.#options, this.#driver, {
+        term,
+        lease,
+      });
+      const isReopening = reporter.lastReport?.armedTerm === term && this.#declaredTerm !== term;
       if (!isReopening) this.#declaredTerm = term;
       const keptKey = this.#keptKey.copy(term);
       const key = keptKey ?? (await this.#options.openKey(lease, signal));
@@ -428,8 +371,7 @@ export class Guard {
         // A guard that is the signer has the key anyway, whatever its node does.
         if (reporter.isUnarmed && this.#options.unit) this.#keptKey.keep(term, key);
         const handover = lease.sealed?.handover;
-        this.#gate = 'opening';
-        await this.#driver.activate(
+        await this.#activate(
           {
             key,
             floor: startingWatermark,
@@ -442,13 +384,13 @@ export class Guard {
       } finally {
         key.fill(0);
       }
-      if (this.#driver.keyMode === 'cold') backoff.onStarted();
-      if (this.#gate !== 'opening' || this.#hold.term !== term || !this.#maySignNow()) {
+      if (isCold) backoff.onStarted();
+      if (this.#gate.phase !== 'opening' || this.#hold.term !== term || !this.#maySignNow()) {
         this.#dropTerm(term);
-        this.#closeGate();
+        this.#gate.close();
         return;
       }
-      this.#gate = 'open';
+      this.#gate.confirmOpen(term, { mayOutliveGuard: reporter.isUnarmed });
       this.#openFailure = null;
       void this.#options.unit?.audit();
       this.#log(`The gate is open in term ${term}.`);
@@ -456,15 +398,29 @@ export class Guard {
     } catch (error) {
       this.#dropTerm(term);
       // A failed restart is reported only during this term. After a failover, quarantine decides.
-      if (this.#driver.keyMode === 'cold' && backoff.isDown && !(error instanceof NotReadyError)) {
+      if (isCold && backoff.isDown && !(error instanceof NotReadyError)) {
         backoff.onFailedStart((error as Error).message);
       } else {
-        const isRechecked = this.#gate !== 'closed' && this.#driver.keyMode === 'hot';
-        const wasInterrupted = this.#gate === 'closing';
+        const isRechecked = this.#gate.phase !== 'closed' && this.#driver.keyMode === 'hot';
+        const wasInterrupted = this.#gate.phase === 'closing';
         this.#openFailure = describeOpenFailure(error, isRechecked || wasInterrupted);
       }
-      this.#gate = error instanceof NotReadyError ? 'closed' : 'closing';
-      this.#driver.closeGate();
+      this.#gate.onOpenFailed(error);
+      throw error;
+    }
+  }
+
+  /**
+   * A client that is started with the key may lose its record at any later end, which no health check
+   * need see. So the term then continues as a resumed one. The other drivers track that themselves.
+   */
+  async #activate(activation: Activation, signal: AbortSignal): Promise<void> {
+    const declaredTerm = this.#declaredTerm;
+    if (this.#driver.keyMode === 'cold') this.#declaredTerm = null;
+    try {
+      await this.#gate.activate(activation, signal);
+    } catch (error) {
+      if (error instanceof NotReadyError) this.#declaredTerm = declaredTerm;
       throw error;
     }
   }
@@ -478,7 +434,7 @@ export class Guard {
 
   async #relinquish(term: Term, signal: AbortSignal): Promise<void> {
     try {
-      await this.#demote();
+      await this.#gate.demote();
       if (this.#options.unit) await this.#options.unit.confirmStop();
       if (this.#options.requireNoOwnKey) await this.#options.requireNoOwnKey();
       const localWatermark: Watermark | null = this.#options.reporter.lostRecord
@@ -509,7 +465,7 @@ export class Guard {
   async #report(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
     const { reporter } = this.#options;
     const ceiling = this.#driver.declare?.(reporter.lease?.releasedTerm);
-    const signing = this.#gate === 'open' && this.#maySignNow();
+    const signing = this.#gate.phase === 'open' && this.#maySignNow();
     await reporter.write(
       { ...changes, ...ceiling?.reportFields, floor: this.#hold.highestTermSeen, signing },
       signal,
@@ -539,9 +495,10 @@ export class Guard {
         options: this.#options,
         driver: this.#driver,
         pacer: this.#pacer,
-        observe: (timeout) => this.#observe(timeout, signal),
+        observe: (timeout) => this.#reconciler.observe(timeout, signal),
         shouldSign: () =>
-          this.#gate === 'open' || (this.#isHolder && this.#backoff.distress !== null),
+          this.#gate.phase === 'open' ||
+          (this.#isHolder && this.#reconciler.backoff.distress !== null),
         isHolder: () => this.#isHolder,
         getRefusal: () => this.#getRefusal(),
         tryReport: () => this.#tryReport(signal),

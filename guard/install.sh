@@ -2,8 +2,7 @@
 # Installs, upgrades or removes the guard of one validator on this node. It never starts signing: a
 # node holds no key until the lease names it.
 # A validator that may have its own key is left alone until --hand-over (guard/hand-over/). After
-# that it never runs without its guard. It is stopped before the guard is, and only the new guard's
-# own read of the lease starts it again.
+# that it starts only under its guard, and keeps running through an upgrade (systemd/after-guard.sh).
 set -eu
 
 usage() {
@@ -81,6 +80,7 @@ home="/opt/baton/$validator"
 dropin="/etc/systemd/system/$unit.d"
 # Not in /etc, so that a fence can create its mask there, which takes precedence.
 guard_file="/usr/local/lib/systemd/system/$guard"
+guard_dropin="$guard_file.d/baton-client.conf"
 # Stops the companion services when the guard ends.
 companions_unit="baton-companions@$validator.service"
 companions_file="/usr/local/lib/systemd/system/$companions_unit"
@@ -109,21 +109,26 @@ point() { # NAME RELEASE
   mv -fT "$home/$1.new" "$home/$1"
 }
 
-# Stops the validator first, because it must never run without its guard.
-stop_both() {
-  systemctl stop "$unit" || return 1
-  systemctl stop "$guard" 2>/dev/null || true
-  is_down "$unit" && is_down "$guard"
-}
+# Releases before 0.4.0 stop the validator with its guard.
+passes_client() { [ -e "$home/$1/systemd/after-guard.sh" ]; } # RELEASE
 
-# If the guard is the signer, the node may keep running: without a guard it gets no signatures.
-stop_for() { # KIND
-  if [ "$1" = cometbft ] || [ "$keeps_key" = yes ]; then
+# Stops what cannot go on running from one release to the next. start_guard restarts a guard that runs.
+stop_for() { # OLD NEW
+  new_kind=$(read_kind "$2")
+  old_kind=$(read_kind "${1:-$2}")
+  # A CometBFT node gets no signatures without a guard.
+  if [ "$keeps_key" = no ] && [ "$old_kind:$new_kind" != cometbft:cometbft ]; then
+    if [ "$old_kind" = "$new_kind" ] && [ ! -e "$marker" ] && passes_client "$1" && passes_client "$2"; then return 0; fi
+    systemctl stop "$unit" || return 1
     systemctl stop "$guard" 2>/dev/null || true
-    is_down "$guard"
+    is_down "$unit" || return 1
+    # Only a guard that knows these keeps them current.
+    rm -rf "/run/baton-guard/$validator" "$state_dir/last-stop.json"
+    rmdir "/run/baton/$validator" 2>/dev/null || true
   else
-    stop_both
+    systemctl stop "$guard" 2>/dev/null || true
   fi
+  is_down "$guard"
 }
 
 companion_dropin() { printf '/etc/systemd/system/%s.d/baton-companion.conf' "$1"; }
@@ -150,7 +155,9 @@ exclude_from_needrestart() { # KIND
 }
 
 remove_guard_files() {
-  rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file" "$needrestart_file" "$state_dir"/.spare-*
+  rm -f "$guard_file" "$guard_dropin" "/etc/baton/$validator.json" "$proxy_file" "$needrestart_file" "$state_dir"/.spare-* "$state_dir/last-stop.json"
+  rm -rf "/run/baton-guard/$validator"
+  rmdir "$guard_file.d" 2>/dev/null || true
   [ -e /etc/needrestart/needrestart.conf ] || rmdir /etc/needrestart/conf.d /etc/needrestart 2>/dev/null || true
 }
 
@@ -177,12 +184,14 @@ rehearse() { # RELEASE
   [ "$passed" = yes ] || fail "chain.command failed in the guard's sandbox (journalctl -u $rehearsal), so $unit and its guard were left as they are" 4
 }
 
-# Activates the files of a release. Both units must be stopped.
+# Activates the files of a release. Call stop_for first.
 switch_to() { # RELEASE
   from="$home/$1/installed"
   point current "$1"
   place "$from/guard.json" "/etc/baton/$validator.json" 0600
   place "$from/guard.service" "$guard_file" 0644
+  rm -f "$guard_dropin"
+  [ ! -e "$from/guard-of-client.conf" ] || place "$from/guard-of-client.conf" "$guard_dropin" 0644
   # A CometBFT node's drop-in binds nothing, and a hand-over by hand needs it.
   if [ "$keeps_key" = no ] || [ "$(read_kind "$1")" = cometbft ]; then place "$from/validator.conf" "$dropin/baton.conf" 0644; fi
   place "$from/facts.env" "/etc/baton/$validator.env" 0644
@@ -209,16 +218,17 @@ check_effective_units() { # KIND
     return 1
   fi
   if [ "$1" = cometbft ] || [ "$keeps_key" = yes ]; then return 0; fi
-  expect_property "$unit" BindsTo "(^| )$guard " && expect_property "$unit" After "(^| )$guard " && expect_property "$unit" Restart '^no ' &&
-    expect_property "$unit" KillMode '^(control-group|mixed) ' && expect_property "$unit" SendSIGKILL '^yes ' && expect_property "$unit" TimeoutStopUSec '^2s '
+  expect_property "$unit" Wants,BindsTo "(^| )$guard " && expect_property "$unit" After "(^| )$guard " && expect_property "$unit" Restart '^no ' &&
+    expect_property "$unit" KillMode '^(control-group|mixed) ' && expect_property "$unit" SendSIGKILL '^yes ' || return 1
+  ! passes_client current || expect_property "$guard" ExecStopPost /after-guard.sh
 }
 
-# The guard is ready once its first demotion is verified. It must then stay up.
+# The guard is ready once it has demoted or adopted its client. It must then stay up.
 start_guard() {
   # --force replaces the link to a template that an earlier installer left.
   systemctl enable --force "$guard" >/dev/null 2>&1 || return 1
   systemctl reset-failed "$guard" 2>/dev/null || true
-  systemctl start "$guard" || return 1
+  systemctl restart "$guard" || return 1
   sleep 3
   # systemd shows the watchdog interval only for a running unit.
   [ "$(show "$guard" ActiveState)" = active ] && [ "$(show "$guard" NRestarts)" = 0 ] && expect_property "$guard" WatchdogUSec '^10s '
@@ -363,8 +373,7 @@ if [ "$act" = uninstall ]; then
     systemctl daemon-reload
     systemctl stop --no-block "$companions_unit" 2>/dev/null || true
   fi
-  # The guard demotes the validator and wipes the key as it exits. systemd then removes the key
-  # folder.
+  # The guard demotes the validator and wipes the key as it exits.
   systemctl disable "$guard" >/dev/null 2>&1 || true
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
@@ -397,11 +406,11 @@ if [ "$act" = rollback ]; then
   [ "$keeps_key" = no ] || grep -qs -- --hand-over "$home/$before/install.sh" || fail "release $before would not leave a validator with its own key alone" 4
   (cd "$home/$before" && sha256sum -c --quiet --strict SHA256SUMS) || fail "the files of release $before have changed since it was installed"
   "$home/$before/run" --check-config "$home/$before/installed/guard.json" >/dev/null || fail "the guard of release $before would not run here"
-  stop_for "$(read_kind "$now")" || fail "$unit or $guard did not stop, so nothing was changed" 3
+  stop_for "$now" "$before" || fail "$unit or $guard did not stop, so nothing was changed" 3
   switch_to "$before"
   point previous "$now"
-  check_effective_units "$(read_kind "$before")" || fail "the guard was not started, and $unit is down" 3
-  start_guard || fail "the guard of release $before does not start; $unit is down. See: journalctl -u $guard" 3
+  check_effective_units "$(read_kind "$before")" || fail "the guard of release $before was not started" 3
+  start_guard || fail "the guard of release $before does not start, so $unit cannot sign. See: journalctl -u $guard" 3
   log "The guard of $validator is release $before again."
   exit 0
 fi
@@ -416,7 +425,7 @@ fi
 (cd "$here" && sha256sum -c --quiet --strict SHA256SUMS >&2) || fail 'a file beside this script does not match SHA256SUMS: copy dist/guard again'
 own_sum=$(sha256sum <"$here/SHA256SUMS" | cut -d ' ' -f 1)
 [ -z "$sums" ] || [ "$sums" = "$own_sum" ] || fail "SHA256SUMS has the sum $own_sum: expected $sums"
-for entry in install.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/validator-signer.conf systemd/run-baton.mount; do
+for entry in install.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/guard-of-client.conf systemd/after-guard.sh systemd/validator-signer.conf systemd/run-baton.mount; do
   grep -qF "  $entry" "$here/SHA256SUMS" || fail "SHA256SUMS does not name $entry"
 done
 # A user who can change a file that root runs, or a folder or link on the path to it, can become
@@ -479,7 +488,7 @@ require_unmasked
 for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/lib/systemd/system/$unit.d"/*.conf "/usr/lib/systemd/system/$unit.d"/*.conf; do
   if [ ! -f "$entry" ] || [ "${entry##*/}" = baton.conf ]; then continue; fi
   [ "$(printf '%s\n' baton.conf "${entry##*/}" | LC_ALL=C sort | head -n 1)" = baton.conf ] || continue
-  undone=$(grep -En -m 1 '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$entry") || continue
+  undone=$(grep -En -m 1 '^[[:space:]]*((Restart|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=|Assert[A-Za-z]+[[:space:]]*=[[:space:]]*$)' "$entry") || continue
   [ "$kind" = cometbft ] || fail "$entry is read after baton.conf and sets '$undone', which would detach $unit from its guard. Remove the line, or rename the file to sort before baton.conf"
 done
 # A first guard leaves a validator alone that runs, or that may have its own key: its driver would
@@ -549,19 +558,20 @@ if [ "$(fact userCommands)" = yes ]; then
   [ -z "$(fact adminFamilies)" ] || opened="${opened}RestrictAddressFamilies=$(fact adminFamilies)\n"
   sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
 fi
-# BindsTo stops the unit with its guard, but not the unit's container. At boot, the guard's first
-# demotion runs before podman restarts containers.
+# At boot, the guard's first demotion runs before podman restarts containers.
 if [ "$(fact launches)" = container ]; then
-  sed -i -e "s|^Restart=always\$|ExecStopPost=-$command --stop-unit /etc/baton/%i.json\n&|" -e 's|^After=.*|& docker.service\nBefore=podman-restart.service|' "$stage/installed/guard.service"
+  sed -i 's|^After=.*|& docker.service\nBefore=podman-restart.service|' "$stage/installed/guard.service"
 fi
-# The reference keeps systemd from unloading the stopped unit, whose timestamps tell the guard whether
-# it ended by itself or was stopped on request.
-[ "$kind" = cometbft ] || sed -i "s|^After=.*|&\nBefore=$unit|" "$stage/installed/guard.service"
 if [ -n "$(fact companions)" ]; then
   sed -i -e "s|^Wants=.*|& $companions_unit|" -e 's|^RuntimeDirectory=.*|& baton-companions/%i|' "$stage/installed/guard.service"
   sed "s|@VALIDATOR@|$validator|g" "$stage/systemd/companion.conf" >"$stage/installed/companion.conf"
 fi
-if [ "$kind" = cometbft ]; then form='validator-signer.conf'; else form='validator-bound.conf'; fi
+form='validator-signer.conf'
+if [ "$kind" != cometbft ]; then
+  form='validator-bound.conf'
+  sed -i 's|^RuntimeDirectory=baton/%i *|RuntimeDirectory=|' "$stage/installed/guard.service"
+  sed -e "s|@UNIT@|$unit|g" -e "s|@RELEASE@|$home/$release|g" "$stage/systemd/guard-of-client.conf" >"$stage/installed/guard-of-client.conf"
+fi
 sed -e "s|@VALIDATOR@|$validator|g" -e "s|@SOCKET@|$socket|g" "$stage/systemd/$form" >"$stage/installed/validator.conf"
 cat >"$stage/installed/facts.env" <<FACTS
 VALIDATOR_UNIT=$unit
@@ -592,21 +602,18 @@ fi
 # --- The switch. Any failure from here on restores the previous release.
 roll_back() { # REASON
   printf 'install.sh: %s\n' "$1" >&2
-  systemctl stop "$guard" 2>/dev/null || true
   if [ -z "$now" ] || [ "$now" = "$release" ]; then
+    systemctl stop "$guard" 2>/dev/null || true
     systemctl disable "$guard" >/dev/null 2>&1 || true
     [ "$keeps_key" = no ] || fail "the guard of $validator is not running; $unit was left as it is. See: journalctl -u $guard" 3
     fail "the guard of $validator is not running, and $unit stays down. See: journalctl -u $guard" 3
   fi
+  stop_for "$release" "$now" || true
   switch_to "$now"
   start_guard || fail "the previous release ($now) does not start either; $unit stays down. See: journalctl -u $guard" 3
   fail "rolled back to release $now: its guard runs, and resumes when it has read the lease" 3
 }
-running_kind=$kind
-if [ -n "$now" ]; then running_kind=$(read_kind "$now"); fi
-# A change of kind stops the node as well.
-[ "$running_kind" = "$kind" ] || running_kind=both
-stop_for "$running_kind" || fail "$unit or $guard did not stop, so release $now stays installed" 3
+stop_for "$now" "$release" || fail "$unit or $guard did not stop, so release $now stays installed" 3
 if [ "$is_first:$keeps_key" = yes:yes ] && [ ! -e "$marker" ]; then
   install -d -m 0700 "$state_dir"
   if [ "$keys" = own ]; then found=found; else found=unbound; fi

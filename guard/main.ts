@@ -1,4 +1,4 @@
-import { statfsSync } from 'node:fs';
+import { rmSync, statfsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ArbiterStore } from '../adapters/aws/stores/arbiter.ts';
@@ -56,13 +56,15 @@ import { loadPrivateKey } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
 import { isDrill, requireSafeMachine } from './machine/preflight.ts';
 import { createCommandRunner } from './machine/programs.ts';
-import type { GuardOptions } from './options.ts';
+import type { GuardOptions, Succession } from './options.ts';
 import { Reporter } from './reporting/reporter.ts';
 import { restart } from './restart.ts';
 import { ServiceNotify } from './machine/systemd-notify.ts';
 import { identifyHomeTable } from './state/table-file.ts';
 import { persistTerm, readHighestTerm } from './state/term-file.ts';
-import { createValidatorUnit } from './machine/unit-host.ts';
+import { createValidatorUnit, stopUnguarded } from './machine/unit-host.ts';
+import { openSuccession } from './machine/succession.ts';
+import { getGuardUnit } from './hand-over/machine.ts';
 import type { ValidatorUnit } from './validator-unit.ts';
 import { guardVersion } from './version.ts';
 import { loopLimits, Watchdog } from './machine/watchdog.ts';
@@ -109,6 +111,7 @@ interface Lifecycle {
   /** Stops this guard, so that systemd starts a new one. */
   readonly restartGuard: () => void;
   readonly ownKey: OwnKeyFollower;
+  readonly succession: Succession | undefined;
 }
 
 /** The dependencies that all kinds of guard share. */
@@ -266,6 +269,7 @@ const createLeaseGuard = (
     publishLastDuty: parts.publishLastDuty,
     log,
     unit: signingUnit,
+    succession: lifecycle.succession,
     requireNoOwnKey: lifecycle.ownKey.requireNone,
     driver: (maySign) =>
       createDriver({
@@ -303,9 +307,7 @@ const createLeaseGuard = (
     onCycle: (loop) => {
       watchdog.beat(loop);
     },
-    // Not earlier: whatever systemd starts after the guard must not find the validator still
-    // signing from a previous run.
-    onDemoted: () => {
+    onReady: () => {
       notify.send('READY=1');
     },
   });
@@ -354,7 +356,7 @@ const createMemberGuard = (
     onCycle: (loop) => {
       watchdog.beat(loop);
     },
-    onDemoted: () => {
+    onReady: () => {
       notify.send('READY=1');
     },
   });
@@ -412,17 +414,41 @@ const followInventory = (config: GuardConfig): Promise<OwnKeyFollower> => {
   });
 };
 
+/** Only a unit with guard/systemd/guard-of-client.conf names the folder. */
+const inheritClient = async (
+  { config, observes }: OwnKeyFollower,
+  configFile: string,
+): Promise<Succession | undefined> => {
+  const folder = process.env['BATON_SUCCESSION'];
+  if (folder === undefined) return undefined;
+  // An old systemd may run no ExecStopPost for a masked unit.
+  process.once('exit', () => rmSync(join(folder, 'ready'), { force: true }));
+  const canAdopt = !observes && !isGuardSigner(config);
+  const succession = await openSuccession({
+    folder,
+    configFile,
+    canAdopt,
+    guardUnit: getGuardUnit(config),
+    isClientActive: async () =>
+      (await openUnit(config).property(config.unit, 'ActiveState')) === 'active',
+    stopClient: () => stopUnguarded(config),
+  });
+  if (canAdopt) return succession;
+  succession.record(observes ? null : { kind: 'keyless' });
+  return undefined;
+};
+
 /** Creates the kind of guard that the node's state and the configured custody need. */
 const createGuard = async (
   stored: GuardConfig,
   notify: ServiceNotify,
-  restartGuard: () => void,
+  { configFile, restartGuard }: { configFile: string; restartGuard: () => void },
 ): Promise<Runnable> => {
   const hasMachine = !isDrill(stored, process.env['BATON_ROOT']);
   const ownKey = hasMachine ? await followInventory(stored) : followMarker(stored);
   const { config } = ownKey;
   const chain = getChain({ id: config.validator, chain: config.chain });
-  const lifecycle = { restartGuard, ownKey };
+  const lifecycle = { restartGuard, ownKey, succession: await inheritClient(ownKey, configFile) };
   const run = hasMachine ? await createCommandRunner(config, thisMachine) : undefined;
   if (ownKey.observes) return createObserver(config, notify, { ...lifecycle, run });
   if (config.custody === 'gate' && chain.memberDriver) {
@@ -492,8 +518,9 @@ const main = async (): Promise<void> => {
     stateDir: config.paths.stateDir,
     root: process.env['BATON_ROOT'] ?? '/',
   });
-  const guard = await createGuard(config, notify, () => {
-    controller.abort();
+  const guard = await createGuard(config, notify, {
+    configFile,
+    restartGuard: () => controller.abort(),
   });
   const address = getListenAddress(config);
   if (address !== null) {
@@ -512,6 +539,6 @@ main().catch((error: unknown) => {
       ? `${error.code}: ${endWithPeriod(error.message)} Next: ${error.fix}`
       : `Unexpected: ${String(error)}`,
   );
-  // Open connections would keep a failed guard alive. Exiting also stops the validator's unit.
+  // Open connections would keep a failed guard alive.
   process.exit(1);
 });

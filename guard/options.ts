@@ -1,4 +1,4 @@
-import type { Driver } from '../chains/driver.ts';
+import type { Driver, InheritedClient } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
@@ -10,6 +10,15 @@ import type { Peers } from './peers/peers.ts';
 import type { Reporter, ReportFields } from './reporting/reporter.ts';
 import type { ValidatorUnit } from './validator-unit.ts';
 import type { Loop } from './machine/watchdog.ts';
+
+/** Passes a running client from one guard to the next, within one boot. */
+export interface Succession {
+  readonly inherited: InheritedClient | null;
+  /** With null, the client is stopped if this guard ends. @throws Error if the old record remains. */
+  readonly record: (client: InheritedClient | null) => void;
+  /** Whether systemd is about to start another guard with the same settings. */
+  readonly hasSuccessor: () => Promise<boolean>;
+}
 
 export interface GuardOptions {
   readonly config: GuardConfig;
@@ -39,10 +48,10 @@ export interface GuardOptions {
   readonly log: (message: string) => void;
   /** Called after every iteration of a loop, to feed the watchdog. */
   readonly onCycle?: (loop: Loop) => void;
-  /**
-   * Called once the first demotion is verified. From then on, nothing from a previous run can sign.
-   */
-  readonly onDemoted?: () => void;
+  /** Absent if the guard is the signer, or if nothing would stop a client that it leaves behind. */
+  readonly succession?: Succession | undefined;
+  /** Called once the client is demoted or adopted, so that nothing signs without this guard. */
+  readonly onReady?: () => void;
   /** How often the deadline is enforced. The gate also checks it before each signature. */
   readonly deadlineTickMs?: DurationMs;
 }

@@ -1,9 +1,14 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { pluralize } from '../../core/format.ts';
-import { NotReadyError, starting, type Distress } from '../../core/guard/distress.ts';
+import {
+  NotReadyError,
+  starting,
+  verifyingStop,
+  type Distress,
+} from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { getSetAsideFolder } from '../../adapters/os/set-aside.ts';
 import {
   untilAborted,
@@ -11,20 +16,26 @@ import {
   type Driver,
   type DriverOptions,
   type Health,
+  type InheritedClient,
 } from '../driver.ts';
 import { ensureStopped, pollUntil } from '../node.ts';
 import { UnitMonitor } from '../unit-monitor.ts';
 import { raiseToCarried } from './carried-state.ts';
 import type { EthereumNode } from './config.ts';
-import { joinWatermarks } from './eip3076.ts';
 import { getBackfillRange } from './backfill.ts';
 import { beaconDown, checkBeaconHealth } from './health.ts';
-import { clearImportRecord, readImportWatermark, recordImport } from './import-record.ts';
+import {
+  clearImportRecord,
+  hasImportedKeys,
+  readImportWatermark,
+  recordImport,
+} from './import-record.ts';
 import { KeystoreFolders } from './keymanager-folders.ts';
 import { Keymanager, type DeleteResult } from './keymanager.ts';
 import { sealKeystore } from './keystore.ts';
-import { toEthereumWatermark, type EthereumWatermark } from './watermark.ts';
+import { toEthereumWatermark } from './watermark.ts';
 import { setProposers } from './proposers.ts';
+import { ResumeWatermark } from './resume-watermark.ts';
 import { loadBls } from './signer/bls.ts';
 import { parseSealedKeys } from './signer/sealed-keys.ts';
 
@@ -36,7 +47,7 @@ import { parseSealedKeys } from './signer/sealed-keys.ts';
 
 export type KeymanagerDriverOptions = Pick<
   DriverOptions<EthereumNode>,
-  'config' | 'state' | 'clock'
+  'config' | 'state' | 'clock' | 'run'
 > & {
   readonly systemctl: Pick<
     DriverOptions['systemctl'],
@@ -49,8 +60,6 @@ const pollMs = durationMs(100);
 const maxStartMs = 45_000;
 /** Fits within the timeout of a health check. */
 const maxKillMs = 1_000;
-/** How far the client may have been ahead of the head that its beacon node reports now. */
-const slotsAhead = 2;
 /** A wiped client is a sound standby, so the wipe is shown only until Survey has seen it. */
 const wipeShownMs = 120_000;
 
@@ -63,14 +72,16 @@ export class KeymanagerDriver implements Driver {
   readonly #monitor: UnitMonitor;
   #closing = false;
   #activating = false;
+  #isExiting = false;
   /** The guard has started the client without keys, and it has not responded yet. */
   #isStarting = false;
   /** Aborts the setting of `proposers`, because a demotion must not wait for it. */
   #proposersAbort = new AbortController();
   /** True from the import until the keys are verified to be gone. */
   #open = false;
-  /** What was signed up to the last deletion. Null if unknown, and while the keys are loaded. */
-  #exported: EthereumWatermark | null = null;
+  readonly #resume: ResumeWatermark;
+  /** The guard is restarting the client, to verify that the deleted keys stay away. */
+  #isVerifying = false;
   /** Why the client was stopped and wiped, or null. */
   #wipe: { readonly reason: string; readonly atMs: MonotonicMs } | null = null;
   /** The first `proposers` setting that the client rejected at the last import. */
@@ -82,6 +93,7 @@ export class KeymanagerDriver implements Driver {
     if (chain.keymanager === undefined) throw new Error('keymanager is not set');
     this.#settings = chain.keymanager;
     this.#monitor = new UnitMonitor(options.systemctl, options.config.unit, options.clock);
+    this.#resume = new ResumeWatermark(options);
     this.#folders = new KeystoreFolders({
       folders: chain.keymanager.keystoreDirs,
       publicKeys: chain.publicKeys,
@@ -95,8 +107,15 @@ export class KeymanagerDriver implements Driver {
     mkdirSync(paths.stateDir, { recursive: true, mode: 0o700 });
   }
 
+  inherit({ kind }: InheritedClient): void {
+    this.#open = kind === 'signing';
+    if (this.#open) void this.#setProposers();
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     await untilAborted(signal);
+    this.#isExiting = true;
+    this.#proposersAbort.abort();
   }
 
   /**
@@ -105,7 +124,7 @@ export class KeymanagerDriver implements Driver {
    */
   prepare(_floor: Watermark): void {
     const stored = this.#options.state.load();
-    if (stored !== null) this.#exported = toEthereumWatermark(stored.watermark);
+    if (stored !== null) this.#resume.onExport(toEthereumWatermark(stored.watermark));
     this.#options.state.remove();
   }
 
@@ -122,13 +141,16 @@ export class KeymanagerDriver implements Driver {
     } finally {
       this.#activating = false;
     }
-    // Votes do not depend on these settings, so a failure alerts an operator and leaves the keys
-    // loaded.
+    await this.#setProposers();
+  }
+
+  /** Votes do not depend on these settings, so a failure only alerts an operator. */
+  async #setProposers(): Promise<void> {
     const { config, clock } = this.#options;
     const { proposers = {}, importMs } = this.#settings;
     this.#proposersAbort = new AbortController();
     this.#proposerError = null;
-    const signals = [signal, this.#proposersAbort.signal, clock.timeout(durationMs(importMs))];
+    const signals = [this.#proposersAbort.signal, clock.timeout(durationMs(importMs))];
     if (this.#isClosing()) return;
     this.#proposerError = await setProposers(
       this.#settings,
@@ -149,9 +171,10 @@ export class KeymanagerDriver implements Driver {
       const histories = await this.#keymanager.readHistories(request);
       const lowest = raiseToCarried(floor, config.paths.stateDir);
       const startingWatermark =
-        isResumed === true ? await this.#getResumeWatermark(lowest, signal) : lowest;
+        isResumed === true ? await this.#resume.resolve(lowest, histories, signal) : lowest;
       if (this.#isClosing()) throw new Error('the gate closed before the keys were imported');
       const filesBefore = this.#folders.list();
+      this.#resume.forget();
       recordImport(config.paths.stateDir, startingWatermark);
       await this.#keymanager.importKeys({
         ...request,
@@ -168,7 +191,6 @@ export class KeymanagerDriver implements Driver {
           'a folder in chain.keymanager.keystoreDirs lacks the imported keys, so the client stores its keys elsewhere',
         );
       }
-      this.#exported = null;
     } finally {
       for (const { secret } of keys) secret.fill(0);
     }
@@ -208,32 +230,6 @@ export class KeymanagerDriver implements Driver {
   }
 
   /**
-   * For a term that was activated before: uses the client's export from the last deletion. Without
-   * one, the client may have signed up to the head.
-   */
-  async #getResumeWatermark(
-    floor: EthereumWatermark,
-    signal: AbortSignal,
-  ): Promise<EthereumWatermark> {
-    if (this.#exported !== null) return joinWatermarks(floor, this.#exported);
-    const { beacon, slotsPerEpoch } = this.#options.config.chain;
-    const { height } = await checkBeaconHealth(beacon, signal);
-    const upToHead = findLastPossibleDuty({
-      duty: { kind: 'eip3076', slotsPerEpoch },
-      evidence: {},
-      head: height,
-      margin: slotsAhead,
-    });
-    if (upToHead === null) {
-      throw new NotReadyError(
-        null,
-        'the last signature of the client in this term is unknown, and the beacon node reports no head from which to derive a watermark',
-      );
-    }
-    return joinWatermarks(floor, toEthereumWatermark(upToHead));
-  }
-
-  /**
    * Waits for the client to respond, and returns which of the keys it has.
    * @throws on timeout, or if `shouldGiveUp` returns true.
    */
@@ -269,7 +265,7 @@ export class KeymanagerDriver implements Driver {
 
   async demote(): Promise<void> {
     const { paths, unit } = this.#options.config;
-    // The client stops with its guard, so every new guard finds it stopped. That is no fault.
+    // A standby's client need not run.
     const wasIdle =
       !this.#open &&
       (await this.#options.systemctl
@@ -284,6 +280,8 @@ export class KeymanagerDriver implements Driver {
       if (!wasIdle) this.#wipe = { reason, atMs: this.#options.clock.monotonicMs() };
       this.#open = false;
       return;
+    } finally {
+      this.#isVerifying = false;
     }
     this.#open = false;
     if (result.watermark !== null)
@@ -315,11 +313,13 @@ export class KeymanagerDriver implements Driver {
   /** @throws if the client does not respond after the restart. */
   async #restart(): Promise<void> {
     const { systemctl, config } = this.#options;
+    this.#isVerifying = true;
     await this.#stopUnit();
-    if (!(await systemctl.start(config.unit))) {
+    // A start would cancel the stop of the guard, which the client's unit wants.
+    if (this.#isExiting || !(await systemctl.start(config.unit))) {
       throw new Error(`${config.unit} does not start again`);
     }
-    await this.#waitForKeyList(async () => false);
+    await this.#waitForKeyList(async () => this.#isExiting);
   }
 
   /** @throws if the unit does not stop. */
@@ -336,9 +336,14 @@ export class KeymanagerDriver implements Driver {
   async #stopAndRemoveKeys(): Promise<void> {
     await this.#stopUnit();
     await this.#folders.removeKeysAsync();
-    this.#options.state.remove();
-    this.#exported = null;
-    clearImportRecord(this.#options.config.paths.stateDir);
+    const { state, config } = this.#options;
+    const hadKeys = hasImportedKeys(config.paths.stateDir);
+    state.remove();
+    this.#resume.onExport(null);
+    clearImportRecord(config.paths.stateDir);
+    if (hadKeys && this.#open && (await this.#monitor.read()).hasExitedCleanly) {
+      await this.#resume.onCleanExit();
+    }
   }
 
   async watermark(): Promise<Watermark | null> {
@@ -365,6 +370,8 @@ export class KeymanagerDriver implements Driver {
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const { config, systemctl } = this.#options;
     const { synced, height, isReachable } = await checkBeaconHealth(config.chain.beacon, signal);
+    if (synced && height !== null) this.#resume.onHead(height);
+    if (this.#isVerifying) return { synced, height, distress: verifyingStop };
     let listError: string | null = null;
     if (!this.#open) {
       const loadedKeys = await this.#keymanager

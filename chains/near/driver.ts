@@ -4,6 +4,7 @@ import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { DistressError, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { KeyFolder } from '../key-folder.ts';
+import { LastStop } from '../last-stop.ts';
 import { replaceForUser } from '../../adapters/os/users-file.ts';
 import type { Activation, Driver, DriverOptions } from '../driver.ts';
 import { HotDriver, type ClientReply, type HotClientRules } from '../hot-driver.ts';
@@ -40,6 +41,8 @@ const reloadTimeoutMs = 4_000;
 const minRestartBlocks = 200;
 /** How many blocks neard may have signed for and then lost in a power cut. */
 const marginBlocks = 30;
+/** Half of what a block takes on mainnet. */
+const minBlockMs = 300;
 /** The delay between two status reads that must agree. */
 const confirmDelayMs = durationMs(300);
 
@@ -78,11 +81,14 @@ export class NearDriver extends HotDriver<NearNode> {
   protected readonly keyFolder: KeyFolder;
   readonly #hangUp: NearOptions['hangUp'];
   readonly #restartWatermark = new RestartWatermark(marginBlocks);
+  readonly #lastStop: LastStop;
 
   constructor(options: NearOptions) {
     super(options);
     this.#hangUp = options.hangUp;
     this.keyFolder = new KeyFolder(options.paths);
+    const { clock, paths } = options;
+    this.#lastStop = new LastStop({ clock, minBlockMs, stateDir: paths.stateDir });
   }
 
   protected async loadKey(activation: Activation, signal: AbortSignal): Promise<void> {
@@ -92,6 +98,7 @@ export class NearDriver extends HotDriver<NearNode> {
     if (obstacle) throw new DistressError(obstacle.code, obstacle.message);
     await this.#waitForWatermark(activation, signal);
     const user = await findUnitUser(this.options);
+    this.#lastStop.clear();
     await this.beforeKey();
     this.keyFolder.write(keyFileName, key);
     chownToUser(user, paths.keyDir, join(paths.keyDir, keyFileName));
@@ -132,7 +139,7 @@ export class NearDriver extends HotDriver<NearNode> {
   async #waitForWatermark(activation: Activation, signal: AbortSignal): Promise<void> {
     const floor = await this.#restartWatermark.resolve(
       activation,
-      async () => (await this.#status(signal)).sync_info.latest_block_height,
+      async () => this.#lastStop.head ?? (await this.#status(signal)).sync_info.latest_block_height,
     );
     let lastStatus = 'no response';
     const passed = await pollUntil(
@@ -184,8 +191,13 @@ export class NearDriver extends HotDriver<NearNode> {
     });
   }
 
-  /** Wipes the key first, so that no restart can bring it back. */
   protected async removeKey(signal: AbortSignal): Promise<void> {
+    await this.#unloadKey(signal);
+    if (this.key === 'given') this.#lastStop.record();
+  }
+
+  /** Wipes the key first, so that no restart can bring it back. */
+  async #unloadKey(signal: AbortSignal): Promise<void> {
     const { stopMs, clock, unit, units } = this.options;
     const startedMs = clock.monotonicMs();
     try {
@@ -210,6 +222,7 @@ export class NearDriver extends HotDriver<NearNode> {
 
   protected async query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply> {
     const { syncing, latest_block_height: height } = (await this.#status(signal)).sync_info;
+    if (!syncing) this.#lastStop.onHead(height);
     if (hasKey) return { synced: !syncing, height, obstacle: null };
     const obstacle =
       (await this.checkLaunch()) ??

@@ -5,11 +5,17 @@ import { isDown } from '../../core/guard/next-action.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { ClientUnit } from '../client-unit.ts';
-import { untilAborted, type Activation, type Driver, type Health } from '../driver.ts';
+import {
+  untilAborted,
+  type Activation,
+  type Driver,
+  type Health,
+  type InheritedClient,
+} from '../driver.ts';
 import { KeyFolder } from '../key-folder.ts';
 import { StartupDelay } from '../node.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
-import { FinalityWait } from './finality-wait.ts';
+import { FinalityWait, type Resumption } from './finality-wait.ts';
 import { fetchHealth, fetchStorage, hasSessionKeys } from './node-rpc.ts';
 import { checkRole, fetchProgress, type PolkadotOptions } from './node-status.ts';
 import { babeAuthorities, nextKeys, queuedKeys } from './storage.ts';
@@ -37,7 +43,7 @@ export class DistinctKeysDriver implements Driver {
   #stoppedMs: MonotonicMs;
   /** Without a witness: the delay for this starting watermark, counted from the first activation. */
   #delay: { readonly floor: number; readonly delay: StartupDelay } | null = null;
-  /** Its keys are or may be registered on chain, so only an activation starts it. */
+  /** Its keys are or may be registered on chain, so it starts only above its watermark. */
   #keepDown = false;
   #isClosing = false;
   /** The run of the unit that was activated. Any other may have lost votes. */
@@ -48,11 +54,19 @@ export class DistinctKeysDriver implements Driver {
     this.#options = options;
     this.#unit = new ClientUnit(options);
     this.#call = options.call ?? callRpc;
-    this.#finality = new FinalityWait(this.#call, clock);
+    this.#finality = new FinalityWait(this.#call, clock, null);
     this.#unregistered = new UnregisteredCache({ stateDir: paths.stateDir, clock });
     this.#stoppedMs = clock.monotonicMs();
     mkdirSync(paths.stateDir, { recursive: true, mode: 0o700 });
     this.#keyFolder = new KeyFolder(paths);
+  }
+
+  get keyRun(): string | null {
+    return this.#active?.run ?? null;
+  }
+
+  inherit(client: InheritedClient): void {
+    if (client.kind === 'signing') this.#active = { run: client.run, isVerified: false };
   }
 
   run(signal: AbortSignal): Promise<void> {
@@ -63,9 +77,19 @@ export class DistinctKeysDriver implements Driver {
     this.#options.clearWatermark();
   }
 
-  /** The stash may have registered its keys while it ran as a standby. */
+  /**
+   * The stash may have registered its keys while it ran as a standby. No other node can then sign, so
+   * it starts as a holder would.
+   */
   async start(signal: AbortSignal): Promise<void> {
-    if (await this.#isUnregisteredWhileDown(signal)) await this.#unit.start();
+    if (this.#keepDown) {
+      this.#isClosing = false;
+      await this.#startAboveWatermark(
+        { floor: { kind: 'slot', slot: 0 }, isResumed: true },
+        signal,
+      );
+      this.#keepDown = false;
+    } else if (await this.#isUnregisteredWhileDown(signal)) await this.#unit.start();
     else this.#onStoppedWithKeys();
   }
 
@@ -93,12 +117,12 @@ export class DistinctKeysDriver implements Driver {
     const obstacle = progress?.synced === true ? await this.#checkRegistration(signal) : null;
     if (obstacle) throw new DistressError(obstacle.code, obstacle.message);
     this.#active = { run: await this.#unit.readRun(), isVerified: false };
-    this.#unregistered.record(false);
+    this.#unregistered.onActivated();
     this.#keepDown = false;
   }
 
-  async #startAboveWatermark(activation: Activation, signal: AbortSignal): Promise<void> {
-    const { chain, clock } = this.#options;
+  async #startAboveWatermark(activation: Resumption, signal: AbortSignal): Promise<void> {
+    const { chain, clock, unit, units } = this.#options;
     const { floor } = activation;
     if (floor.kind !== 'slot') {
       throw new Error(`the starting watermark is of kind ${floor.kind}: expected a height`);
@@ -107,9 +131,12 @@ export class DistinctKeysDriver implements Driver {
       if (this.#isClosing) throw new Error('the gate closed before the activation finished');
     };
     if (floor.slot > 0 || this.#finality.mayHaveLostVotes(activation)) {
-      // systemd may have started it at boot.
       this.#keepDown = true;
-      await this.#unit.stop();
+      // systemd may have started it at boot, and it may have voted since.
+      if (!(await units.isDown(unit))) {
+        await this.#unit.stop();
+        this.#onStoppedWithKeys();
+      }
       if (chain.witness === undefined) {
         if (this.#delay?.floor !== floor.slot) {
           this.#delay = { floor: floor.slot, delay: new StartupDelay(clock, startupDelayMs) };
@@ -252,7 +279,7 @@ export class DistinctKeysDriver implements Driver {
   async #checkResponding(isOpen: boolean, signal: AbortSignal): Promise<Health> {
     const { synced, height } = await fetchProgress(this.#call, this.#options.chain.rpc, signal);
     await this.#unit.onResponse();
-    if (synced && isOpen) this.#finality.onHead(height);
+    if (synced && isOpen) this.#finality.lastStop.onHead(height);
     if (!isOpen) await this.#refreshRegistration(signal);
     const isEarly = !isOpen && (await this.#isStartedEarly(signal));
     const distress = isEarly ? this.#explainKeptDown() : await this.#checkNode(signal);
@@ -286,12 +313,13 @@ export class DistinctKeysDriver implements Driver {
 
   async #checkSilent(isOpen: boolean, error: unknown): Promise<Health> {
     const seen = await this.#unit.observe();
-    const mayStart = !isOpen && !this.#keepDown && !seen.isHeldDown;
+    const isFenced = this.#keepDown && !this.#unregistered.wasUnregistered;
+    const mayStart = !isOpen && !isFenced && !seen.isHeldDown;
     return {
       synced: false,
       height: null,
       distress:
-        this.#keepDown && isDown(seen)
+        isFenced && isDown(seen)
           ? this.#explainKeptDown()
           : this.#unit.explain(seen, this.#options.chain.rpc, error),
       client: { phase: seen.phase, mayHaveKey: isOpen, mayStart },

@@ -40,7 +40,7 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
   constructor(options: PolkadotOptions) {
     super(options);
     this.#call = options.call ?? callRpc;
-    this.#finality = new FinalityWait(this.#call, options.clock);
+    this.#finality = new FinalityWait(this.#call, options.clock, options.paths.stateDir);
     mkdirSync(options.paths.stateDir, { recursive: true, mode: 0o700 });
     this.keyFolder = new KeyFolder(options.paths);
   }
@@ -52,7 +52,7 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
 
   protected async query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply> {
     const progress = await fetchProgress(this.#call, this.options.chain.rpc, signal);
-    if (progress.synced && this.key === 'given') this.#finality.onHead(progress.height);
+    if (progress.synced && this.key === 'given') this.#finality.lastStop.onHead(progress.height);
     return { ...progress, obstacle: hasKey ? null : await this.#findObstacle(signal) };
   }
 
@@ -89,6 +89,7 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
     await this.#finality.wait(activation, { url: chain.rpc, requireOpening }, signal);
     await requireOwnSessionKeys(this.#call, chain, keys, signal);
     chownToUser(await findUnitUser(this.options), paths.keyDir);
+    this.#finality.lastStop.clear();
     await this.beforeKey();
     for (const { type, suri, public: publicKey } of keys) {
       requireOpening();

@@ -1,7 +1,8 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { NotReadyError } from '../../core/guard/distress.ts';
-import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { Activation } from '../driver.ts';
+import { LastStop } from '../last-stop.ts';
 import { pollUntil, RestartWatermark } from '../node.ts';
 import type { RpcCall } from '../rpc.ts';
 import { fetchFinalizedHeader, fetchHeader, fetchHealth } from './node-rpc.ts';
@@ -10,8 +11,9 @@ const tickMs = durationMs(100);
 const maxWaitMs = 30_000;
 /** One minute of blocks: what a node may have voted for beyond the head that it last showed. */
 const marginBlocks = 10;
-/** One block, so that nearly all of the margin remains. */
-const maxHeadAgeMs = 6_000;
+const slotMs = 6_000;
+
+export type Resumption = Pick<Activation, 'floor' | 'isResumed' | 'term'>;
 
 /**
  * A node that is killed may lose its last finality vote, and would cast another in the same round.
@@ -22,31 +24,25 @@ export class FinalityWait {
   readonly #call: RpcCall;
   readonly #clock: Clock;
   #watermark = new RestartWatermark(marginBlocks);
-  #lastHead: { readonly height: number; readonly atMs: MonotonicMs } | null = null;
-  /** Set once the node has stopped with its keys under this guard. */
-  #stop: { readonly head: number | null } | null = null;
+  readonly lastStop: LastStop;
+  /** The node has stopped with its keys under this guard. */
+  #hasStopped = false;
 
-  constructor(call: RpcCall, clock: Clock) {
+  constructor(call: RpcCall, clock: Clock, stateDir: string | null) {
     this.#call = call;
     this.#clock = clock;
-  }
-
-  /** The activated node is in sync at this height. A restarted node may show a lower one than before. */
-  onHead(height: number): void {
-    if (height < (this.#lastHead?.height ?? 0)) return;
-    this.#lastHead = { height, atMs: this.#clock.monotonicMs() };
+    this.lastStop = new LastStop({ clock, stateDir, minBlockMs: slotMs });
   }
 
   /** Call it after the verified stop of a node that had its keys. */
   onStopped(): void {
-    const last = this.#lastHead;
-    const isFresh = last && elapsedMs(last.atMs, this.#clock.monotonicMs()) <= maxHeadAgeMs;
-    this.#stop = { head: isFresh ? last.height : null };
+    this.#hasStopped = true;
     this.#watermark = new RestartWatermark(marginBlocks);
+    this.lastStop.record();
   }
 
-  mayHaveLostVotes({ isResumed }: Activation): boolean {
-    return isResumed === true || this.#stop !== null;
+  mayHaveLostVotes({ isResumed }: Resumption): boolean {
+    return isResumed === true || this.#hasStopped;
   }
 
   /** A node without peers reports a stale head. */
@@ -60,13 +56,13 @@ export class FinalityWait {
 
   /** @throws Error if it takes longer than an action may. The next attempt waits for the same block. */
   async wait(
-    activation: Activation,
+    activation: Resumption,
     { url, requireOpening }: { readonly url: string; readonly requireOpening: () => void },
     signal: AbortSignal,
   ): Promise<void> {
     const floor = await this.#watermark.resolve(
       { ...activation, isResumed: this.mayHaveLostVotes(activation) },
-      async () => this.#stop?.head ?? this.readHead(url, signal),
+      async () => this.lastStop.head ?? this.readHead(url, signal),
     );
     let finalized = { number: 0 };
     const passed = await pollUntil(

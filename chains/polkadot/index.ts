@@ -22,4 +22,5 @@ export const polkadot: Chain = {
     seal: 'session-keys.json',
   },
   standbyRuns: true,
+  ownsKeyFolder: true,
 };

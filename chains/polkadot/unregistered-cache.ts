@@ -7,7 +7,8 @@ import { replaceDurably } from '../../adapters/os/durable.ts';
 /**
  * Records when this node's keys were last seen to be unregistered on chain. New keys take effect in
  * the session after next, so the node cannot author for at least one more session. Within that time
- * it may start after a reboot without querying the chain.
+ * it may start after a reboot without querying the chain. Once the keys are registered, the time is
+ * 0 until the node is activated.
  */
 
 /** A session lasts one hour on Kusama, and four on Polkadot. */
@@ -25,8 +26,9 @@ export class UnregisteredCache {
   }
 
   #isWithin(lengthMs: DurationMs): boolean {
-    const age = this.#clock.epochMs() - (this.#seenMs ?? this.#read());
-    return age >= 0 && age < lengthMs;
+    const seenMs = this.#seenMs ?? this.#read();
+    const age = this.#clock.epochMs() - seenMs;
+    return seenMs > 0 && age >= 0 && age < lengthMs;
   }
 
   #read(): number {
@@ -43,13 +45,27 @@ export class UnregisteredCache {
     return this.#isWithin(validForMs);
   }
 
+  /** If its keys are registered now, the stash has chosen it since it was last the holder. */
+  get wasUnregistered(): boolean {
+    return (this.#seenMs ?? this.#read()) >= 0;
+  }
+
   get needsRefresh(): boolean {
     return !this.#isWithin(refreshMs);
   }
 
   /** Records the result of a check made just now. */
   record(isUnregistered: boolean): void {
-    this.#seenMs = isUnregistered ? this.#clock.epochMs() : null;
+    if (isUnregistered) this.#save(this.#clock.epochMs());
+    else if (this.wasUnregistered && this.#seenMs !== 0) this.#save(0);
+  }
+
+  onActivated(): void {
+    this.#save(null);
+  }
+
+  #save(seenMs: number | null): void {
+    this.#seenMs = seenMs;
     try {
       if (this.#seenMs === null) {
         rmSync(this.#file, { force: true });

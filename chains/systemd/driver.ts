@@ -9,6 +9,7 @@ import {
   type Driver,
   type DriverOptions,
   type Health,
+  type InheritedClient,
 } from '../driver.ts';
 import { ensureStopped, pollUntil, StartupDelay } from '../node.ts';
 import { UnitMonitor, type UnitCheck } from '../unit-monitor.ts';
@@ -54,7 +55,7 @@ export class SystemdDriver implements Driver {
   #isStarting = false;
   /** True from a crash until the daemon is ready again. */
   #isRestarting = false;
-  /** The daemon has crashed, so `restMs` counts from the next verified stop. */
+  /** The daemon has had the key, so `restMs` counts from the next verified stop. */
   #needsDelay = false;
   #startupDelay: StartupDelay;
   readonly #monitor: UnitMonitor;
@@ -69,6 +70,10 @@ export class SystemdDriver implements Driver {
 
   #createDelay(): StartupDelay {
     return new StartupDelay(this.#options.clock, durationMs(this.#options.config.chain.restMs));
+  }
+
+  inherit({ kind }: InheritedClient): void {
+    if (kind === 'signing') this.#isStarting = this.#needsDelay = true;
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -110,6 +115,7 @@ export class SystemdDriver implements Driver {
       'watermark.json',
       JSON.stringify(isResumed === true ? await this.#getResumeWatermark(floor) : floor),
     );
+    this.#needsDelay = true;
     this.#keyFolder.write('key', key);
     if (this.#isClosing()) throw new Error('the gate closed before the activation finished');
     if (!(await systemctl.start(unit))) throw new Error(`${unit} did not start`);
@@ -153,7 +159,7 @@ export class SystemdDriver implements Driver {
   /** Checks a unit that should be running. One that the guard is stopping has not crashed. */
   async #checkUnit(): Promise<UnitCheck> {
     const check = await this.#monitor.check();
-    if (check.hasCrashed && !this.#closing) this.#isRestarting = this.#needsDelay = true;
+    if (check.hasCrashed && !this.#closing) this.#isRestarting = true;
     return check;
   }
 
@@ -164,7 +170,7 @@ export class SystemdDriver implements Driver {
     const mustRest = this.#options.config.chain.restMs > 0;
     if (check.isStopping && mustRest) this.#keyFolder.empty();
     if (check.phase === null && mustRest && this.#keyFolder.isEmpty()) {
-      this.#isRestarting = this.#needsDelay = true;
+      this.#isRestarting = true;
       return { distress: null, client: { phase: 'failed', mayHaveKey: true, mayStart: false } };
     }
     const phase = check.phase ?? ((await this.#isReady()) ? 'signing' : 'starting');

@@ -9,9 +9,11 @@ import { readMarker } from './marker.ts';
 import type { HandOverRecord } from './record.ts';
 import { putLink } from './replace.ts';
 
-/** Every client but CometBFT runs only as long as its guard. */
+/** Every client but CometBFT starts only under its guard, which gives it the key. */
 
 const killProperties = { KillMode: /^(control-group|mixed)$/, SendSIGKILL: /^yes$/ };
+/** An empty assertion removes all earlier ones. */
+const overridingLine = /^\s*(Restart\s*=(?!\s*no\s*$).*|Assert\w+\s*=\s*$)/m;
 
 /** @returns the first effective value that differs, as NAME=VALUE. */
 const findMismatch = async (
@@ -53,9 +55,7 @@ export const boundSetup: ClientSetup = {
       (file) => /service\.d\/[^/]+\.conf$/.test(file) && basename(file) > 'baton.conf',
     );
     for (const file of laterDropIns) {
-      const line = /^\s*(Restart\s*=(?!\s*no\s*$)|Timeout(Stop)?Sec\s*=(?!\s*2s?\s*$)).*/m.exec(
-        readClientFile(file) ?? '',
-      );
+      const line = overridingLine.exec(readClientFile(file) ?? '');
       if (line === null) continue;
       throw refuse(
         `${file} sets ${line[0].trim()}, which would override baton.conf`,
@@ -74,7 +74,7 @@ export const boundSetup: ClientSetup = {
     writeDropIn(machine, 'baton.conf', machine.readDropIn());
     await systemctl('daemon-reload');
     const guard = new RegExp(`(^| )${getGuardUnit(config)}( |$)`);
-    const binding = { Restart: /^no$/, TimeoutStopUSec: /^2s$/, BindsTo: guard, After: guard };
+    const binding = { Restart: /^no$/, Wants: guard, After: guard };
     const setting = await findMismatch(machine, { ...killProperties, ...binding });
     if (setting !== undefined) {
       throw new BatonError('SetupFailed', `${unit} has ${setting} despite baton.conf`, {

@@ -123,7 +123,7 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
   await apply();
   let distress = toDistress(stateDir, inventory);
   const observes = distress !== null;
-  // systemd removes the key folder with the guard. Otherwise the driver takes care of it.
+  // The key folder is in memory. Otherwise the driver takes care of it.
   const keyFolder = observes ? new KeyFolder(config.paths) : null;
   let changed = new AbortController();
 

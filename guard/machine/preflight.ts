@@ -94,7 +94,9 @@ const checkPath = (
       fix: `ls -ld ${shellQuote(path)}`,
     });
   }
-  if (!isTrusted(input.machine, facts)) return foreignOwnerFault(field, path, facts);
+  const { config, machine } = input;
+  const isClients = path === config.paths.keyDir && registry[config.chain.kind]?.ownsKeyFolder;
+  if (!isClients && !isTrusted(machine, facts)) return foreignOwnerFault(field, path, facts);
   if ((facts.mode & rule.refused) === 0) return null;
   const expected =
     rule.refused === othersAny
@@ -144,17 +146,9 @@ const checkPaths: Check = (input) => {
     },
   );
   // A key left over from the previous run: any user who could read it may have a copy.
-  const leftoverKeys =
-    machine.file(config.paths.keyDir)?.kind === 'folder' ? machine.list(config.paths.keyDir) : [];
-  const keys = leftoverKeys.map((name) =>
-    checkPath(input, {
-      field: 'key file',
-      path: join(config.paths.keyDir, name),
-      kind: 'file',
-      refused: othersAny,
-    }),
-  );
-  const all = [...faults, ...keys].filter((fault) => fault !== null);
+  const path = join(config.paths.keyDir, 'key');
+  const key = checkPath(input, { field: 'key file', path, kind: 'file', refused: othersAny });
+  const all = [...faults, key].filter((fault) => fault !== null);
   return all.filter(
     (fault, index) => all.findIndex(({ message }) => message === fault.message) === index,
   );

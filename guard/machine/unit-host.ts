@@ -1,11 +1,14 @@
-import { closeSync, constants, openSync, readFileSync, readSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
 import type { RunOnHost } from '../../adapters/os/containers.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 import { maxScriptBytes } from '../../adapters/os/workload.ts';
+import { KeyFolder } from '../../chains/key-folder.ts';
+import { ensureStopped } from '../../chains/node.ts';
 import type { GuardConfig } from '../config.ts';
+import { readMarker } from '../hand-over/marker.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { ValidatorUnit, type UnitHost } from '../validator-unit.ts';
 
@@ -112,3 +115,20 @@ export const createValidatorUnit = (
     clock: systemClock,
     host: createUnitHost({ stateDir: paths.stateDir, ...options }),
   });
+
+/**
+ * Stops the unit and its container without a driver, and wipes the key.
+ * @returns null if the validator has its own key, and is left alone.
+ * @throws Error if it does not stop.
+ */
+export const stopUnguarded = async (config: GuardConfig): Promise<ValidatorUnit | null> => {
+  const { unit, paths, timing } = config;
+  if (readMarker(paths.stateDir) !== null) return null;
+  const units = createValidatorUnit(config, { isSandboxed: true });
+  try {
+    await ensureStopped({ unit, units, stopMs: timing.stopMs, clock: systemClock });
+  } finally {
+    if (existsSync(paths.keyDir)) new KeyFolder(paths).empty();
+  }
+  return units;
+};

@@ -157,7 +157,7 @@ const withGuard = async (act: (harness: Harness) => Promise<void>): Promise<Harn
     },
     log: (message) => harness.logs.push(message),
     onCycle: (loop) => harness.loops.add(loop),
-    onDemoted: () => driver.log.push('ready'),
+    onReady: () => driver.log.push('ready'),
   });
   await runDuring(clock, guard, () => act(harness));
   return harness;

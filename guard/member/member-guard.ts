@@ -48,7 +48,7 @@ export interface MemberGuardOptions {
   /** Called after every iteration of a loop, to feed the watchdog. */
   readonly onCycle?: (loop: Loop) => void;
   /** Called once the first demotion is verified. */
-  readonly onDemoted?: () => void;
+  readonly onReady?: () => void;
 }
 
 export class MemberGuard {
@@ -103,10 +103,10 @@ export class MemberGuard {
 
   /** Runs until the signal aborts, then closes the gate, wipes the key and verifies that. */
   async run(signal: AbortSignal): Promise<void> {
-    const { reporter, config, clock, onDemoted } = this.#options;
+    const { reporter, config, clock, onReady } = this.#options;
     const running = this.#driver.run(signal);
     await this.#driver.demote(signal);
-    onDemoted?.();
+    onReady?.();
     await reporter.start(signal);
     await this.#report(signal);
     const stopLoops = new AbortController();

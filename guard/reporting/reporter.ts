@@ -209,6 +209,14 @@ export class Reporter {
     return checkTakeover(this.#state, this.#takeoverInput);
   }
 
+  /** Whether the first report would take over at once, in this unarmed term, and give up nothing. */
+  canContinue(term: number): boolean {
+    const report = this.lastReport;
+    if (report?.armedTerm !== term || !this.isUnarmed || !this.#hasPreviousEnded()) return false;
+    const record = this.#options.memory.find(report.writer);
+    return findLostTerm(report, record, this.#abandonedTerm).relinquished === undefined;
+  }
+
   /**
    * Lets the next guard on this disk take over at once, even after a reboot. Call it last, after
    * verifying that nothing can sign.

@@ -58,7 +58,9 @@ force() {
   trouble=$(printf ' (systemctl kill: %s)' "$said" | tr '\n' ' ' | tr -cd "A-Za-z0-9 .,:=@_/()'-" | head -c 120)
   for process in $(processes "$1"); do kill -9 "$process" 2>/dev/null || true; done
 }
-end() { timeout 10 systemctl stop "$1" >/dev/null 2>&1 || force "$1"; }
+end() { timeout "$2" systemctl stop "$1" >/dev/null 2>&1 || force "$1"; } # UNIT SECONDS
+# The guard may use the time of a demotion first, and the proof should come before the power is cut.
+if [ "$(field "$guard_file" kind)" = cometbft ] || [ -e "$state/own-key" ]; then unit_seconds=10; else unit_seconds=2; fi
 # Only the guard's files are erased. Any other may be somebody's only key: it is kept as in adapters/os/set-aside.ts.
 key_files() { [ ! -d "$root$keys" ] || find -H "$root$keys" -xdev -type f; }
 is_guards() { # FILE
@@ -80,17 +82,17 @@ copy_aside() ( # FILE
   mkdir -p "${copy%/*}" && cat "$1" >"$copy" && sync "$copy" "${copy%/*}" && cmp -s "$1" "$copy"
 ) 2>/dev/null
 is_dispensable() { [ ! -s "$1" ] || { is_guards "$root$keys/key" && cmp -s "$1" "$root$keys/key"; } || copy_aside "$1"; }
-# systemd removes the folder when the guard stops.
+# systemd may remove the folder when the guard stops.
 key_files | while IFS= read -r entry; do is_guards "$entry" || is_dispensable "$entry" || true; done
 # The guard goes first, for it would start the validator again.
 systemctl mask "$guard" >/dev/null 2>&1 || true
-end "$guard"
-end "$unit"
+end "$guard" 10
+end "$unit" "$unit_seconds"
 # systemd masks by a link of this name and lets a file that stands there win; rejoin moves it back.
 file="$root/etc/systemd/system/$unit"
 if [ -e "$file" ] && [ "$(readlink "$file" || true)" != /dev/null ]; then mv -f "$file" "$file.fenced" || true; fi
 systemctl mask "$unit" >/dev/null 2>&1 || true
-end "$unit"
+end "$unit" "$unit_seconds"
 force "$unit"
 force "$guard"
 

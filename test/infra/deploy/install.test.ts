@@ -58,6 +58,8 @@ const writeGuard = (facts: Record<string, string>): void => {
     'VERSION',
     'systemd/baton-guard@.service',
     'systemd/run-baton.mount',
+    'systemd/guard-of-client.conf',
+    'systemd/after-guard.sh',
   ];
   const lines = [...names, 'systemd/validator-bound.conf', 'systemd/validator-signer.conf'].map(
     (name) =>

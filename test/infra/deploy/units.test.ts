@@ -56,8 +56,8 @@ describe('systemd-analyze', () => {
   test.for([
     ['baton-guard@.service', 'WatchdogSec=10', 'WatchdogSecs=10'],
     ['baton-guard@.service', 'Restart=always', 'Restart=sometimes'],
-    ['validator-bound.conf', 'TimeoutStopSec=2', 'TimeoutStopSec=two'],
-    ['validator-bound.conf', 'BindsTo=baton-guard@', 'BindsTo=guard-of-baton@'],
+    ['validator-bound.conf', 'Restart=no', 'Restart=never'],
+    ['validator-bound.conf', 'AssertPathExists=/', 'AssertPathExists='],
   ])('finds %s', ([name = '', from = '', to = ''], { skip }) => {
     if (absent) skip(skipReason);
     const found = withChange(name, from, to, (copy) =>

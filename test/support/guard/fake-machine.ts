@@ -57,8 +57,8 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
     UnitFileState: state.isEnabled ? 'enabled' : 'disabled',
     ExecMainStartTimestampMonotonic: state.startedUs,
     InvocationID: String(state.runs),
-    ...{ KillMode: 'mixed', SendSIGKILL: 'yes', Restart: 'no', TimeoutStopUSec: '2s' },
-    ...{ BindsTo: guard, After: guard },
+    ...{ KillMode: 'mixed', SendSIGKILL: 'yes', Restart: 'no' },
+    ...{ Wants: guard, After: guard },
   });
   const clock = new VirtualClock();
   const machine: NodeMachine = {

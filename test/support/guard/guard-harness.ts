@@ -1,7 +1,13 @@
 import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
 import { nodeRecords } from '../../../adapters/aws/stores/node-records.ts';
-import type { Activation, Driver, Handover, Health } from '../../../chains/driver.ts';
+import type {
+  Activation,
+  Driver,
+  Handover,
+  Health,
+  InheritedClient,
+} from '../../../chains/driver.ts';
 import { lease, type Lease } from '../../../core/safety/lease.ts';
 import { nodeReport, type NodeReport } from '../../../core/safety/report.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -80,6 +86,7 @@ class TestDriver implements Driver {
   onActivate: () => void = () => undefined;
   readonly log: string[] = [];
   activations: Omit<Activation, 'key'>[] = [];
+  resumptions: boolean[] = [];
   handed: Handover | null = null;
   expected: number | null = null;
   mark: Watermark | null = { kind: 'consensus', height: 50, round: 0, step: 3 };
@@ -96,7 +103,11 @@ class TestDriver implements Driver {
   prepare(): void {
     this.log.push('prepare');
   }
-  async activate({ floor, term, handover }: Activation): Promise<void> {
+  inherit({ kind }: InheritedClient): void {
+    this.open = kind === 'signing';
+  }
+  async activate({ floor, term, handover, isResumed }: Activation): Promise<void> {
+    this.resumptions.push(isResumed === true);
     this.activations.push({
       floor,
       ...(term === undefined ? {} : { term }),
@@ -206,13 +217,14 @@ export interface GuardHarness {
 export const withGuard = async (
   options: {
     config?: Record<string, unknown>;
-    stored?: NodeReport;
+    stored?: NodeReport | undefined;
     deadlineTickMs?: number;
     writer?: string;
     memory?: WriterStore;
     home?: Partial<HomeTable>;
     highestTermSeen?: number;
     peers?: GuardOptions['peers'];
+    succession?: GuardOptions['succession'];
     unit?: GuardOptions['unit'];
     requireNoOwnKey?: () => Promise<void>;
     publishLastDuty?: GuardOptions['publishLastDuty'];
@@ -313,6 +325,7 @@ export const withGuard = async (
     config,
     peers: options.peers,
     unit: options.unit,
+    succession: options.succession,
     publishLastDuty: options.publishLastDuty,
     ...(options.requireNoOwnKey && { requireNoOwnKey: options.requireNoOwnKey }),
     clock,
@@ -326,7 +339,7 @@ export const withGuard = async (
     onCycle: (loop) => {
       harness.onCycle(loop);
     },
-    onDemoted: () => {
+    onReady: () => {
       harness.driver.log.push('ready');
     },
     ...(options.deadlineTickMs === undefined

@@ -206,7 +206,7 @@ describe.each(Object.entries(scenarios))('%s', (title, scenario) => {
     );
     await sh(`cp /root/${name}.json /etc/baton; mkdir /etc/systemd/system/${name}.service.d
       sed s/@VALIDATOR@/${name}/ /share/guard/systemd/validator-bound.conf >/etc/systemd/system/${name}.service.d/baton.conf
-      systemctl daemon-reload`);
+      install -D /dev/null /run/baton-guard/${name}/ready; systemctl daemon-reload`);
     await start(name, scenario);
     const run = async (document: string) => {
       const ran = await machine.run(

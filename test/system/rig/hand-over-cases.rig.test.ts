@@ -8,6 +8,7 @@ import { buildExecutable, bundleGuard } from '../../../infra/build/bundle-guard.
 import { cometbftBinary } from '../../../local/testnet/binary.ts';
 import { installEthereum } from '../ethereum/prysm/install.ts';
 import { cases, formatCase } from './hand-over/cases.ts';
+import { formatRestartCase, restartCases } from './hand-over/guard-restarts.ts';
 import { runIsolated } from './isolate.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
 
@@ -23,7 +24,9 @@ vi.setConfig({ testTimeout: 2 * caseMs, hookTimeout: caseMs });
 const dir = mkdtempSync(join(tmpdir(), 'hand-over-cases-'));
 const fakeClient = join(dir, 'fake-client');
 const release = process.env['BATON_RIG_GUARD'] ?? join(dir, 'guard');
-const selected = process.env['BATON_RIG_SAMPLE'] ? cases.filter(({ isSample }) => isSample) : cases;
+const selected = process.env['BATON_RIG_SAMPLE']
+  ? cases.filter(({ isSample }) => isSample).map(formatCase)
+  : [...cases.map(formatCase), ...restartCases.map(formatRestartCase)];
 let prysmBuild: Promise<unknown> | undefined;
 
 beforeAll(async () => {
@@ -38,7 +41,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-test.concurrent.each(selected.map(formatCase))('%s', async (name) => {
+test.concurrent.each(selected)('%s', async (name) => {
   // The case itself has no network.
   if (name.startsWith('Prysm')) await (prysmBuild ??= installEthereum(() => undefined));
   const logFolder = join(root, '.cache/rig/logs/hand-over', name.replace(/\W+/g, '-'));

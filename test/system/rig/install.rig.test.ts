@@ -154,16 +154,10 @@ const neighbour = (): Promise<string> =>
     'systemctl show -p MainPID --value baton-guard@hub-2.service; sha256sum /usr/local/lib/systemd/system/baton-guard@hub-2.service',
   );
 
-/**
- * Starts the validator with a key, as if the guard had opened its gate, and watches for a validator
- * that runs without its guard. Returns how often it has been started.
- */
+/** Starts the validator with a key, as a guard does under policy `stop`. Returns its starts so far. */
 const hold = async (): Promise<string> => {
-  await sh(`umask 077; printf secret >/run/baton/hub-1/key; rm -f /alone; systemctl start ${unit}
-    setsid sh -c 'for one in $(seq 1 4000); do
-      state=$(systemctl is-active ${guard})
-      if [ "$state" != active ] && pgrep -f "[s]leep 30001" >/dev/null; then echo "alone: $state" >>/alone; fi
-      [ -e /looked ] && break; sleep 0.01; done' >/dev/null 2>&1 &`);
+  await sh(`umask 077; printf secret >/run/baton/hub-1/key; rm /run/baton-guard/hub-1/keyless
+    systemctl start ${unit}`);
   await sh(
     'for one in $(seq 1 100); do pgrep -f "[s]leep 30001" >/dev/null && break; sleep 0.1; done',
   );
@@ -171,14 +165,13 @@ const hold = async (): Promise<string> => {
   return countStarts();
 };
 /**
- * What must hold after a guard is replaced: the validator stopped first, did not come back, and its
+ * What must hold after a guard is replaced: the validator stopped, did not come back, and its
  * key is gone.
  */
 const expectDemoted = async (starts: string): Promise<void> => {
-  await sh('touch /looked; sleep 0.2; rm -f /looked');
   expect(await readActiveStates(unit)).toBe('inactive');
   expect(await countStarts()).toBe(starts);
-  expect(await sh('find /run/baton/hub-1 -type f 2>/dev/null; cat /alone 2>/dev/null')).toBe('');
+  expect(await sh('find /run/baton/hub-1 -type f 2>/dev/null')).toBe('');
 };
 
 test('installs two validators with separate files and unswappable key memory, and starts neither', async () => {
@@ -195,9 +188,9 @@ test('installs two validators with separate files and unswappable key memory, an
   );
   expect(
     await sh(
-      `systemctl show -p BindsTo --value ${unit}; stat -c '%a %U:%G' /run/baton/hub-1 /etc/baton/hub-1.json`,
+      `systemctl show -p Wants --value ${unit}; stat -c '%a %U:%G' /run/baton/hub-1 /etc/baton/hub-1.json`,
     ),
-  ).toBe(`${guard}\n700 root:baton\n600 root:root`);
+  ).toBe(`${guard}\n700 root:root\n600 root:root`);
   expect(await countStarts()).toBe('0');
   // As on a node that used an earlier installer's template.
   expect(
@@ -273,9 +266,7 @@ test('a guard that is killed takes its validator with it, comes back, and holds 
   await waitForRestart(restarts);
   expect(await readActiveStates(guard, unit)).toBe('active inactive');
   expect(await countStarts()).toBe(starts);
-  expect(await sh('find /run/baton/hub-1 -type f; touch /looked; sleep 0.2; rm -f /looked')).toBe(
-    '',
-  );
+  expect(await sh('find /run/baton/hub-1 -type f')).toBe('');
 });
 
 test('a frozen guard is ended by systemd’s watchdog, and its validator with it', async () => {
@@ -285,14 +276,10 @@ test('a frozen guard is ended by systemd’s watchdog, and its validator with it
   expect(await readActiveStates(guard)).toBe('active');
   expect(await readActiveStates(unit)).toMatch(/^(inactive|failed)$/);
   expect(await countStarts()).toBe(starts);
-  expect(
-    await sh(
-      `journalctl -q -u ${guard} | grep -c 'Watchdog timeout'; touch /looked; sleep 0.2; rm -f /looked`,
-    ),
-  ).toBe('1');
+  expect(await sh(`journalctl -q -u ${guard} | grep -c 'Watchdog timeout'`)).toBe('1');
 });
 
-test('an upgrade of the holder stops the validator before its guard, and touches no other validator', async () => {
+test('an upgrade of the holder stops a validator that no guard may adopt, and touches no other validator', async () => {
   const [before, beside] = [await readCurrentRelease(), await neighbour()];
   const starts = await hold();
   expect(await installRelease('two')).toMatchObject({ code: 0 });
@@ -319,9 +306,9 @@ test.each<[string, string, string, string]>([
   ['a file that is not as it was built', 'true', 'changed', 'does not match SHA256SUMS'],
   [
     'a drop-in that would undo the binding',
-    `printf '[Unit]\\nBindsTo=\\n' >/etc/systemd/system/${unit}.d/zz.conf`,
+    `printf '[Unit]\\nAssertPathExists=\\n' >/etc/systemd/system/${unit}.d/zz.conf`,
     'one',
-    "zz.conf is read after baton.conf and sets '2:BindsTo='",
+    "zz.conf is read after baton.conf and sets '2:AssertPathExists='",
   ],
   [
     'a drop-in that starts it again',
@@ -381,12 +368,11 @@ test('uninstalling on a possible holder stops and masks the validator, and a lat
   expect(code).toBe(0);
   expect(said).toContain('hub-1.service is stopped and masked.');
   expect(said).toContain('The lease could not be read. If it names this node');
-  await sh('touch /looked; sleep 0.2; rm -f /looked');
   expect((await machine.run(`systemctl start ${unit}`, {}, limitMs)).exitCode).not.toBe(0);
   expect(await readActiveStates(unit, guard)).toBe('inactive inactive');
   expect(
     await sh(
-      `ls -d /opt/baton/hub-1 /run/baton/hub-1 /etc/baton/hub-1.json 2>/dev/null; cat /alone 2>/dev/null; pgrep -f '[s]leep 30001'`,
+      `ls -d /opt/baton/hub-1 /run/baton/hub-1 /etc/baton/hub-1.json 2>/dev/null; pgrep -f '[s]leep 30001'`,
     ),
   ).toBe('');
   expect(await neighbour()).toBe(beside);

@@ -3,7 +3,7 @@ import { edit, sim, type Bug, type Catcher } from '../bug.ts';
 const event = (driver: string, id: string): Catcher =>
   sim('--driver', driver, '--event', id, '--seed', '1');
 
-const guard = 'guard/guard.ts';
+const reconciler = 'guard/reconciler.ts';
 
 export const clientBugs: readonly Bug[] = [
   {
@@ -16,7 +16,7 @@ export const clientBugs: readonly Bug[] = [
         "return client?.phase === 'ready';",
         'return client !== null && !isDown(client);',
       ),
-      edit(guard, "error instanceof NotReadyError ? 'closed' : 'closing'", "'closing'"),
+      edit('guard/gate.ts', "error instanceof NotReadyError ? 'closed' : 'closing'", "'closing'"),
       edit('chains/hot-driver.ts', 'if (await this.#isStillKeyless(signal)) return;', ''),
     ],
     catchers: [event('solana', 'reboot')],
@@ -26,18 +26,18 @@ export const clientBugs: readonly Bug[] = [
     story:
       'A health check during a demotion finds the key gone, and queues a demotion that undoes the next activation.',
     edits: [
-      edit(guard, '#actionsEnded = 0;', '#actionsEnded = 0; #isCloseQueued = false;'),
+      edit(reconciler, '#actionsEnded = 0;', '#actionsEnded = 0; #isCloseQueued = false;'),
       edit(
-        guard,
-        "this.#driver.health(this.#gate === 'open', timeout);",
-        `this.#driver.health(['open', 'closing'].includes(this.#gate), timeout);
+        reconciler,
+        "driver.health(gate.phase === 'open', timeout);",
+        `driver.health(['open', 'closing'].includes(gate.phase), timeout);
         if (health.stalled && this.#action) this.#isCloseQueued = true;`,
       ),
-      edit(guard, 'isStalled: ', 'isStalled: this.#isCloseQueued || '),
+      edit(reconciler, 'isStalled: ', 'isStalled: this.#isCloseQueued || '),
       edit(
-        guard,
-        'async #close(): Promise<void> {',
-        'async #close(): Promise<void> { this.#isCloseQueued = false;',
+        reconciler,
+        'const end = ',
+        "if (action === 'demote') this.#isCloseQueued = false; const end = ",
       ),
     ],
     catchers: [event('solana', 'client-restart')],

@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import { getChain } from '../../../../chains/registry.ts';
@@ -8,6 +8,8 @@ import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import type { CreateDriver, Daemon, MachineOptions } from '../node/guard-run.ts';
 import { Machine } from '../node/machine.ts';
 import type { Proc } from '../node/proc.ts';
+import type { Succession } from '../../../../guard/options.ts';
+import { AfterGuard } from '../operator/after-guard.ts';
 import { createExec, openValidatorUnit } from '../operator/guard-host.ts';
 import { currentMachine } from '../operator/sandbox.ts';
 import { printed, Systemd, unitName, type After } from '../operator/systemd.ts';
@@ -31,7 +33,7 @@ export interface ClientOptions {
 const ownUnit = 'Restart=always\nRestartSec=1\n';
 const guardUnit = parseUnit(readShippedUnit('baton-guard@.service'));
 /** How long infra/scripts/fence.sh waits for each unit to stop. */
-const fenceStopMs = 10_000;
+const fenceStopMs = { guard: 10_000, client: 2_000 };
 const pollMs = 50;
 
 export class ClientMachine extends Machine implements Daemon {
@@ -48,6 +50,7 @@ export class ClientMachine extends Machine implements Daemon {
   /** systemd starts the client at boot, and so does a rejoin. */
   readonly #isEnabled: boolean;
   #kernel: Proc | null = null;
+  #afterGuard!: AfterGuard;
   #guardServer: Handler | null = null;
   #isGuardReady = false;
   #isShuttingDown = false;
@@ -151,6 +154,10 @@ export class ClientMachine extends Machine implements Daemon {
   #run(argv: readonly string[], reply: (result: CommandResult) => void, input: string): boolean {
     const [program, ...args] = argv;
     if (program === 'systemctl') return this.systemd.systemctl(args, reply);
+    if (program === 'sync') {
+      reply(printed());
+      return true;
+    }
     if (program !== 'id') return this.process.client.run?.(argv, input)?.then(reply) !== undefined;
     reply(printed(String(args[0] === '-u' ? clientUser.uid : clientUser.gid)));
     return true;
@@ -160,30 +167,39 @@ export class ClientMachine extends Machine implements Daemon {
     this.#kernel = this.program('kernel');
     this.#isShuttingDown = false;
     this.systemd = this.#newSystemd();
+    this.#afterGuard = new AfterGuard({
+      systemd: this.systemd,
+      after: this.#after,
+      keyDir: this.#keyDir,
+    });
     // The first boot stands for the installation.
     if (this.#isEnabled && this.host.boots > 1) this.systemd.start();
   }
 
   onPowerLoss(): void {
     this.process.end('power cut', 'SIGKILL');
+    this.#afterGuard.wipeKey();
     this.#forgetGuard();
+  }
+
+  openSuccession(): Succession {
+    return this.#afterGuard.open();
   }
 
   onGuardReady(): void {
     this.#isGuardReady = true;
+    this.#afterGuard.onGuardReady();
     this.systemd.runJob();
   }
 
   onGuardExit(): void {
     this.#forgetGuard();
-    if (this.#settings.isBound && this.systemd.isRunning) this.systemd.stop();
+    if (!isGuardSigner(this.options.config)) this.#afterGuard.onGuardExit();
   }
 
   #forgetGuard(): void {
     this.#isGuardReady = false;
     this.#guardServer = null;
-    if (guardUnit.keepsRuntimeFolder && this.up && !this.guardMasked) return;
-    rmSync(this.#keyDir, { recursive: true, force: true });
   }
 
   /** Between two ordered units, a stop job runs before a start job. */
@@ -194,11 +210,11 @@ export class ClientMachine extends Machine implements Daemon {
   }
 
   /** `systemctl stop` for the guard's unit. */
-  #stopGuardUnit(then: () => void): void {
+  #stopGuardUnit(then: () => void, { isRestart = false } = {}): void {
     const { guard, systemd } = this;
-    const { isBound, isAfterGuard } = this.#settings;
+    const { isAfterGuard } = this.#settings;
     this.#isGuardReady = false;
-    if (isBound) systemd.stop();
+    this.#afterGuard.isRestarting = isRestart;
     const terminate = (): void => {
       guard?.stop();
       const hasExited = (): boolean => guard === null || this.guard !== guard;
@@ -210,13 +226,9 @@ export class ClientMachine extends Machine implements Daemon {
     this.#waitFor(() => !isAfterGuard || !systemd.hasStopJob, Infinity, terminate);
   }
 
-  /** `systemctl restart`, which also restarts a running unit that is bound to the guard's. */
   restartGuard(): void {
-    if (!this.guard) return;
-    const restartsClient = this.#settings.isBound && this.systemd.isRunning;
-    this.#stopGuardUnit(() => {
-      if (restartsClient) this.systemd.start();
-    });
+    if (this.guard && !this.#isShuttingDown)
+      this.#stopGuardUnit(() => undefined, { isRestart: true });
   }
 
   /** The fence stops the guard and then the client, and kills the one that takes too long. */
@@ -224,14 +236,15 @@ export class ClientMachine extends Machine implements Daemon {
     const stopClient = (): void => {
       if (this.guard) this.killGuard();
       this.systemd.stop();
-      this.#waitFor(() => !this.systemd.isRunning, fenceStopMs, then);
+      this.#waitFor(() => !this.systemd.isRunning, fenceStopMs.client, then);
     };
     this.#stopGuardUnit(() => undefined);
-    this.#waitFor(() => !this.guard, fenceStopMs, stopClient);
+    this.#waitFor(() => !this.guard, fenceStopMs.guard, stopClient);
   }
 
   fence(): boolean {
     this.systemd.kill();
+    this.#afterGuard.wipeKey();
     return true;
   }
 

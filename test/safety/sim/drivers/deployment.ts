@@ -31,6 +31,7 @@ export type Setup = 'plain' | 'auto' | 'approve' | 'unanswered';
 interface DeploymentOptions {
   readonly seed: number;
   readonly setup: Setup;
+  readonly policy: 'hold' | 'stop';
   readonly model: DriverModel;
   readonly network: Network;
   readonly folder: string;
@@ -54,7 +55,7 @@ export class Deployment {
   #lastDutyMs = -Infinity;
   readonly #approvers: ApproverKind[];
 
-  constructor({ seed, setup, model, network, folder, createDriver }: DeploymentOptions) {
+  constructor({ seed, setup, policy, model, network, folder, createDriver }: DeploymentOptions) {
     this.model = model;
     this.network = network;
     this.hasBaton = setup !== 'plain';
@@ -62,8 +63,7 @@ export class Deployment {
     const mode = setup === 'auto' ? 'auto' : 'approve';
     const file = yaml({
       chain: network.chain,
-      // `baton init` writes the last two.
-      policy: { mode, approvers: ['role/approver'], onControlPlaneLoss: 'hold', powerOn: true },
+      policy: { mode, approvers: ['role/approver'], onControlPlaneLoss: policy, powerOn: true },
       timing: { quietWaitMs: 0 },
     });
     const [config] = parseValidatorsFile(file, registry).validators;

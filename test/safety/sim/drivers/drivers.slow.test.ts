@@ -1,24 +1,40 @@
 import { expect, test } from 'vitest';
 import { listEvents } from './events.ts';
-import { driverNames, models } from './models.ts';
+import { driverNames, models, type DriverName } from './models.ts';
 import { drawPlan, planEvent } from './plan.ts';
 import { simulateDriver } from './simulate.ts';
 
+const plan = (name: DriverName, id: string, setup: 'plain' | 'unanswered' = 'unanswered') => {
+  const event = listEvents(models[name]).find((candidate) => candidate.id === id);
+  if (!event) throw new Error(`there is no event ${id}`);
+  return planEvent(models[name], event, { seed: 2, setup });
+};
+
+test.each(driverNames)('%s misses nothing while its guard restarts or crashes', async (name) => {
+  const restart = plan(name, 'guard-restart');
+  const steps = [...restart.steps, ...plan(name, 'guard-crash').steps];
+  const outcome = await simulateDriver({ ...restart, steps });
+  expect(outcome).toMatchObject({ findings: [], starts: 0 });
+  // A guard that is the signer is away for a second.
+  expect(outcome.missedMs).toBeLessThanOrEqual(name === 'ethereum-signer' ? 12_000 : 0);
+});
+
+test('a planned move waits for a client that restarts to prove the deletion of its keys', async () => {
+  const { findings, lines } = await simulateDriver(plan('ethereum-keymanager', 'move'));
+  expect([findings, lines.filter((line) => /EC2|SSM (fences|stops)/.test(line))]).toEqual([[], []]);
+});
+
 test.each(driverNames)('a seed of %s replays exactly', async (name) => {
-  const plan = drawPlan(models[name], 2);
-  expect((await simulateDriver(plan)).hash).toBe((await simulateDriver(plan)).hash);
+  const drawn = drawPlan(models[name], 2);
+  expect((await simulateDriver(drawn)).hash).toBe((await simulateDriver(drawn)).hash);
 });
 
 test.each([
   ['polkadot-insert-key', 'crash-without-finality'],
   ['systemd', 'client-crash'],
 ] as const)('a fast %s client signs twice after %s, but not under Baton', async (name, id) => {
-  const model = models[name];
-  const event = listEvents(model).find((candidate) => candidate.id === id);
-  if (!event) throw new Error(`there is no event ${id}`);
-  const pace = { ...model.pace, loadMs: 100, replayMs: 0 };
-  const run = (setup: 'plain' | 'unanswered') =>
-    simulateDriver({ ...planEvent(model, event, { seed: 2, setup }), pace });
+  const pace = { ...models[name].pace, loadMs: 100, replayMs: 0 };
+  const run = (setup: 'plain' | 'unanswered') => simulateDriver({ ...plan(name, id, setup), pace });
   expect((await run('plain')).findings).toMatchObject([{ code: 'SignedTwice' }]);
   expect((await run('unanswered')).findings).toEqual([]);
 });

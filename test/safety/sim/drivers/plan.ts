@@ -16,6 +16,7 @@ export interface Plan {
   readonly model: DriverModel;
   readonly seed: number;
   readonly setup: Setup;
+  readonly policy: 'hold' | 'stop';
   readonly pace: Pace;
   readonly steps: readonly Step[];
 }
@@ -38,6 +39,7 @@ export const planEvent = (
 ): Plan => ({
   ...options,
   model,
+  policy: 'hold',
   pace: model.pace,
   steps: [{ event, target: 'holder', afterMs: null }],
 });
@@ -52,17 +54,15 @@ export const drawPlan = (model: DriverModel, seed: number): Plan => {
     stopMs: model.pace.stopMs * random.pick([0.02, 0.2, 1, 3]),
     adminMs: model.pace.adminMs * random.pick([0.2, 1, 1, 8]),
   };
-  let needsOperator = false;
   const steps = Array.from({ length: 1 + random.int(3) }, (_, index): Step => {
     const event = random.pick(listEvents(model).filter((one) => index === 0 || one !== firstStart));
-    const overlaps = index > 0 && !event.isMove && random.chance(0.5) && !needsOperator;
-    // Baton does not recover by itself from a fault between `setKeys` and the switchover.
-    needsOperator = event.isMove === true && model.hasDistinctKeys === true;
+    const overlaps = index > 0 && !event.isMove && random.chance(0.5);
     return {
       event,
       target: random.chance(0.75) ? 'holder' : 'standby',
       afterMs: overlaps ? random.between(0, random.pick([5_000, 60_000 + pace.loadMs])) : null,
     };
   });
-  return { model, seed, setup: random.pick(listSetups(model)), pace, steps };
+  const setup = random.pick(listSetups(model));
+  return { model, seed, setup, policy: random.chance(0.25) ? 'stop' : 'hold', pace, steps };
 };

@@ -110,7 +110,7 @@ const listFindings = (deployment: Deployment, { steps, model }: Plan): Finding[]
 };
 
 export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
-  const { model, seed, setup, pace } = plan;
+  const { model, seed, setup, policy, pace } = plan;
   const createDriver = await registry[model.kind]?.driver();
   if (!createDriver) throw new TypeError(`there is no chain of kind ${model.kind}`);
   // A run never yields to the event loop, which frees what the previous one left behind.
@@ -118,9 +118,17 @@ export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
   const random = new Prng(-seed);
   return inDriverSandbox(random, async (folder) => {
     const network = model.createNetwork(folder, random);
-    const deployment = new Deployment({ seed, setup, model, network, folder, createDriver });
+    const deployment = new Deployment({
+      seed,
+      setup,
+      policy,
+      model,
+      network,
+      folder,
+      createDriver,
+    });
     const { world, machines } = deployment;
-    world.log(`Setup ${setup}, client ${JSON.stringify(pace)}.`);
+    world.log(`Setup ${setup}, policy ${policy}, client ${JSON.stringify(pace)}.`);
     await runSteps(deployment, plan);
     world.scheduler.end();
     const ends = listAttempts(world).map(

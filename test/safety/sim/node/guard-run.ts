@@ -16,6 +16,7 @@ import type { ConnectionOptions } from '../../../../chains/cometbft/privval/conn
 import type { CometbftMemberOptions } from '../../../../chains/cometbft/member-driver.ts';
 import type { Member } from '../../../../core/guard/member.ts';
 import { Guard } from '../../../../guard/guard.ts';
+import type { Succession } from '../../../../guard/options.ts';
 import { Observer } from '../../../../guard/hand-over/observer.ts';
 import { identifyHomeTable } from '../../../../guard/state/table-file.ts';
 import { WriterFile } from '../../../../guard/state/writer-file.ts';
@@ -83,6 +84,7 @@ export interface Daemon {
   /** Its part of the guard's file. */
   readonly guardFile: Readonly<Record<string, unknown>>;
   readonly createDriver?: CreateDriver | undefined;
+  openSuccession(): Succession;
   /** The key in the memory of its process. */
   readonly publicKey: string | null;
   /** The guard's view of the unit, which each guard process builds for itself. */
@@ -362,8 +364,9 @@ export class GuardRun {
         persistTerm(dirname(watermarkFile), term, this.#machine.disk.asDisk());
       },
       driver: (maySign) => this.#driver(config, maySign, clientUnit),
-      onDemoted: () => this.#machine.daemon?.onGuardReady?.(),
+      onReady: () => this.#machine.daemon?.onGuardReady?.(),
       unit,
+      succession: unit && this.#machine.daemon?.openSuccession(),
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
       openKey: ({ sealed, term }, signal) =>

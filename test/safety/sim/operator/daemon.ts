@@ -14,6 +14,8 @@ import { createExec, openValidatorUnit } from './guard-host.ts';
 import { currentMachine } from './sandbox.ts';
 import { Signer } from './signer.ts';
 import { failure, printed, Systemd, unitName, type After } from './systemd.ts';
+import type { Succession } from '../../../../guard/options.ts';
+import { AfterGuard } from './after-guard.ts';
 import { parseUnit, readShippedUnit } from './unit-settings.ts';
 
 /** A machine's validator of kind `systemd`: the machine's side, with a fake systemd and Docker. */
@@ -38,6 +40,7 @@ export class SystemdDaemon implements Daemon {
   readonly #keyDir: string;
   readonly #signer: Signer;
   #systemd: Systemd;
+  #afterGuard!: AfterGuard;
   #kernel: Proc | null = null;
 
   constructor(machine: Machine, options: DaemonOptions) {
@@ -135,6 +138,7 @@ export class SystemdDaemon implements Daemon {
 
   fence(): boolean {
     this.#systemd.kill();
+    this.#afterGuard.wipeKey();
     if (this.docker?.isHung === true) return false;
     this.docker?.disableRestart();
     this.docker?.stop(0, () => undefined);
@@ -144,6 +148,11 @@ export class SystemdDaemon implements Daemon {
   onBoot(): void {
     this.#kernel = this.#machine.program('kernel');
     this.#systemd = this.#newSystemd();
+    this.#afterGuard = new AfterGuard({
+      systemd: this.#systemd,
+      after: this.#after,
+      keyDir: this.#keyDir,
+    });
     this.docker?.onBoot();
   }
 
@@ -152,9 +161,15 @@ export class SystemdDaemon implements Daemon {
     rmSync(this.#keyDir, { recursive: true, force: true });
   }
 
-  /** The unit is bound to the guard's, and the key folder is the guard's RuntimeDirectory. */
+  openSuccession(): Succession {
+    return this.#afterGuard.open();
+  }
+
+  onGuardReady(): void {
+    this.#afterGuard.onGuardReady();
+  }
+
   onGuardExit(): void {
-    this.#systemd.stop();
-    rmSync(this.#keyDir, { recursive: true, force: true });
+    this.#afterGuard.onGuardExit();
   }
 }

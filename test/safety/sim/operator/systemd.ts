@@ -77,6 +77,10 @@ export class Systemd {
     return this.#state === 'running' || this.#state === 'stop-sigterm';
   }
 
+  get isActive(): boolean {
+    return this.#state === 'running';
+  }
+
   get hasStopJob(): boolean {
     return this.#job?.kind === 'stop';
   }

@@ -3,16 +3,12 @@ import { join } from 'node:path';
 
 /** The settings of a unit that the simulated systemd obeys. */
 export interface UnitSettings {
-  /** It stops when the guard's unit stops. */
-  readonly isBound: boolean;
   /** It starts after the guard is ready, and stops before the guard if both are to stop. */
   readonly isAfterGuard: boolean;
   readonly restart: string;
   readonly restartMs: number;
   readonly stopTimeoutMs: number;
   readonly startLimitMs: number;
-  /** Its RuntimeDirectory outlives a restart. */
-  readonly keepsRuntimeFolder: boolean;
 }
 
 /** The last assignment counts, as with a drop-in. The defaults are systemd's. */
@@ -25,13 +21,11 @@ export const parseUnit = (text: string): UnitSettings => {
     return seconds * 1_000;
   };
   return {
-    isBound: /^BindsTo=baton-guard@/m.test(text),
     isAfterGuard: /^After=baton-guard@/m.test(text),
     restart: get('Restart') ?? 'no',
     restartMs: getMs('RestartSec', 0.1),
     stopTimeoutMs: getMs('TimeoutStopSec', 90),
     startLimitMs: getMs('StartLimitIntervalSec', 10),
-    keepsRuntimeFolder: (get('RuntimeDirectoryPreserve') ?? 'no') !== 'no',
   };
 };
 

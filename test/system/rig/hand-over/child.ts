@@ -5,6 +5,7 @@ import { reportAndExit } from '../isolate.ts';
 import { setUpNetwork } from '../net.ts';
 import { cases, formatCase, sites } from './cases.ts';
 import { startControlPlane } from './control-plane.ts';
+import { formatRestartCase, restartCases, tryGuardRestarts } from './guard-restarts.ts';
 import { clientLog } from './site.ts';
 import { Trial } from './trial.ts';
 import { ValidatorMachine } from './validator-machine.ts';
@@ -22,15 +23,20 @@ const log = (line: string): void => {
 };
 
 const main = async (): Promise<string[]> => {
-  const row = cases.find((candidate) => formatCase(candidate) === values.case);
+  const row =
+    cases.find((candidate) => formatCase(candidate) === values.case) ??
+    restartCases.find((candidate) => formatRestartCase(candidate) === values.case);
   if (!row) throw new Error(`no case ${values.case}`);
   setUpNetwork();
   const site = await sites[row.site](values);
-  const controlPlane = await startControlPlane(site, row.custody ?? 'release');
+  const controlPlane = await startControlPlane(site, ('state' in row && row.custody) || 'release');
   const amber = new ValidatorMachine({ ...values, name: 'amber', site, log });
   const birch = new ValidatorMachine({ ...values, name: 'birch', site, log });
-  const faults = await new Trial({ ...row, site, controlPlane, amber, birch, log }).run();
-  for (const machine of [amber, birch]) {
+  const parts = { site, controlPlane, amber, log };
+  const faults = await ('state' in row
+    ? new Trial({ ...row, ...parts, birch }).run()
+    : tryGuardRestarts({ ...row, ...parts }).catch((error: unknown) => [String(error)]));
+  for (const machine of 'state' in row ? [amber, birch] : [amber]) {
     const { stdout: clientLines } = await machine.sh(`tail -n 50 ${clientLog}`);
     writeFileSync(
       join(values.dir, `${machine.name}.journal`),

@@ -15,7 +15,7 @@ export type KillPoint = number | 'stop';
 
 export const exitCodes = { done: 0, refused: 4, killed: 137 };
 
-const guardUnit = `baton-guard@${validator}.service`;
+export const guardUnit = `baton-guard@${validator}.service`;
 const timing = { pollMs: 500, movingPollMs: 500, stopMs: 10_000, leaseMs: 30_000 };
 
 /** Acts like the OOM killer, so that a crash loop needs no change to the client or its files. */
@@ -85,7 +85,7 @@ export class ValidatorMachine extends RigNode {
   /** The operator's files, and the unit as systemd has loaded it. */
   async snapshot(): Promise<Snapshot> {
     const shown = await this.must(
-      `systemctl show -p ExecStart,UnitFileState,BindsTo,Restart,TimeoutStopUSec,RuntimeDirectory ${unit}`,
+      `systemctl show -p ExecStart,UnitFileState,Wants,Restart,TimeoutStopUSec,RuntimeDirectory ${unit}`,
     );
     const properties = [...shown.matchAll(/^(\w+)=(.*?)(?: ; ignore_errors.*)?$/gm)].map(
       ([, name = '', value = '']) => [name, value] as const,

@@ -73,17 +73,9 @@ export const restarts = async ({ amber }: RigWorld): Promise<void> => {
   amber.holdsAtReboot = true;
   await amber.sh('systemctl reboot');
 };
-/**
- * Removes the binding to the guard from the validator's drop-in, so that the validator outlives its
- * guard.
- */
-export const unbind = async ({ amber, view }: RigWorld): Promise<void> => {
-  await amber.must(
-    `sed -i '/^BindsTo=/d' /etc/systemd/system/${view.unitName}.d/baton.conf && systemctl daemon-reload`,
-  );
-};
+/** Disables the script that would stop the validator, so that it outlives its guard. */
 export const tickerSignsOn = async (world: RigWorld): Promise<void> => {
-  await unbind(world);
+  await world.amber.must('truncate -s 0 /opt/baton/*/current/systemd/after-guard.sh');
   await guardDies(world);
 };
 /**

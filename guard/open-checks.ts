@@ -1,0 +1,44 @@
+import type { Driver } from '../chains/driver.ts';
+import { DistressError } from '../core/guard/distress.ts';
+import type { Term } from '../core/safety/ids.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
+import { buildDeclaration, isDeclarationChanged, type GuardOptions } from './options.ts';
+
+interface OpeningTerms {
+  readonly declaration: ReturnType<typeof buildDeclaration>;
+  readonly startingWatermark: Watermark;
+}
+
+const refuse = (message: string): DistressError => new DistressError('GuardRefused', message);
+
+/**
+ * What must hold on the node before its gate opens in a term that it holds.
+ * @throws DistressError if it does not.
+ */
+export const checkOpening = async (
+  { config, reporter, peers, requireNoOwnKey }: GuardOptions,
+  driver: Pick<Driver, 'lostWatermark'>,
+  { term, lease }: { readonly term: Term; readonly lease: Lease },
+): Promise<OpeningTerms> => {
+  await requireNoOwnKey?.();
+  const { lastReport } = reporter;
+  const declaration = buildDeclaration(term, config, { peers: peers?.peerIds, lastReport });
+  if (lastReport?.armedTerm === term) {
+    if (isDeclarationChanged(lastReport, declaration)) {
+      throw refuse(
+        `the timing or the peers have changed since this node began term ${term}; switch over to begin a new term`,
+      );
+    }
+    if (driver.lostWatermark()) {
+      const { validator } = config;
+      throw refuse(
+        `the watermark of term ${term} is gone, or is a copy without the last signatures. Begin a new term: baton switchover ${validator} (without a standby: baton recover ${validator}).`,
+      );
+    }
+  }
+  if (!lease.watermark) {
+    throw refuse('the lease names no watermark; switch over to begin a new term');
+  }
+  return { declaration, startingWatermark: lease.watermark };
+};

@@ -1,0 +1,118 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { sites } from './cases.ts';
+import type { ControlPlane } from './control-plane.ts';
+import { paths, unit, validator, type Site } from './site.ts';
+import { guardUnit, type ValidatorMachine } from './validator-machine.ts';
+import { limitMs, waitFor } from './wait.ts';
+
+/** A holder's guard is restarted, upgraded, killed and broken, with real systemd. */
+
+type Survived = 'every restart' | 'orderly restarts' | 'no restart';
+
+export interface RestartCase {
+  readonly site: keyof typeof sites;
+  readonly policy: 'hold' | 'stop';
+  /** Which restarts of its guard the client's process outlives. */
+  readonly survives: Survived;
+}
+
+export const restartCases: readonly RestartCase[] = [
+  { site: 'Solana', policy: 'hold', survives: 'every restart' },
+  { site: 'NEAR', policy: 'hold', survives: 'every restart' },
+  { site: 'Polkadot insert-key', policy: 'hold', survives: 'every restart' },
+  { site: 'Polkadot distinct-keys', policy: 'hold', survives: 'every restart' },
+  { site: 'Teku keymanager', policy: 'hold', survives: 'every restart' },
+  { site: 'systemd', policy: 'hold', survives: 'every restart' },
+  { site: 'Teku signer with -c', policy: 'stop', survives: 'every restart' },
+  { site: 'NEAR', policy: 'stop', survives: 'orderly restarts' },
+  { site: 'systemd', policy: 'stop', survives: 'no restart' },
+];
+
+export const formatRestartCase = ({ site, policy }: RestartCase): string =>
+  `${site}, guard restarts under ${policy}`;
+
+interface RestartOptions extends Omit<RestartCase, 'site'> {
+  readonly site: Site;
+  readonly controlPlane: ControlPlane;
+  readonly amber: ValidatorMachine;
+  readonly log: (text: string) => void;
+}
+
+const silenceMs = 3_000;
+const program = `/opt/baton/${validator}/current/guard.mjs`;
+const kill = `systemctl kill --signal=SIGKILL ${guardUnit}`;
+
+const enrolHolder = async ({
+  amber,
+  site,
+  controlPlane,
+  policy,
+}: RestartOptions): Promise<void> => {
+  await amber.setUp(site.settings, controlPlane);
+  await amber.must(`sed -i 's/^{/{"onControlPlaneLoss":"${policy}",/' /root/guard.json`);
+  await amber.setClientState('running');
+  await amber.waitForSignature();
+  await amber.installGuard();
+  await amber.edit(site.edits);
+  await amber.runInstaller(`--hand-over ${site.handOverFlags ?? ''}`);
+  await controlPlane.enrol();
+};
+
+/** @returns the faults. */
+export const tryGuardRestarts = async (options: RestartOptions): Promise<string[]> => {
+  const { amber, survives, log } = options;
+  const faults: string[] = [];
+  const countOpenings = async (): Promise<number> =>
+    (await amber.must(`journalctl -o cat -u ${guardUnit}`)).split('The gate is open').length;
+  const reopen = async (action: () => Promise<unknown>): Promise<void> => {
+    const openings = await countOpenings();
+    await action();
+    await waitFor('an open gate', async () => (await countOpenings()) > openings);
+    await amber.waitForSignature();
+  };
+  const check = async (event: string, isKept: boolean, action: () => Promise<unknown>) => {
+    log(`== ${event}`);
+    const pid = await amber.show('MainPID');
+    await reopen(action);
+    if (isKept !== (pid === (await amber.show('MainPID')))) {
+      faults.push(`${event}: the client ${isKept ? 'was restarted' : 'kept running'}`);
+    }
+  };
+  const isSilent = async (): Promise<boolean> => {
+    const signed = amber.listDuties().length;
+    await sleep(silenceMs);
+    return signed === amber.listDuties().length;
+  };
+
+  await enrolHolder(options);
+  await waitFor('an open gate', async () => (await countOpenings()) > 1);
+  await amber.waitForSignature();
+  if ((await amber.show('TimeoutStopUSec')) === '2s') faults.push('it has 2 s to stop');
+
+  const isKept = survives !== 'no restart';
+  await check('a restart', isKept, () => amber.must(`systemctl restart ${guardUnit}`, limitMs));
+  await amber.must(`sed -i 's/"build":"rig"/"build":"next"/' /root/guard.json`);
+  await check('an upgrade', isKept, () => amber.installGuard());
+  await check('a rollback', isKept, () => amber.runInstaller('--rollback'));
+  await check('a crash', survives === 'every restart', () => amber.must(kill));
+
+  log('== a stop');
+  await amber.must(`systemctl stop ${guardUnit}`, limitMs);
+  if (!(await isSilent())) faults.push('it signs after its guard was stopped');
+  if (await amber.must(`ls -A ${paths.keyDir}`)) faults.push('a stopped guard left its key');
+  await reopen(() => amber.must(`systemctl start ${guardUnit}`, limitMs));
+
+  log('== a guard that is masked and killed');
+  await amber.must(`systemctl mask --runtime ${guardUnit}; ${kill}`);
+  await waitFor('the end of its signatures', isSilent);
+  await reopen(() =>
+    amber.must(`systemctl unmask --runtime ${guardUnit}; systemctl start ${guardUnit}`, limitMs),
+  );
+
+  log('== a guard that never returns');
+  await amber.must(`echo 'process.exit(1)' >${program}; ${kill}`);
+  await waitFor('the end of its signatures', isSilent);
+  await amber.run(`systemctl restart ${unit}`, {}, limitMs);
+  if ((await amber.show('MainPID')) !== '0') faults.push('it starts without a guard');
+  return faults;
+};
