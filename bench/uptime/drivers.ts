@@ -69,7 +69,8 @@ const formatSection = (rows: readonly DriverRow[], caption: string): string => {
     if (runs.length === 0) return '–';
     const worse = runs.find(isWorse);
     const note = worse ? ` (${used.findIndex((one) => one === findReason(worse)) + 1})` : '';
-    const [plain, baton] = [runs.map((run) => run.plain), runs.map((run) => run.baton)];
+    const plain = runs.map((run) => run.plain);
+    const baton = runs.map((run) => run.baton);
     return `${formatSeconds(plain)} / ${formatSeconds(baton)}${note}`;
   };
   const lines = [...Map.groupBy(rows, ({ event }) => event.title)].map(([title, runs]) => [

@@ -3,7 +3,9 @@ import { counter, daemon, key, keySet } from '../../test/support/admission.ts';
 import { v } from '../../test/support/core.ts';
 import { areSameKeys, classifyChange, planAllKeys, planChangedKeys } from './plan.ts';
 
-const [a, b, c] = [key('A'), key('B'), key('C')];
+const a = key('A');
+const b = key('B');
+const c = key('C');
 const renamed = key('B', 'next');
 const set = keySet('A', 'B');
 const reclaim = ['old-1'];

@@ -3,7 +3,9 @@ import { expectRefusal, oneKey } from '../../test/support/admission.ts';
 import { at, fencing, makeLease, v } from '../../test/support/core.ts';
 import { maxOfKind, needsRaise, planWatermark, requireUsableLane } from './watermark.ts';
 
-const [low, middle, high] = [at(10, 0, 3), at(20, 0, 3), at(30, 0, 3)];
+const low = at(10, 0, 3);
+const middle = at(20, 0, 3);
+const high = at(30, 0, 3);
 const slot = { kind: 'slot', slot: 99 } as const;
 const vault = { watermark: middle };
 

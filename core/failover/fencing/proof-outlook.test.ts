@@ -300,7 +300,9 @@ describe('suggested policy changes', () => {
     lapsed: 'The clocks of our nodes run within 5 %.',
     attested: 'Whoever attests has seen it dark.',
   };
-  const [byPower, byLapse, attestationAdvice] = ['powered-off', 'lapsed', 'attested'];
+  const byPower = 'powered-off';
+  const byLapse = 'lapsed';
+  const attestationAdvice = 'attested';
   const gone = { machine: ec2('terminated') };
   const changes = (
     change: Overrides['change'],

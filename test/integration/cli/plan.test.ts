@@ -99,7 +99,8 @@ describe('plan', () => {
     });
     const before = await everything();
     expect(await batonText('plan', path, '--detailed-exitcode')).toBe(9);
-    const [lines, id] = [text.trimEnd().split('\n'), /--plan ([a-f0-9]{12})/.exec(text)?.[1] ?? ''];
+    const lines = text.trimEnd().split('\n');
+    const id = /--plan ([a-f0-9]{12})/.exec(text)?.[1] ?? '';
     expect(lines.at(-1)).toContain(`baton apply ${path} --plan ${id}`);
     expect(lines.filter((line) => /^ +! /.test(line))).toHaveLength(6);
     expect(toStableText(lines).replaceAll(id, 'ID')).toMatchSnapshot();
