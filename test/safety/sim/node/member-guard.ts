@@ -13,7 +13,7 @@ import type { GuardConfig } from '../../../../guard/config.ts';
 import { MemberGuard, type MemberGuardOptions } from '../../../../guard/member/member-guard.ts';
 import { MemberTable } from '../../../../guard/member/member-table.ts';
 
-/** The real guard of an active-active member, assembled as in guard/main.ts. */
+/** The real guard of an active-active member, assembled as in guard/create-guard.ts. */
 
 interface MemberParts {
   readonly config: GuardConfig;

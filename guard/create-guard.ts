@@ -1,0 +1,233 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { ArbiterStore } from '../adapters/aws/stores/arbiter.ts';
+import type { Driver, DriverOptions } from '../chains/driver.ts';
+import { getHandOverRules } from '../chains/hand-overs.ts';
+import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
+import { ensureStopped } from '../chains/node.ts';
+import { getChain } from '../chains/registry.ts';
+import { BatonError } from '../core/errors.ts';
+import { runCommand } from '../adapters/os/commands.ts';
+import { systemClock } from '../adapters/os/clock.ts';
+import { isGuardSigner, type GuardConfig } from './config.ts';
+import { Guard } from './guard.ts';
+import { Observer } from './hand-over/observer.ts';
+import { followMarker, followOwnKey, type OwnKeyFollower } from './hand-over/own-key.ts';
+import { readLaunch } from './launch/read-launch.ts';
+import { thisMachine } from './machine/machine-facts.ts';
+import { MemberGuard } from './member/member-guard.ts';
+import { createMemberKeyOpener } from './member/member-key.ts';
+import { loadPrivateKey } from './peers/config.ts';
+import { Peers } from './peers/peers.ts';
+import { isDrill } from './machine/preflight.ts';
+import { createCommandRunner } from './machine/programs.ts';
+import type { Succession } from './options.ts';
+import { ServiceNotify } from './machine/systemd-notify.ts';
+import { persistTerm } from './state/term-file.ts';
+import { stopUnguarded } from './machine/unit-host.ts';
+import { openSuccession } from './machine/succession.ts';
+import { getGuardUnit } from './hand-over/machine.ts';
+import { createSharedParts, log, openUnit, type Lifecycle, type Runnable } from './shared-parts.ts';
+
+const createLeaseGuard = (
+  config: GuardConfig,
+  notify: ServiceNotify,
+  { createDriver, ...lifecycle }: Lifecycle & { createDriver: (options: DriverOptions) => Driver },
+): Runnable => {
+  const parts = createSharedParts(config, notify, lifecycle);
+  const { lease, keys, state, watchdog, reporter, withClientWatch, unit, signingUnit } = parts;
+  const { peers } = config;
+  const guard = new Guard({
+    config,
+    peers:
+      peers &&
+      new Peers({
+        config: { ...config, peers },
+        clock: systemClock,
+        reporter,
+        privateKey: loadPrivateKey(peers.keyFile),
+        log,
+      }),
+    clock: systemClock,
+    reporter,
+    wakeWatch: parts.wakeWatch,
+    publishLastDuty: parts.publishLastDuty,
+    log,
+    unit: signingUnit,
+    succession: lifecycle.succession,
+    requireNoOwnKey: lifecycle.ownKey.requireNone,
+    driver: (maySign) =>
+      createDriver({
+        config,
+        state,
+        clock: systemClock,
+        systemctl: unit,
+        isStopConfirmed: () => unit.isStopConfirmed(),
+        startsWithoutKey: lifecycle.ownKey.isKeyless,
+        maySign,
+        unitUid: () => unit.uid(config.unit),
+        containerUid: () => unit.containerUid(),
+      }),
+    persistTerm: (term) => {
+      persistTerm(config.paths.stateDir, term);
+    },
+    readLease: (signal) => lease.read(config.validator, signal),
+    peekLease: (signal) => lease.peek(config.validator, signal),
+    openKey: (current, signal) => {
+      if (
+        !current.sealed ||
+        current.sealed.node !== config.node ||
+        current.sealed.term !== current.term
+      ) {
+        throw new BatonError(
+          'KeyMissing',
+          `no key is sealed for this node in term ${current.term}`,
+          {
+            fix: `baton failover ${config.validator}`,
+          },
+        );
+      }
+      return keys.open({ sealed: current.sealed, validator: config.validator }, signal);
+    },
+    onCycle: (loop) => {
+      watchdog.beat(loop);
+    },
+    onReady: () => {
+      notify.send('READY=1');
+    },
+  });
+  return withClientWatch(guard, () => guard.status);
+};
+
+/**
+ * Active-active signing: the guard holds the key while this node is a member, and the arbiter
+ * decides each signature.
+ */
+const createMemberGuard = (
+  config: GuardConfig,
+  notify: ServiceNotify,
+  {
+    createDriver,
+    publicKey,
+    ...lifecycle
+  }: Lifecycle & {
+    createDriver: (options: MemberDriverOptions) => MemberDriver;
+    publicKey: string | null;
+  },
+): Runnable => {
+  const { caller, table, keys, state, watchdog, reporter, memberTable, withClientWatch, unit } =
+    createSharedParts(config, notify, lifecycle);
+  const arbiter = new ArbiterStore(table);
+  const guard = new MemberGuard({
+    config,
+    clock: systemClock,
+    reporter,
+    log,
+    driver: (maySign) =>
+      createDriver({
+        config,
+        state,
+        clock: systemClock,
+        maySign: () => maySign() && memberTable.isCurrent(),
+        unitUid: () => unit.uid(config.unit),
+        containerUid: () => unit.containerUid(),
+        claim: (claim, signal) => arbiter.claim(claim, signal),
+        readArbiter: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
+        restart: () => unit.restart(config.unit),
+        systemctl: unit,
+      }),
+    readMember: (signal) => memberTable.read(signal),
+    openKey: createMemberKeyOpener({ config, keys, publicKey, caller }),
+    onCycle: (loop) => {
+      watchdog.beat(loop);
+    },
+    onReady: () => {
+      notify.send('READY=1');
+    },
+  });
+  return withClientWatch(guard, () => {
+    const { status } = guard;
+    return { ...status, maySign: status.maySign && memberTable.isCurrent() };
+  });
+};
+
+const createObserver = (
+  config: GuardConfig,
+  notify: ServiceNotify,
+  { run = runCommand, ...lifecycle }: Lifecycle & { run: typeof runCommand | undefined },
+): Runnable => {
+  const { reporter, watchdog, withClientWatch } = createSharedParts(config, notify, lifecycle);
+  const observer = new Observer({
+    clock: systemClock,
+    reporter,
+    log,
+    readProgress: (signal) => getHandOverRules(config.chain).readProgress(config, run, signal),
+    address: [config.chain['rpc'], config.chain['beacon']].find((url) => typeof url === 'string'),
+    getDistress: lifecycle.ownKey.getDistress,
+    onCycle: () => watchdog.feed(),
+  });
+  notify.send('READY=1');
+  return withClientWatch(observer, () => observer.status);
+};
+
+const followInventory = (config: GuardConfig): Promise<OwnKeyFollower> => {
+  const units = openUnit(config);
+  const clock = systemClock;
+  return followOwnKey({
+    config,
+    clock,
+    log,
+    launch: () => readLaunch(config, { isSandboxed: true }),
+    property: (unit, name) => units.property(unit, name),
+    stopValidator: () =>
+      ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock }),
+  });
+};
+
+/** Only a unit with guard/systemd/guard-of-client.conf names the folder. */
+const inheritClient = async (
+  { config, observes }: OwnKeyFollower,
+  configFile: string,
+): Promise<Succession | undefined> => {
+  const folder = process.env['BATON_SUCCESSION'];
+  if (folder === undefined) return undefined;
+  // An old systemd may run no ExecStopPost for a masked unit.
+  process.once('exit', () => rmSync(join(folder, 'ready'), { force: true }));
+  const canAdopt = !observes && !isGuardSigner(config);
+  const succession = await openSuccession({
+    folder,
+    configFile,
+    canAdopt,
+    guardUnit: getGuardUnit(config),
+    isClientActive: async () =>
+      (await openUnit(config).property(config.unit, 'ActiveState')) === 'active',
+    stopClient: () => stopUnguarded(config),
+  });
+  if (canAdopt) return succession;
+  succession.record(observes ? null : { kind: 'keyless' });
+  return undefined;
+};
+
+/** Creates the kind of guard that the node's state and the configured custody need. */
+export const createGuard = async (
+  stored: GuardConfig,
+  notify: ServiceNotify,
+  { configFile, restartGuard }: { configFile: string; restartGuard: () => void },
+): Promise<Runnable> => {
+  const hasMachine = !isDrill(stored, process.env['BATON_ROOT']);
+  const ownKey = hasMachine ? await followInventory(stored) : followMarker(stored);
+  const { config } = ownKey;
+  const chain = getChain({ id: config.validator, chain: config.chain });
+  const lifecycle = { restartGuard, ownKey, succession: await inheritClient(ownKey, configFile) };
+  const run = hasMachine ? await createCommandRunner(config, thisMachine) : undefined;
+  if (ownKey.observes) return createObserver(config, notify, { ...lifecycle, run });
+  if (config.custody === 'gate' && chain.memberDriver) {
+    const createDriver = await chain.memberDriver();
+    const publicKey = chain.getPublicKey(config.chain);
+    return createMemberGuard(config, notify, { createDriver, publicKey, ...lifecycle });
+  }
+  const createDriver = await chain.driver();
+  const createDriverWithRunner = (options: DriverOptions): Driver =>
+    createDriver({ ...options, run });
+  return createLeaseGuard(config, notify, { createDriver: createDriverWithRunner, ...lifecycle });
+};

@@ -1,0 +1,212 @@
+import { statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { kms } from '../adapters/aws/clients.ts';
+import { Keys } from '../adapters/aws/kms/keys.ts';
+import { LeaseStore } from '../adapters/aws/stores/lease.ts';
+import { MemberStore } from '../adapters/aws/stores/members.ts';
+import { createRecords } from '../adapters/aws/stores/records.ts';
+import { TableCheck } from '../adapters/aws/stores/table.ts';
+import { invalidateTermRecord } from '../chains/term-record.ts';
+import { getChain } from '../chains/registry.ts';
+import { StateFile } from '../chains/watermark-file.ts';
+import type { ClientInfo } from '../core/guard/client.ts';
+import type { KeyFiles } from '../core/guard/key-files.ts';
+import type { NodeReport } from '../core/safety/report.ts';
+import type { TableFacts } from '../core/safety/table-identity.ts';
+import { durationMs } from '../core/safety/time.ts';
+import { randomHex, systemClock } from '../adapters/os/clock.ts';
+import { connectToAws, requireRegion } from './aws/aws-connection.ts';
+import { inspectLaunch, watchClient } from './reporting/client-watch.ts';
+import { superviseCompanions } from './companions/host.ts';
+import type { CompanionSupervisor } from './companions/supervisor.ts';
+import { isGuardSigner, type GuardConfig } from './config.ts';
+import { logFailure } from '../adapters/os/failure-log.ts';
+import type { Guard } from './guard.ts';
+import type { OwnKeyFollower } from './hand-over/own-key.ts';
+import { thisMachine } from './machine/machine-facts.ts';
+import { identifyBoot } from './machine/machine-identity.ts';
+import { MemberTable } from './member/member-table.ts';
+import type { GuardStatus } from './reporting/metrics.ts';
+import { isDrill } from './machine/preflight.ts';
+import type { GuardOptions, Succession } from './options.ts';
+import { Reporter } from './reporting/reporter.ts';
+import { ServiceNotify } from './machine/systemd-notify.ts';
+import { identifyHomeTable } from './state/table-file.ts';
+import { readHighestTerm } from './state/term-file.ts';
+import { createValidatorUnit } from './machine/unit-host.ts';
+import type { ValidatorUnit } from './validator-unit.ts';
+import { loopLimits, Watchdog } from './machine/watchdog.ts';
+import { WriterFile, getLockScope } from './state/writer-file.ts';
+
+export const log = (message: string): void => {
+  process.stdout.write(`${JSON.stringify({ at: systemClock.epochMs(), guard: message })}\n`);
+};
+
+const diskFreeBytes = (folder: string): number | null => {
+  try {
+    const { bavail, bsize } = statfsSync(folder);
+    return bavail * bsize;
+  } catch (error) {
+    logFailure('Reading the free disk space', error);
+    return null;
+  }
+};
+
+let loggedWaiting = false;
+
+/**
+ * Called while a starting guard waits for the table. It holds no term, so this is not a hang that
+ * systemd must end.
+ */
+const onWaitingForTable = (watchdog: Watchdog): void => {
+  watchdog.feed();
+  if (!loggedWaiting)
+    log('The table has not responded yet. This node gets no key and signs nothing until it does.');
+  loggedWaiting = true;
+};
+
+export const openUnit = (config: GuardConfig): ValidatorUnit =>
+  createValidatorUnit(config, {
+    isSandboxed: !isDrill(config, process.env['BATON_ROOT']),
+  });
+
+export interface Runnable extends Pick<Guard, 'run'> {
+  readonly getStatus: () => GuardStatus;
+}
+
+export interface Lifecycle {
+  /** Stops this guard, so that systemd starts a new one. */
+  readonly restartGuard: () => void;
+  readonly ownKey: OwnKeyFollower;
+  readonly succession: Succession | undefined;
+}
+
+/** The dependencies that all kinds of guard share. */
+export const createSharedParts = (
+  config: GuardConfig,
+  notify: ServiceNotify,
+  { restartGuard, ownKey }: Lifecycle,
+) => {
+  const region = requireRegion(config);
+  const { table, caller } = connectToAws(config, { region, log });
+  const records = createRecords(table);
+  const lease = new LeaseStore(table);
+  const { stateDir } = config.paths;
+  const keys = new Keys({ client: kms({ region, ...caller }), keyId: config.keyId });
+  const state = new StateFile(join(config.paths.stateDir, 'watermark.json'));
+  const watchdog = new Watchdog({
+    clock: systemClock,
+    limits: loopLimits(config.timing),
+    log,
+    feed: () => {
+      notify.send('WATCHDOG=1');
+    },
+  });
+  const timeout = (): AbortSignal => systemClock.timeout(config.timing.readTimeoutMs);
+  const identity = (): Promise<TableFacts | null> => new TableCheck(table).identity(timeout());
+  const members = new MemberStore(table);
+  const memberTable = new MemberTable({
+    stateDir,
+    timing: config.timing,
+    clock: systemClock,
+    identity,
+    readMember: (signal) => members.read(config.validator, config.node, signal),
+    readAdmission: (signal) => members.readAdmission(config.validator, config.node, signal),
+    onReplaced: restartGuard,
+  });
+  const publishTableClaim = async (id: string): Promise<void> => {
+    if (config.custody === 'gate') await memberTable.requireRecorded(id, timeout());
+    await records.writeRest(config, { table: id, term: readHighestTerm(stateDir) }, timeout());
+  };
+  const unit = openUnit(config);
+  const signingUnit = isGuardSigner(config) || ownKey.observes ? undefined : unit;
+  const reporter = new Reporter({
+    config,
+    clock: systemClock,
+    writer: randomHex(16),
+    memory: new WriterFile({
+      stateDir: config.paths.stateDir,
+      place: getLockScope(),
+      boot: identifyBoot(thisMachine),
+    }),
+    deleteWatermark: () => {
+      state.remove();
+      invalidateTermRecord(config.paths.stateDir);
+    },
+    read: (signal) => records.readReport(config.validator, config.node, signal),
+    write: (report, condition, signal) => records.writeReport(report, condition, signal),
+    markRival: (report, rival, signal) => records.markRival(report, rival, signal),
+    confirmStop: async () => {
+      await ownKey.requireNone();
+      await signingUnit?.confirmStop();
+    },
+    getKeyDistress: ownKey.getDistress,
+    diskFreeBytes: () => diskFreeBytes(config.paths.stateDir),
+    pause: (signal) => {
+      onWaitingForTable(watchdog);
+      return systemClock.sleep(durationMs(500), signal);
+    },
+    timeout,
+    home: () => identifyHomeTable({ stateDir, log, identity, publishClaim: publishTableClaim }),
+    // An active-active validator has no lease.
+    readLease: async (signal) =>
+      config.custody === 'gate' ? undefined : lease.read(config.validator, signal),
+    readHighestTerm: () => readHighestTerm(stateDir),
+    onTableRolledBack: restartGuard,
+  });
+  let companions: CompanionSupervisor | undefined;
+  const withClientWatch = (
+    guard: Pick<Guard, 'run' | 'gateState'>,
+    getStatus: () => GuardStatus,
+  ): Runnable => ({
+    getStatus: () => ({ ...getStatus(), companions: companions?.states ?? [] }),
+    run: async (signal) => {
+      companions = superviseCompanions(config, signal, {
+        getGate: () => guard.gateState,
+        report: (states) =>
+          records.writeCompanions(config, states, AbortSignal.any([signal, timeout()])),
+        log,
+      });
+      const check = await getChain({ id: config.validator, chain: config.chain }).clientCheck?.();
+      const watch = {
+        chain: config.chain,
+        clock: systemClock,
+        launch: () => inspectLaunch(unit, config.unit),
+        log,
+        audit: signingUnit && (() => signingUnit.audit()),
+        write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
+      };
+      const follow = {
+        getGate: () => guard.gateState,
+        isHealthy: () => reporter.health.distress === null,
+        write: (found: KeyFiles) => records.writeKeyFiles(config, found, timeout()),
+        onChange: restartGuard,
+      };
+      await Promise.all([
+        guard.run(signal),
+        watchClient({ ...watch, check }, signal),
+        ownKey.run(follow, signal),
+      ]);
+    },
+  });
+  const wakeWatch = (report: NodeReport): Promise<void> =>
+    records.journal.sendWakeUp(report, timeout());
+  const publishLastDuty: GuardOptions['publishLastDuty'] = isGuardSigner(config)
+    ? (report, duty) => records.writeLastDuty(report, duty, timeout())
+    : undefined;
+  return {
+    caller,
+    publishLastDuty,
+    table,
+    lease,
+    keys,
+    state,
+    watchdog,
+    reporter,
+    wakeWatch,
+    memberTable,
+    withClientWatch,
+    unit,
+    signingUnit,
+  };
+};
