@@ -55,7 +55,7 @@ export class ClientKeeper {
     }
   }
 
-  /** The unit is bound to the guard's, so it has stopped with the previous guard or the machine. */
+  /** The unit is not enabled, so nothing else starts it after a boot. */
   async #resume(): Promise<void> {
     if (!existsSync(this.#markerFile) || (await this.#monitor.check()).isMasked) return;
     await this.#options.systemctl.start(this.#options.unit);

@@ -1,5 +1,5 @@
 import { mkdirSync } from 'node:fs';
-import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { DistressError, type Distress } from '../../core/guard/distress.ts';
 import { isDown } from '../../core/guard/next-action.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
@@ -82,7 +82,7 @@ export class DistinctKeysDriver implements Driver {
    * it starts as a holder would.
    */
   async start(signal: AbortSignal): Promise<void> {
-    if (this.#keepDown) {
+    if (this.#keepDown && this.#unregistered.wasUnregistered) {
       this.#isClosing = false;
       await this.#startAboveWatermark(
         { floor: { kind: 'slot', slot: 0 }, isResumed: true },
@@ -182,22 +182,22 @@ export class DistinctKeysDriver implements Driver {
   /** @throws Error if it cannot be verified that nothing can be signed. */
   async demote(signal: AbortSignal): Promise<void> {
     const { chain, unit, units, clock, stopMs } = this.#options;
-    const deadline = AbortSignal.any([signal, clock.timeout(durationMs(stopMs / 2))]);
+    const getDeadline = (): AbortSignal =>
+      AbortSignal.any([signal, clock.timeout(durationMs(stopMs / 2))]);
     if (await units.isDown(unit)) {
       if (this.#active) this.#onStoppedWithKeys();
-      else this.#keepDown ||= !(await this.#isUnregisteredWhileDown(deadline));
+      else this.#keepDown ||= !(await this.#isUnregisteredWhileDown(getDeadline()));
     } else {
-      const isUnregistered = await this.#isUnregistered(chain.rpc, deadline).catch(
+      const isUnregistered = await this.#isUnregistered(chain.rpc, getDeadline()).catch(
         logAndReturn('Reading the registered keys', null),
       );
       if (isUnregistered !== null) this.#unregistered.record(isUnregistered);
-      if (isUnregistered !== true) {
+      // A standby that is loading or syncing cannot say. It may run if it could be started.
+      const mayRun =
+        isUnregistered ?? (!this.#active && (await this.#isUnregisteredWhileDown(getDeadline())));
+      if (!mayRun) {
         await this.#unit.stop();
         this.#onStoppedWithKeys();
-        // It may only have been silent, as at boot, when its start waits for this guard.
-        if (isUnregistered === null && !this.#active) {
-          this.#keepDown = !(await this.#isUnregisteredWhileDown(signal));
-        }
       }
     }
     this.#active = null;
@@ -205,11 +205,11 @@ export class DistinctKeysDriver implements Driver {
 
   /**
    * True if this node's keys are not registered for the current session, the next, or the one
-   * after.
+   * after. Null if that node is syncing.
    */
-  async #isUnregistered(url: string, signal: AbortSignal): Promise<boolean> {
+  async #isUnregistered(url: string, signal: AbortSignal): Promise<boolean | null> {
     const { stash, sessionKeys, babeKey } = this.#options.chain;
-    if ((await fetchHealth(this.#call, url, signal)).isSyncing) return false;
+    if ((await fetchHealth(this.#call, url, signal)).isSyncing) return null;
     const [next, queued, authorities] = await Promise.all(
       [nextKeys(stash), queuedKeys, babeAuthorities].map((key) =>
         fetchStorage(this.#call, { url, key }, signal),
@@ -226,17 +226,17 @@ export class DistinctKeysDriver implements Driver {
   async #isUnregisteredWhileDown(signal: AbortSignal): Promise<boolean> {
     const { witness } = this.#options.chain;
     if (witness === undefined) return this.#unregistered.isValid;
-    return this.#isUnregistered(witness, signal).catch((error: unknown) => {
-      logFailure('Querying the witness', error);
-      return this.#unregistered.isValid;
-    });
+    const isUnregistered = await this.#isUnregistered(witness, signal).catch(
+      logAndReturn('Querying the witness', null),
+    );
+    return isUnregistered ?? this.#unregistered.isValid;
   }
 
   /** Queries the chain once a minute, so that this node can start automatically after a reboot. */
   async #refreshRegistration(signal: AbortSignal): Promise<void> {
     if (!this.#unregistered.needsRefresh) return;
     const isUnregistered = await this.#isUnregistered(this.#options.chain.rpc, signal);
-    this.#unregistered.record(isUnregistered);
+    if (isUnregistered !== null) this.#unregistered.record(isUnregistered);
     if (isUnregistered) this.#keepDown = false;
   }
 

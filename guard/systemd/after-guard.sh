@@ -17,7 +17,7 @@ wait_for_guard() {
     state=$(systemctl show -p ActiveState,Job "$guard")
     case "$state" in
       *ActiveState=active*) return 0 ;;
-      *activating* | *Job=[1-9]*) ;;
+      '' | *activating* | *Job=[1-9]*) ;;
       *) return 1 ;;
     esac
   done
