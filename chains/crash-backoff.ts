@@ -34,7 +34,9 @@ export class CrashBackoff {
       this.#nextDelayMs = 0;
     }
     this.#crashes += 1;
-    this.#wait(`${this.#unit} has crashed, and the guard is restarting it.`);
+    // core/compat/legacy-text.ts reads this message.
+    const count = this.#crashes === 1 ? 'once' : 'again';
+    this.#wait(`${this.#unit} has crashed ${count}, and the guard is restarting it.`);
   }
 
   onFailedStart(reason: string): void {

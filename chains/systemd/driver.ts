@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { durationMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
 import { KeyFolder } from '../key-folder.ts';
@@ -14,7 +14,7 @@ import {
 import { ensureStopped, pollUntil, StartupDelay } from '../node.ts';
 import { UnitMonitor, type UnitCheck } from '../unit-monitor.ts';
 import type { SystemdNode } from './config.ts';
-import { starting } from '../../core/guard/distress.ts';
+import { starting, type Distress } from '../../core/guard/distress.ts';
 
 /**
  * Any daemon under systemd. The key is written to tmpfs before the unit starts, and wiped after it
@@ -24,6 +24,7 @@ import { starting } from '../../core/guard/distress.ts';
 const healthOutput = z.object({ synced: z.boolean(), height: z.number().int().min(0).nullable() });
 /** A daemon that takes longer goes on starting, and the health check follows it. */
 const maxStartWaitMs = 20_000;
+const quickStartMs = 500;
 const pollsPerCrashCheck = 10;
 
 export type SystemdOptions = Pick<
@@ -50,7 +51,7 @@ export class SystemdDriver implements Driver {
   readonly #keyFolder: KeyFolder;
   readonly #run: typeof runCommand;
   #closing = false;
-  #activating = false;
+  #activatingSinceMs: MonotonicMs | null = null;
   /** It has the key, and has not passed its readiness check yet. */
   #isStarting = false;
   /** True from a crash until the daemon is ready again. */
@@ -88,12 +89,12 @@ export class SystemdDriver implements Driver {
 
   async activate(activation: Activation, signal: AbortSignal): Promise<void> {
     this.#closing = false;
-    this.#activating = true;
+    this.#activatingSinceMs = this.#options.clock.monotonicMs();
     try {
       await this.#start(activation, signal);
       this.#isRestarting = false;
     } finally {
-      this.#activating = false;
+      this.#activatingSinceMs = null;
     }
   }
 
@@ -181,6 +182,14 @@ export class SystemdDriver implements Driver {
     };
   }
 
+  /** An activation that takes longer than a moment explains why nothing is signed. */
+  #explainActivation(): Distress | null {
+    const { clock, config } = this.#options;
+    const sinceMs = this.#activatingSinceMs;
+    if (sinceMs === null || elapsedMs(sinceMs, clock.monotonicMs()) < quickStartMs) return null;
+    return starting(config.unit, 'it is resting, or chain.readinessCommand has not passed.');
+  }
+
   #isClosing(): boolean {
     return this.#closing;
   }
@@ -190,7 +199,8 @@ export class SystemdDriver implements Driver {
   // behind it.
   closeGate(): void {
     this.#closing = true;
-    if (this.#activating) void this.#options.systemctl.kill(this.#options.config.unit);
+    if (this.#activatingSinceMs !== null)
+      void this.#options.systemctl.kill(this.#options.config.unit);
   }
 
   async demote(): Promise<void> {
@@ -241,7 +251,7 @@ export class SystemdDriver implements Driver {
       ...unitHealth,
       synced: health?.synced ?? false,
       height: health?.height ?? null,
-      distress: unitHealth.distress ?? healthFault,
+      distress: unitHealth.distress ?? healthFault ?? this.#explainActivation(),
     };
   }
 }

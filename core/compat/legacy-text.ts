@@ -38,9 +38,12 @@ export const unitDead: Distress = {
 export const reportsUnitDead = (report: Report): boolean =>
   report?.distress === formatDistress(unitDead);
 
-/** The unit was stopped on request, as in a reboot. After a crash, the message names the crash. */
-export const reportsUnitStopped = (report: Report): boolean =>
-  /^ValidatorDown: \S+ is (inactive|deactivating)\.$/.test(report?.distress ?? '');
+/**
+ * The unit is starting, was stopped on request, as in a reboot, or has crashed for the first time.
+ * @param text a report's distress, or the reason of a plan, which quotes it.
+ */
+export const namesInterruption = (text: string): boolean =>
+  /\b(Starting: |ValidatorDown: \S+ (is inactive|is deactivating|has crashed once)\b)/.test(text);
 
 /**
  * The prefix of a `setting` that explains why the node cannot prove a stop. This has no field of

@@ -17,8 +17,6 @@ export type DistressCode =
   | 'KeyUnknown'
   /** The guard only reports: the validator has no key of its own, but is not bound to it yet. */
   | 'NotHandedOver'
-  /** The client is loading, or waits until it may start. */
-  | 'Starting'
   /** The client has confirmed that its keys are deleted, and restarts to prove it. */
   | 'VerifyingStop'
   /** The guard could not check its node. */

@@ -41,6 +41,8 @@ describe("the holder's fault", () => {
     ['Starting: x.service is starting', true, 'visible'],
     ['ValidatorDown: x.service is deactivating.', true, 'visible'],
     ['ValidatorDown: x.service keeps crashing.', true, 'hidden'],
+    ['ValidatorDown: x.service has crashed once, and', true, 'visible'],
+    ['ValidatorDown: x.service has crashed again, and', true, 'hidden'],
     ['RecordLost: no file', true, 'visible'],
     ['OpenInterrupted: it restarted', true, 'visible'],
   ])(
@@ -58,6 +60,12 @@ describe("the holder's fault", () => {
     [false, 'visible'],
   ])('without distress, if the daemon needs the key (%s), is %s', (needsKey, kind) => {
     expect(classify({}, {}, needsKey)).toEqual({ kind, message: wording() });
+  });
+  test('is explained by a crash from which it has just recovered', () => {
+    const reason = 'Its guard reports ValidatorDown: x.service has crashed once.';
+    expect(classify({ cause: { ...cause, reason } }, { signing: true }, true)?.kind).toBe(
+      'visible',
+    );
   });
   test.each([
     [true, false, 'unexplained'],

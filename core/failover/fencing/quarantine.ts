@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { reportsDistress, reportsUnitStopped } from '../../compat/legacy-text.ts';
+import { namesInterruption, reportsDistress } from '../../compat/legacy-text.ts';
 import { evidenceKinds } from '../../safety/evidence.ts';
 import { term } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -33,7 +33,7 @@ export const isQuarantined = (record: Quarantine | undefined): boolean =>
 /**
  * How a holder failed, which decides what shows that it works again.
  * - `visible`: the health check of a standby shows this fault too.
- * - `hidden`: its daemon failed, and cannot run without the key.
+ * - `hidden`: its daemon keeps failing, and cannot run without the key.
  * - `unexplained`: it did not sign, and its guard had reported no cause.
  */
 const holderFault = z.strictObject({
@@ -64,8 +64,8 @@ export type QuarantineNotes = z.infer<typeof quarantineNotes>;
 
 /** Distress that says nothing against the daemon. */
 const sparesDaemon = (report: NodeReport): boolean =>
-  reportsUnitStopped(report) ||
-  (['HealthUnknown', 'RecordLost', 'OpenInterrupted', 'Starting'] as const).some((code) =>
+  namesInterruption(report.distress ?? '') ||
+  (['HealthUnknown', 'RecordLost', 'OpenInterrupted'] as const).some((code) =>
     reportsDistress(report, code),
   );
 
@@ -92,7 +92,9 @@ export const findHolderFault = (
   }
   if (plan.cause.kind === 'operator') return null;
   // A guard that is restarting a broken daemon has not reported the failure yet.
-  return { kind: runsOnlyWithKey ? 'unexplained' : 'visible', message: 'it stopped signing' };
+  const hasRecovered = report.signing && namesInterruption(plan.cause.reason);
+  const kind = runsOnlyWithKey && !hasRecovered ? 'unexplained' : 'visible';
+  return { kind, message: 'it stopped signing' };
 };
 
 /** The recorded fault, unless the node has held a term since. */
