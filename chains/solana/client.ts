@@ -18,7 +18,11 @@ export interface EarlierVotes {
 }
 
 export interface Client {
-  /** Removes the authorized voters (Agave), then switches to the spare identity. */
+  /**
+   * Agave only. It votes once more after `set-identity`, but begins no vote after this call, which
+   * takes the lock under which a vote gets its voter.
+   */
+  removeVoters?(timeoutMs: number): Promise<boolean>;
   toSpare(timeoutMs: number): Promise<boolean>;
   addVoter(key: Buffer, timeoutMs: number): Promise<boolean>;
   toStaked(
@@ -62,18 +66,16 @@ const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): 
   ): Promise<boolean> =>
     (await run([...command, '-l', ledger, ...args], { timeoutMs, ...(input ? { input } : {}) }))
       .exitCode === 0;
+  const removeVoters = (timeoutMs: number): Promise<boolean> =>
+    runAdmin(['authorized-voter', 'remove-all'], timeoutMs);
   return {
-    toSpare: async (timeoutMs) => {
-      // Without a voter, no vote is signed, even by a replay thread that has already read the old
-      // identity.
-      const voters = await runAdmin(['authorized-voter', 'remove-all'], timeoutMs / 2);
-      const identity = await runAdmin(['set-identity', spareKeypair], timeoutMs / 2);
-      return voters && identity;
+    removeVoters,
+    toSpare: (timeoutMs) => runAdmin(['set-identity', spareKeypair], timeoutMs),
+    addVoter: async (key, timeoutMs) => {
+      const add = (): Promise<boolean> => runAdmin(['authorized-voter', 'add'], timeoutMs / 3, key);
+      // Adding a voter that is already present fails.
+      return (await add()) || ((await removeVoters(timeoutMs / 3)) && add());
     },
-    // Adding a voter that is already present fails, so remove all first.
-    addVoter: async (key, timeoutMs) =>
-      (await runAdmin(['authorized-voter', 'remove-all'], timeoutMs / 2)) &&
-      runAdmin(['authorized-voter', 'add'], timeoutMs / 2, key),
     toStaked: (key, { earlierVotes, timeoutMs }) =>
       runAdmin(['set-identity', ...toVoteFlags(earlierVotes)], timeoutMs, key),
     rehearse: (timeoutMs) =>

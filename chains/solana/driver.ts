@@ -36,7 +36,10 @@ import {
  * vote history; "tower" below means either.
  */
 
-/** Longer than two slots plus one replay loop, so any vote in progress has been written by then. */
+/**
+ * The time for a signed vote to reach the tower. Another thread writes it, and no admin call shows
+ * whether its queue is empty.
+ */
 const quietMs = durationMs(800);
 const tickMs = durationMs(100);
 /** Shorter than the guard's timeout for an action. The next lease read retries. */
@@ -281,18 +284,17 @@ export class SolanaDriver extends HotDriver<SolanaNode> {
 
   async #toSpare(leftMs: () => number, deadline: AbortSignal): Promise<boolean> {
     const { chain, clock } = this.options;
-    if (!(await this.#client.toSpare(leftMs() / 2))) return false;
+    const client = this.#client;
     const isSpare = async (): Promise<boolean> =>
       (await this.#tryIdentity(deadline)) === chain.spareIdentity;
-    if (
-      !(await pollUntil(
-        { clock, timeoutMs: leftMs(), signal: deadline, intervalMs: tickMs },
-        isSpare,
-      ))
-    ) {
-      return false;
-    }
-    return (await this.#isQuiet(leftMs(), deadline)) && isSpare();
+    const switchIdentity = async (): Promise<boolean> =>
+      (await client.toSpare(leftMs() / 2)) &&
+      pollUntil({ clock, timeoutMs: leftMs(), signal: deadline, intervalMs: tickMs }, isSpare);
+    const isQuiet = (): Promise<boolean> => this.#isQuiet(leftMs(), deadline);
+    if (!client.removeVoters) return (await switchIdentity()) && (await isQuiet()) && isSpare();
+    if (!(await client.removeVoters(leftMs() / 4))) return false;
+    // No vote begins from here on, so the wait need not follow the switch.
+    return (await Promise.all([switchIdentity(), isQuiet()])).every(Boolean) && isSpare();
   }
 
   /** Waits until no vote has been written for `quietMs`. */

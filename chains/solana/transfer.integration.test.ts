@@ -55,6 +55,7 @@ describe.each([
     const { driver, stand, file, ledgerFile, lastVote, handOver } = await setUp();
     await handOver();
     await harness.activate(driver, { term: t(1) });
+    harness.cluster.tick();
     expect([stand.lastVote, readFileSync(file)]).toEqual([lastVote, build(lastVote)]);
     stand.identity = stand.spare;
     await harness.activate(driver, { term: t(3) });

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Driver } from '../../../chains/driver.ts';
 import { invalidateTermRecord } from '../../../chains/term-record.ts';
 import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
@@ -168,6 +168,13 @@ describe('activation', () => {
     await expect(activating).rejects.toThrow(message);
     expect(harness.cluster.votes).toEqual([]);
   });
+  test('a voter that is already present is no obstacle', async () => {
+    const { driver, stand } = await harness.side('amber');
+    stand.addVoter(harness.cluster.voter);
+    await harness.activate(driver, { term: t(1) });
+    await harness.more('amber', 1);
+    expect(stand.voters).toHaveLength(1);
+  });
   test('closing ends the wait for the starting watermark', async () => {
     const { driver } = await harness.side('amber');
     const activating = harness.activate(driver, { floor: harness.floor(1_000_000), term: t(1) });
@@ -189,6 +196,17 @@ describe('demotion', () => {
       0,
     ]);
     expect(await driver.health(false, harness.never)).toMatchObject({ distress: null });
+  });
+  test('prevents the vote that would follow set-identity, however late the next block is', async () => {
+    const { driver, stand } = await harness.side('amber');
+    await harness.activate(driver, { term: t(1) });
+    await harness.more('amber', 2);
+    const blocks = vi.spyOn(stand, 'voteOn').mockReturnValue();
+    const { length } = harness.cluster.votes;
+    await driver.demote(harness.never);
+    blocks.mockRestore();
+    harness.cluster.tick();
+    expect(harness.cluster.votes).toHaveLength(length);
   });
   test.each(['wedged', 'deaf'] as const)('a validator that is %s is stopped', async (fault) => {
     const { driver, stand } = await harness.side('amber', { stopMs: 3_000 });

@@ -55,6 +55,8 @@ export class FakeSolanaNode {
   /** An interrupted identity change left a lock (Firedancer). */
   locked = false;
   lastVote: number | null = null;
+  /** With a tower, agave's replay thread adopts a new identity only after its vote on the next block. */
+  #replayIdentity = '';
   #endpoint: Endpoint | null = null;
   #admin: AdminSocket | null = null;
   url = '';
@@ -71,6 +73,7 @@ export class FakeSolanaNode {
   /** Starts as under systemd: with the spare identity and without a voter. */
   launch(): void {
     Object.assign(this, { up: true, identity: this.spare, voters: [], lastVote: null });
+    this.#replayIdentity = this.spare.address;
   }
 
   async start(port = 0): Promise<void> {
@@ -112,6 +115,12 @@ export class FakeSolanaNode {
       );
     }
     this.identity = pair;
+    if (consensus === 'alpenglow') this.#adoptIdentity();
+  }
+
+  #adoptIdentity(): void {
+    this.#replayIdentity = this.identity.address;
+    const saved = readVotes(this.ledger, this.#replayIdentity, this.#cluster.consensus);
     // Without a tower, one is rebuilt from the votes on chain.
     this.lastVote =
       saved === null
@@ -127,10 +136,17 @@ export class FakeSolanaNode {
   }
 
   voteOn(slot: number): void {
+    this.#vote(slot);
+    if (this.#replayIdentity === this.identity.address) return;
+    this.#adoptIdentity();
+    this.#vote(slot);
+  }
+
+  #vote(slot: number): void {
     const { identity, voter, consensus } = this.#cluster;
     if (
       !this.up ||
-      this.identity.address !== identity.address ||
+      this.#replayIdentity !== identity.address ||
       !this.voters.some(({ address }) => address === voter.address)
     ) {
       return;
