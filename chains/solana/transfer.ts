@@ -120,6 +120,6 @@ export const transfer: StateTransfer = {
       if (hasFinalVotes(node, folder, handover)) return null;
     }
     const floor = signed === null ? '' : `, and is above ${getHeight(signed)}`;
-    return `The tower or vote history in ${folder ?? 'the folder of --tower'} may lack the last votes of ${node.identity}. Start the validator only when the finalized slot (solana slot --commitment finalized) is ${slotsWithoutTower} above the slot of this moment${floor}.`;
+    return `The tower or vote history in ${folder ?? 'the folder of --tower'} may lack the last votes of ${node.identity}. Start the validator only when the finalized slot (solana slot --commitment finalized) is ${slotsWithoutTower} above the slot of this moment${floor}. A cluster restart with a hard fork needs no such wait.`;
   },
 };
