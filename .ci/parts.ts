@@ -205,13 +205,32 @@ export const fullParts: readonly CiPart[] = [
     name: 'rig-tests',
     description: 'the installer, documents, commands and guides on real systemd',
     needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'xfsprogs', 'cometbft'],
-    jobs: [{ command: npm('test:rig', "--exclude '**/hand-over-cases.*'"), vitest: true }],
+    jobs: [{ command: npm('test:rig', "--exclude '**/{hand-over-cases,agave}.*'"), vitest: true }],
   },
   {
     name: 'hand-overs',
     description: 'interrupted hand-overs of every chain and mode on real systemd',
     needs: [...rigNeeds, 'cometbft'],
     jobs: [{ ...alone(npm('test:rig', 'hand-over-cases')), vitest: true }],
+  },
+  {
+    name: 'agave',
+    description: 'moves, faults and a cluster restart of real Solana validators on real systemd',
+    needs: [
+      ...rigNeeds,
+      'libclang-dev',
+      'libprotobuf-dev',
+      'libssl-dev',
+      'libudev-dev',
+      'maven',
+      'pkg-config',
+      'protobuf-compiler',
+      'unzip',
+    ],
+    jobs: [
+      alone('node test/system/clients/solana-build.ts'),
+      { ...alone(npm('test:rig', 'agave.rig')), vitest: true },
+    ],
   },
   {
     name: 'package',

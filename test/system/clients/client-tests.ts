@@ -1,13 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fakedClient as near } from '../chains/fakes/near/server.ts';
 import { fakedClient as polkadot } from '../chains/fakes/polkadot/server.ts';
 import { fakedClient as solana } from '../chains/fakes/solana/server.ts';
 import { ethereumClients, installEthereum } from '../ethereum/prysm/install.ts';
-import { root } from '../../../adapters/os/installation.ts';
 import { nodeChecks } from './cometbft-nodes.ts';
 import {
   cometbftVersions,
@@ -20,7 +18,7 @@ import { buildCosmosApp, cosmosSdkVersion } from './cosmos-net.ts';
 import { cosmosChecks } from './cosmos.ts';
 import { lightningPrograms, lnd } from './lightning-net.ts';
 import { lightningChecks } from './lightning.ts';
-import { testValidator } from './solana-build.ts';
+import { isAgaveBuilt, testValidator } from './solana-build.ts';
 import { agave, solanaChecks } from './solana.ts';
 
 /** Each client that Baton is tested with, and how: the rows of docs/reference/clients.md. */
@@ -148,9 +146,9 @@ export const clientTests: readonly ClientTest[] = [
     chain: 'solana',
     client: 'agave',
     version: agave.version,
-    real: 'Watching a healthy, a delinquent and an unadmitted validator on its test validator, with a tower and under Alpenglow. No moves',
+    real: 'Watching a healthy, a delinquent and an unadmitted validator on its test validator, with a tower and under Alpenglow. Moves have a test of their own',
     recorded: 'Probe, RPC parsers, duty health, tower',
-    isBuilt: () => existsSync(join(root, '.cache', 'clients', `agave-${agave.version}`, 'bin')),
+    isBuilt: isAgaveBuilt,
     runsAlone: true,
     build: ({ say: log }) => testValidator(log),
     run: ({ say: log, record }) => solanaChecks(log, { record }),
