@@ -39,6 +39,8 @@ interface DeploymentOptions {
 }
 
 const approveAfterMs = 30_000;
+const repeatAfterMs = 60_000;
+const maxRepeats = 12;
 /** From the loss of power until EC2 reports `stopped`, as in bench:uptime. */
 const stopReportMs = 18_000;
 
@@ -173,12 +175,18 @@ export class Deployment {
   requestMove(): void {
     const { standby, network, model } = this;
     if (!standby) return;
-    this.after((model.hasDistinctKeys && network.setKeys?.(standby.name)) || 0, () => {
-      this.world.startByOperator('switchover', 0);
-      if (this.#approvers.length > 0) return;
-      this.#approvers.push('honest');
-      this.after(approveAfterMs, () => this.#approvers.pop());
-    });
+    const waitMs = (model.hasDistinctKeys && network.setKeys?.(standby.name)) || 0;
+    this.after(waitMs, () => this.#switchOver(standby, model.hasDistinctKeys ? maxRepeats : 0));
+  }
+
+  /** Once the stash has set other keys, the operator repeats a switchover that Baton refuses. */
+  #switchOver(to: ClientMachine, repeats: number): void {
+    if (this.holder === to) return;
+    this.world.startByOperator('switchover', 0);
+    if (repeats > 0) this.after(repeatAfterMs, () => this.#switchOver(to, repeats - 1));
+    if (this.#approvers.length > 0) return;
+    this.#approvers.push('honest');
+    this.after(approveAfterMs, () => this.#approvers.pop());
   }
 
   #findNodeFault(machine: ClientMachine): string | null {
