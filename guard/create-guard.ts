@@ -198,6 +198,8 @@ const inheritClient = async (
     folder,
     configFile,
     canAdopt,
+    runsOnlyWithKey:
+      getChain({ id: config.validator, chain: config.chain }).runsOnlyWithKey === true,
     guardUnit: getGuardUnit(config),
     isClientActive: async () =>
       (await openUnit(config).property(config.unit, 'ActiveState')) === 'active',

@@ -41,6 +41,8 @@ export interface SuccessionHost {
   readonly guardUnit: string;
   /** False for a guard that gives its client no key. */
   readonly canAdopt: boolean;
+  /** Such a client is never recorded as keyless, so one that was started by hand is stopped too. */
+  readonly runsOnlyWithKey?: boolean;
   readonly isClientActive: () => Promise<boolean>;
   /** @throws Error unless the client has stopped and the key is wiped. */
   readonly stopClient: () => Promise<unknown>;
@@ -77,7 +79,7 @@ export const openSuccession = async (host: SuccessionHost): Promise<Succession> 
   const settings = digestSettings(configFile);
   const record: Succession['record'] = (client) => {
     for (const kind of kinds) rmSync(join(folder, kind), { force: true });
-    if (client === null) return;
+    if (client === null || (client.kind === 'keyless' && host.runsOnlyWithKey === true)) return;
     try {
       writeFileSync(join(folder, client.kind), JSON.stringify({ settings, client }));
     } catch (error) {

@@ -156,8 +156,7 @@ const neighbour = (): Promise<string> =>
 
 /** Starts the validator with a key, as a guard does under policy `stop`. Returns its starts so far. */
 const hold = async (): Promise<string> => {
-  await sh(`umask 077; printf secret >/run/baton/hub-1/key; rm /run/baton-guard/hub-1/keyless
-    systemctl start ${unit}`);
+  await sh(`umask 077; printf secret >/run/baton/hub-1/key; systemctl start ${unit}`);
   await sh(
     'for one in $(seq 1 100); do pgrep -f "[s]leep 30001" >/dev/null && break; sleep 0.1; done',
   );
