@@ -22,7 +22,7 @@ import { Peers } from './peers/peers.ts';
 import { isDrill } from './machine/preflight.ts';
 import { createCommandRunner } from './machine/programs.ts';
 import type { Succession } from './options.ts';
-import { ServiceNotify } from './machine/systemd-notify.ts';
+import type { ServiceNotify } from './machine/systemd-notify.ts';
 import { persistTerm } from './state/term-file.ts';
 import { stopUnguarded } from './machine/unit-host.ts';
 import { openSuccession } from './machine/succession.ts';

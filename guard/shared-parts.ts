@@ -30,7 +30,7 @@ import type { GuardStatus } from './reporting/metrics.ts';
 import { isDrill } from './machine/preflight.ts';
 import type { GuardOptions, Succession } from './options.ts';
 import { Reporter } from './reporting/reporter.ts';
-import { ServiceNotify } from './machine/systemd-notify.ts';
+import type { ServiceNotify } from './machine/systemd-notify.ts';
 import { identifyHomeTable } from './state/table-file.ts';
 import { readHighestTerm } from './state/term-file.ts';
 import { createValidatorUnit } from './machine/unit-host.ts';
