@@ -4,6 +4,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -40,6 +41,14 @@ test.each<[string, () => unknown]>([
   folder.preserveForeign();
   folder.empty();
   expect([readdirSync(paths.keyDir), readdirSync(paths.stateDir)]).toEqual([[], []]);
+});
+
+test('a key that replaces its file between two guards is set aside', () => {
+  folder.write('key', 'released');
+  writeFileSync(inFolder('new'), 'foreign');
+  renameSync(inFolder('new'), inFolder('key'));
+  new KeyFolder(paths).empty();
+  expect(read(aside('key'))).toBe('foreign');
 });
 
 test.each(['key', 'rotated', 'deep/key'])(

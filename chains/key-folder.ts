@@ -36,15 +36,20 @@ const listEntries = (folder: string, device = statSync(folder).dev): Entry[] =>
     return [...content, { path, stats }];
   });
 
+/** Changes when the file is replaced or written to, and says nothing about its content. */
+const formatStamp = ({ ino, mtimeMs }: Stats): string => `${ino}:${mtimeMs}`;
+
 export class KeyFolder {
   readonly #paths: DriverConfig['paths'];
-  /** Tells the next guard which files were this one's. */
+  /** Tells the next guard which files were this one's: lines of a path, a tab and a stamp. */
   readonly #recordFile: string;
   /**
    * The guard's files, with the hash of each that a guard wrote. Hashes are never stored,
    * because a key may be a password that can be guessed.
    */
   readonly #own = new Map<string, string | null>();
+  /** A file that is only claimed has none. */
+  readonly #stamps = new Map<string, string>();
   readonly #copied = new Set<string>();
 
   constructor(paths: DriverConfig['paths']) {
@@ -52,13 +57,28 @@ export class KeyFolder {
     this.#recordFile = join(paths.stateDir, 'key-folder');
     mkdirSync(paths.keyDir, { recursive: true, mode: 0o700 });
     try {
-      const recorded = readFileSync(this.#recordFile, 'utf8').split('\n');
-      for (const path of recorded) {
-        const isFile = lstatSync(path, { throwIfNoEntry: false })?.isFile() === true;
-        if (isFile) this.#own.set(path, hashKeyFile(path));
+      for (const line of readFileSync(this.#recordFile, 'utf8').split('\n')) {
+        const [path = '', stamp = ''] = line.split('\t');
+        const stats = lstatSync(path, { throwIfNoEntry: false });
+        if (stats?.isFile() && (stamp === '' || stamp === formatStamp(stats))) this.#adopt(path);
       }
     } catch (error) {
       logUnlessMissing('Reading the list of key files', error);
+    }
+  }
+
+  #adopt(path: string): void {
+    this.#own.set(path, hashKeyFile(path));
+    this.#stamps.set(path, formatStamp(lstatSync(path)));
+  }
+
+  #record(): void {
+    const lines = [...this.#own.keys()].map((path) => `${path}\t${this.#stamps.get(path) ?? ''}`);
+    try {
+      writeFileSync(this.#recordFile, lines.join('\n'), { mode: 0o600 });
+    } catch (error) {
+      // A full disk must not keep the validator down.
+      logFailure('Writing the list of key files', error);
     }
   }
 
@@ -69,19 +89,16 @@ export class KeyFolder {
       moveAside(this.#paths.stateDir, path);
     }
     this.#own.set(path, null);
-    try {
-      writeFileSync(this.#recordFile, [...this.#own.keys()].join('\n'), { mode: 0o600 });
-    } catch (error) {
-      // A full disk must not keep the validator down.
-      logFailure('Writing the list of key files', error);
-    }
+    this.#stamps.delete(path);
+    this.#record();
     return path;
   }
 
   write(name: string, content: Buffer | string): void {
     const path = this.claim(name);
     writeNew(path, content);
-    this.#own.set(path, hashKeyFile(path));
+    this.#adopt(path);
+    this.#record();
   }
 
   /** A client's exact copy of the guard's file counts too, so that it never reaches the disk. */
@@ -119,6 +136,7 @@ export class KeyFolder {
     }
     if (existsSync(this.#recordFile)) rmSync(this.#recordFile, { force: true });
     this.#own.clear();
+    this.#stamps.clear();
     this.#copied.clear();
     for (const { path, stats } of listEntries(keyDir)) {
       if (stats.isDirectory()) rmdirSync(path);
