@@ -5,6 +5,7 @@ import { LastStop } from './last-stop.ts';
 
 test.each([
   ['at once', 0, 100],
+  ['within a block', 1_000, 101],
   ['after a slow stop', 30_000, 105],
   ['long after its head last moved', 200_000, null],
 ])('a client that loses its key %s leaves the next guard an upper limit', (_, afterMs, head) => {

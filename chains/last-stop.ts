@@ -56,7 +56,7 @@ export class LastStop {
     if (this.#seen === null) return;
     const ageMs = elapsedMs(this.#seen.atMs, clock.monotonicMs());
     if (ageMs > maxHeadAgeMs) return;
-    this.#head = this.#seen.height + Math.floor(ageMs / minBlockMs);
+    this.#head = this.#seen.height + Math.ceil(ageMs / minBlockMs);
     try {
       const text = JSON.stringify({ head: this.#head });
       if (file) replaceDurably({ file, temporary: `${file}.tmp`, text, description: file });
