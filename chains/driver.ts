@@ -73,6 +73,8 @@ export interface Driver {
   readonly keyRun?: string | null;
   /** Continues as if this driver had done the last activation or demotion. Called before either. */
   inherit?(client: InheritedClient): void;
+  /** The inherited client goes on signing, in a term with this starting watermark. */
+  onAdopted?(floor: Watermark): void;
   /** Starts the client, after `health` has allowed that. It does not wait for a response. */
   start?(signal: AbortSignal): Promise<void>;
   /** Runs what both holder and standby need, until the signal aborts. */

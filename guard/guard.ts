@@ -178,8 +178,9 @@ export class Guard {
   /** Adopts or demotes the client. That comes before any report, which may give up a term. */
   async #begin(signal: AbortSignal): Promise<void> {
     const term = this.#gate.inherit();
-    const started = term === null ? null : this.#readLastReport(signal);
-    if (term !== null && started) {
+    let started: Promise<void> | undefined;
+    if (term !== null) {
+      started = this.#readLastReport(signal);
       await this.#adopt(term, started, signal).catch((error: Error) =>
         this.#log(`The client cannot go on signing in term ${term}: ${error.message}`),
       );
@@ -208,7 +209,8 @@ export class Guard {
     const lease = await readLease(timeout());
     const { state, message } = onRead(this.#hold, { sentMs, lease }, config.timing);
     if (!lease || state.term !== term) throw new Error(message);
-    await checkOpening(this.#options, this.#driver, { term, lease });
+    const { startingWatermark } = await checkOpening(this.#options, this.#driver, { term, lease });
+    this.#driver.onAdopted?.(startingWatermark);
     reporter.health = await this.#driver.health(true, timeout());
     await reporter.write({ floor: state.highestTermSeen, signing: true });
     this.#hold = state;

@@ -43,6 +43,8 @@ export class DistinctKeysDriver implements Driver {
   #stoppedMs: MonotonicMs;
   /** Without a witness: the delay for this starting watermark, counted from the first activation. */
   #delay: { readonly floor: number; readonly delay: StartupDelay } | null = null;
+  /** Without a witness: the starting watermark, which the node's head must have passed. */
+  #floorToVerify: number | null = null;
   /** Its keys are or may be registered on chain, so it starts only above its watermark. */
   #keepDown = false;
   #isClosing = false;
@@ -67,6 +69,12 @@ export class DistinctKeysDriver implements Driver {
 
   inherit(client: InheritedClient): void {
     if (client.kind === 'signing') this.#active = { run: client.run, isVerified: false };
+  }
+
+  onAdopted(floor: Watermark): void {
+    if (floor.kind === 'slot' && this.#options.chain.witness === undefined) {
+      this.#floorToVerify = floor.slot;
+    }
   }
 
   run(signal: AbortSignal): Promise<void> {
@@ -96,7 +104,7 @@ export class DistinctKeysDriver implements Driver {
   #onStoppedWithKeys(): void {
     this.#keepDown = true;
     this.#stoppedMs = this.#options.clock.monotonicMs();
-    this.#delay = null;
+    this.#delay = this.#floorToVerify = null;
     this.#finality.onStopped();
   }
 
@@ -141,6 +149,7 @@ export class DistinctKeysDriver implements Driver {
         if (this.#delay?.floor !== floor.slot) {
           this.#delay = { floor: floor.slot, delay: new StartupDelay(clock, startupDelayMs) };
         }
+        this.#floorToVerify = floor.slot;
         await this.#delay.delay.wait(() => this.#isClosing, signal);
       } else await this.#finality.wait(activation, { url: chain.witness, requireOpening }, signal);
     }
@@ -302,8 +311,8 @@ export class DistinctKeysDriver implements Driver {
     const active = this.#active;
     const head = active?.isVerified === false ? await this.#tryHead(signal) : null;
     if (active === null || head === null) return {};
-    if (this.#delay && head <= this.#delay.floor) {
-      const message = `the chain has not passed ${this.#delay.floor}: it is at ${head}. Set chain.witness in the guard's file, so that the node starts only when it has`;
+    if (this.#floorToVerify !== null && head <= this.#floorToVerify) {
+      const message = `the chain has not passed ${this.#floorToVerify}: it is at ${head}. Set chain.witness in the guard's file, so that the node starts only when it has`;
       return { stalled: true, distress: { code: null, message } };
     }
     const distress = await this.#checkRegistration(signal);

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -6,6 +5,7 @@ import { runCommand } from '../../adapters/os/commands.ts';
 import { logFailure, logUnlessMissing } from '../../adapters/os/failure-log.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import type { InheritedClient } from '../../chains/driver.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { term } from '../../core/safety/ids.ts';
 import type { Succession } from '../options.ts';
@@ -29,10 +29,9 @@ const keySettings = ['table', 'node', 'custody', 'unit', 'launches', 'paths', 'c
 const listJobsMs = 2_000;
 
 /** Of the file as written, because two releases may fill in different defaults. */
-const digestSettings = (configFile: string): string => {
+const hashKeySettings = (configFile: string): string => {
   const file = JSON.parse(decodeText(readFileSync(configFile))) as Record<string, unknown>;
-  const values = keySettings.map((name) => file[name] ?? null);
-  return createHash('sha256').update(JSON.stringify(values)).digest('hex');
+  return hashJson(keySettings.map((name) => file[name]));
 };
 
 export interface SuccessionHost {
@@ -76,7 +75,7 @@ const readInherited = async (
 
 export const openSuccession = async (host: SuccessionHost): Promise<Succession> => {
   const { folder, configFile, guardUnit, run = runCommand } = host;
-  const settings = digestSettings(configFile);
+  const settings = hashKeySettings(configFile);
   const record: Succession['record'] = (client) => {
     for (const kind of kinds) rmSync(join(folder, kind), { force: true });
     if (client === null || (client.kind === 'keyless' && host.runsOnlyWithKey === true)) return;
@@ -95,7 +94,7 @@ export const openSuccession = async (host: SuccessionHost): Promise<Succession> 
     hasSuccessor: async () => {
       const argv = ['systemctl', 'list-jobs', '--no-legend', '--full', guardUnit];
       const { stdout } = await run(argv, { timeoutMs: listJobsMs });
-      return /\srestart\s/.test(stdout) && digestSettings(configFile) === settings;
+      return /\srestart\s/.test(stdout) && hashKeySettings(configFile) === settings;
     },
   };
 };

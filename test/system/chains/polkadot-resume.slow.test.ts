@@ -3,6 +3,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
 import { createPolkadotDriver } from '../../../chains/polkadot/driver.ts';
 import { type RpcCall, callRpc } from '../../../chains/rpc.ts';
+import { UnitMonitor } from '../../../chains/unit-monitor.ts';
+import { term } from '../../../core/safety/ids.ts';
 import { durationMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { type FakePolkadotNode, createSessionKeys } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
@@ -225,6 +227,18 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     await driver.demote(harness.never);
     await expect(activate()).rejects.toThrow('stays down for');
     expect([stand.up, units.starts]).toEqual([false, 1]);
+  });
+  test.each([
+    [1e6, true],
+    [0, false],
+  ])('an adopted node with the starting watermark %i must stop: %s', async (slot, mustStop) => {
+    const { driver, units } = boot('distinct-keys', { clock: fast });
+    await units.start('polkadot.service');
+    await harness.until(() => harness.chain.height > 0);
+    const { run } = await new UnitMonitor(units, 'polkadot.service', fast).read();
+    driver.inherit?.({ kind: 'signing', term: term.parse(2), run });
+    driver.onAdopted?.({ kind: 'slot', slot });
+    expect((await driver.health(true, harness.never)).stalled === true).toBe(mustStop);
   });
   test('is stopped until the starting watermark has passed, if systemd started it at boot', async () => {
     const { driver, stand, units } = boot('distinct-keys', {
