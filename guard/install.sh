@@ -408,8 +408,12 @@ if [ "$act" = rollback ]; then
   "$home/$before/run" --check-config "$home/$before/installed/guard.json" >/dev/null || fail "the guard of release $before would not run here"
   stop_for "$now" "$before" || fail "$unit or $guard did not stop, so nothing was changed" 3
   switch_to "$before"
+  if ! check_effective_units "$(read_kind "$before")"; then
+    switch_to "$now"
+    systemctl start "$guard" || true
+    fail "release $now stays installed" 3
+  fi
   point previous "$now"
-  check_effective_units "$(read_kind "$before")" || fail "the guard of release $before was not started" 3
   start_guard || fail "the guard of release $before does not start, so $unit cannot sign. See: journalctl -u $guard" 3
   log "The guard of $validator is release $before again."
   exit 0

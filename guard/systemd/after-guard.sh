@@ -35,6 +35,8 @@ if has_no_key; then exit 0; fi
 
 echo "Stopping $unit, because it may have the key and its guard has ended."
 rm -f "$folder/signing"
+# A guard that is still adopting the client would take this stop for an operator's.
+[ "${3:-}" != wait ] || systemctl kill --kill-who=main --signal=SIGKILL "$guard" 2>/dev/null
 systemctl stop --no-block "$unit"
 # This also stops its container, and wipes the key.
 "/opt/baton/$validator/current/run" --stop-unit "/etc/baton/$validator.json" &

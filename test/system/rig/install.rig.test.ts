@@ -339,6 +339,7 @@ test('an override of the binding that only systemd sees rolls back to the previo
     code: 3,
     said: expect.stringContaining('KillMode') as string,
   });
+  expect(await install('two', '--rollback')).toMatchObject({ code: 3 });
   await sh('rm -r /etc/systemd/system/service.d; systemctl daemon-reload');
   expect([await readCurrentRelease(), await readActiveStates(guard)]).toEqual([before, 'active']);
 });

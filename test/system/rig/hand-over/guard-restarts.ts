@@ -14,11 +14,13 @@ export interface RestartCase {
   readonly policy: 'hold' | 'stop';
   /** Which restarts of its guard the client's process outlives. */
   readonly survives: Survived;
+  /** Also tries a guard that takes longer to start than its client may wait. */
+  readonly hasSlowStart?: true;
 }
 
 export const restartCases: readonly RestartCase[] = [
   { site: 'Solana', policy: 'hold', survives: 'every restart' },
-  { site: 'NEAR', policy: 'hold', survives: 'every restart' },
+  { site: 'NEAR', policy: 'hold', survives: 'every restart', hasSlowStart: true },
   { site: 'Polkadot insert-key', policy: 'hold', survives: 'every restart' },
   { site: 'Polkadot distinct-keys', policy: 'hold', survives: 'every restart' },
   { site: 'Teku keymanager', policy: 'hold', survives: 'every restart' },
@@ -95,6 +97,19 @@ export const tryGuardRestarts = async (options: RestartOptions): Promise<string[
   await check('an upgrade', isKept, () => amber.installGuard());
   await check('a rollback', isKept, () => amber.runInstaller('--rollback'));
   await check('a crash', survives === 'every restart', () => amber.must(kill));
+
+  if (options.hasSlowStart) {
+    const slowOnce = '/run/systemd/system/baton-guard@.service.d';
+    await check('a guard that hangs at its start', false, () =>
+      amber
+        .must(
+          `mkdir -p ${slowOnce}
+        printf '[Service]\\nExecStartPost=+/bin/sh -c "! mkdir /run/slow || sleep 40"\\n' >${slowOnce}/slow.conf
+        systemctl daemon-reload; ${kill}`,
+        )
+        .then(() => sleep(40_000)),
+    );
+  }
 
   log('== a stop');
   await amber.must(`systemctl stop ${guardUnit}`, limitMs);
