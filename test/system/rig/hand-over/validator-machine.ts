@@ -85,12 +85,13 @@ export class ValidatorMachine extends RigNode {
   /** The operator's files, and the unit as systemd has loaded it. */
   async snapshot(): Promise<Snapshot> {
     const shown = await this.must(
-      `systemctl show -p ExecStart,ExecStartPre,ExecCondition,UnitFileState,BindsTo,Restart,TimeoutStopUSec,RuntimeDirectory ${unit}`,
+      `systemctl show -p ExecStart,UnitFileState,BindsTo,Restart,TimeoutStopUSec,RuntimeDirectory ${unit}`,
     );
     const properties = [...shown.matchAll(/^(\w+)=(.*?)(?: ; ignore_errors.*)?$/gm)].map(
       ([, name = '', value = '']) => [name, value] as const,
     );
-    return { ...snapshotFiles(this, this.#site), ...Object.fromEntries(properties) };
+    const waitsForGuard = String((await this.show('After')).includes(guardUnit));
+    return { ...snapshotFiles(this, this.#site), ...Object.fromEntries(properties), waitsForGuard };
   }
 
   async setClientState(state: ClientState): Promise<void> {
