@@ -90,7 +90,8 @@ export class ValidatorMachine extends RigNode {
     const properties = [...shown.matchAll(/^(\w+)=(.*?)(?: ; ignore_errors.*)?$/gm)].map(
       ([, name = '', value = '']) => [name, value] as const,
     );
-    const waitsForGuard = String((await this.show('After')).includes(guardUnit));
+    const unitText = await this.must(`systemctl cat ${unit}`);
+    const waitsForGuard = String(unitText.includes(`After=${guardUnit}`));
     return { ...snapshotFiles(this, this.#site), ...Object.fromEntries(properties), waitsForGuard };
   }
 
