@@ -14,8 +14,11 @@ type Report = Pick<NodeReport, 'distress'> | undefined;
 /** The code of a `Code: message` text, or null. */
 const parseCode = (text: string): string | null => /^(\w+):/.exec(text)?.[1] ?? null;
 
+export const parseDistressCode = (report: Report): string | null =>
+  parseCode(report?.distress ?? '');
+
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
-  parseCode(report?.distress ?? '') === code;
+  parseDistressCode(report) === code;
 
 /** Any distress but an unsupported request, which needs an operator and which no move can cure. */
 export const reportsNodeFault = (report: NonNullable<Report>): boolean =>
