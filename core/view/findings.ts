@@ -10,6 +10,7 @@ import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { HealthSummary } from './duty-health.ts';
+import { findLockout } from './lockout.ts';
 import type { NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
 import type { PendingRequest } from './pending-request.ts';
@@ -30,6 +31,7 @@ export type Level = (typeof levels)[number];
 export const runbookByConcern = {
   'waiting for an answer': 'ApprovalWaiting',
   down: 'ValidatorFailing',
+  'kept down': 'NeedsPerson',
   stuck: 'NeedsPerson',
   unreadable: 'NeedsPerson',
   'in distress': 'NeedsPerson',
@@ -184,6 +186,8 @@ const getMainFinding = (
   if (waits) {
     return act('waiting for an answer', `${waits.sentence} ${waits.deadline}`, waits.command);
   }
+  const lockout = findLockout(snapshot, evaluation);
+  if (lockout) return act('kept down', lockout.text, lockout.command);
   if (readErrors.malformed !== null) {
     return act(
       'unreadable',
@@ -335,7 +339,8 @@ export const listFindings = (
   if (pause) {
     all.push(describePause(validator, pause));
   } else if (!snapshot.readErrors.unreachable && !snapshot.restored) {
-    all.push(...nodes.flatMap((node) => listNodeFindings(snapshot, evaluation, node)));
+    const others = nodes.filter(({ holder }) => !holder || main?.concern !== 'kept down');
+    all.push(...others.flatMap((node) => listNodeFindings(snapshot, evaluation, node)));
   }
   if (frozen && !all.some(({ command }) => command === 'baton breaker')) {
     all.push(warn('barred from failing over', frozen.sentence, 'baton breaker'));

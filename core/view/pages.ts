@@ -13,6 +13,7 @@ type Problems = SurveyNote['problems'];
 /** These page at the second survey that finds them. A silent guard pages at the third. */
 const pagesAfterMs: Partial<Record<Concern, number>> = {
   down: 45_000,
+  'kept down': 45_000,
   stuck: 45_000,
   unreadable: 45_000,
   'in distress': 45_000,
@@ -27,11 +28,15 @@ export const updateProblems = (
   before: Problems,
   nowMs: number,
 ): Problems => {
-  const isClear = (status.health === 'healthy' || status.health === 'inactive') && !status.paused;
+  const isSigning = status.health === 'healthy' || status.health === 'inactive';
+  const isMuted = (concern: string): boolean => status.paused && concern !== 'kept down';
   const problems = Object.fromEntries(
-    Object.entries(before).filter(([, { page }]) => page !== undefined && !isClear),
+    Object.entries(before).filter(
+      ([concern, { page }]) => page !== undefined && (!isSigning || isMuted(concern)),
+    ),
   );
-  for (const { concern } of status.paused ? [] : status.remarks) {
+  for (const { concern } of status.remarks) {
+    if (isMuted(concern)) continue;
     if (concern in pagesAfterMs) problems[concern] = before[concern] ?? { sinceMs: nowMs };
   }
   return problems;

@@ -24,6 +24,7 @@ export const isAllowedForOperator = (action: string, input: Input): boolean => {
     const items = ['breaker#clearance', 'breaker#suspicions', 'table'];
     return items.includes(pk) || /^(pause|quarantine|breaker#lifted)#/.test(pk);
   }
+  if (action === 'DeleteItem') return pk.startsWith('pause#');
   if (action === 'DescribeTable') return true;
   if (action === 'Scan') return !isWholeItem && !names.includes('token');
   if (action === 'BatchGetItem') return !JSON.stringify(input).includes('"approval#');
