@@ -14,6 +14,7 @@ import { findLockout } from './lockout.ts';
 import type { NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
 import type { PendingRequest } from './pending-request.ts';
+import { describeQuarantine } from './rejoin.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './signing-status.ts';
 import { endWithPeriod } from '../format.ts';
@@ -256,10 +257,8 @@ const listNodeFindings = (
   // A drained machine is expected to be down.
   if (node.drain !== null && !node.holder) return [];
   if (node.quarantined && !node.holder) {
-    const obstacle =
-      snapshot.rejoinObstacles?.[node.id] ?? 'it was fenced, and has not shown yet that it works';
-    const text = `${name} is in quarantine: ${obstacle}. If you know that it works:`;
-    return isMoving ? [] : [warn('short of a standby', text, `baton readmit ${validator} ${name}`)];
+    const { text, command } = describeQuarantine(snapshot, node.id);
+    return isMoving ? [] : [warn('short of a standby', text, command)];
   }
   if (node.holder && (isMoving || lease?.phase !== 'HELD' || evaluation.health === 'failing')) {
     return [];

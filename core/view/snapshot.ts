@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { BatonError } from '../errors.ts';
 import type { Attempt } from '../failover/attempts.ts';
+import type { RejoinProgress } from '../failover/fencing/quarantine.ts';
 import type { Frozen } from '../failover/limits/breaker.ts';
 import type { Pause } from '../failover/limits/pause.ts';
 import type { PlacementFacts } from '../failover/placement/placement.ts';
@@ -53,8 +54,7 @@ export interface ValidatorSnapshot extends PlacementFacts {
   readonly atMs: number;
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
-  /** Why Rejoin last left each of them in quarantine. */
-  readonly rejoinObstacles?: Readonly<Record<string, string | undefined>>;
+  readonly rejoins?: Readonly<Record<string, RejoinProgress | undefined>>;
 
   readonly readErrors: {
     readonly malformed: string | null;

@@ -284,7 +284,12 @@ describe('the cause is shown', () => {
   });
   test('when a node stays in quarantine', () => {
     expect(
-      listTexts({ quarantined: [birch], rejoinObstacles: { [birch]: 'it is powered off' } }),
+      listTexts({
+        quarantined: [birch],
+        rejoins: {
+          [birch]: { obstacle: 'it is powered off', needsOperator: false, hasFailedStart: true },
+        },
+      }),
     ).toEqual(wording('birch', 'it is powered off'));
   });
   test.each([

@@ -49,7 +49,7 @@ describe('a node that was fenced', () => {
     expect(await call(world, assess, verdictRequest)).toMatchObject({
       decision: 'refused',
       code: 'CandidateNotReady',
-      sentence: wording('amber', 'baton readmit'),
+      sentence: wording('amber'),
     });
     world.quarantines.set(amber, { ...record, ended: { by: robin, reason: 'Mended.', atMs: 2 } });
     expect(await call(world, assess, verdictRequest)).toMatchObject({ decision: 'proceed' });

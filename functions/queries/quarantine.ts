@@ -1,6 +1,10 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
-import { isQuarantined } from '../../core/failover/fencing/quarantine.ts';
+import {
+  getRejoinProgress,
+  isQuarantined,
+  type RejoinProgress,
+} from '../../core/failover/fencing/quarantine.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Sources } from './sources.ts';
 
@@ -27,20 +31,22 @@ export const findQuarantined = async (
   return nodes.filter((_, index) => flags[index]);
 };
 
-/** Why Rejoin last left each of these nodes in quarantine. For display, so it never fails. */
-export const readRejoinObstacles = async (
+/** For display, so it never fails. A node whose items cannot be read has no entry. */
+export const readRejoins = async (
   { records }: Pick<Sources, 'records'>,
   validator: ValidatorId,
   nodes: readonly NodeId[],
   signal: AbortSignal,
-): Promise<Record<string, string | undefined>> =>
+): Promise<Record<string, RejoinProgress | undefined>> =>
   Object.fromEntries(
     await Promise.all(
       nodes.map(async (node) => {
-        const notes = await records
-          .readQuarantineNotes(validator, node, signal)
-          .catch(logAndReturn(`Reading why ${node} is in quarantine`, undefined));
-        return [node, notes?.rejoin?.obstacle] as const;
+        const [record, notes, report] = await Promise.all([
+          records.readQuarantine(validator, node, signal),
+          records.readQuarantineNotes(validator, node, signal),
+          records.readReport(validator, node, signal),
+        ]).catch(logAndReturn(`Reading why ${node} is in quarantine`, []));
+        return [node, record && getRejoinProgress(record, notes, report)] as const;
       }),
     ),
   );

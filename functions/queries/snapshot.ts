@@ -14,7 +14,7 @@ import { readFreeze } from './breaker.ts';
 import { readCompanions } from './companions.ts';
 import { createLoadReader, listStandbyIds } from './placement.ts';
 import { type Reading, readValidator, tryRead } from './reading.ts';
-import { readRejoinObstacles } from './quarantine.ts';
+import { readRejoins } from './quarantine.ts';
 import type { Sources } from './sources.ts';
 
 /** Reads the inputs of core/view/, for the command line, the console, Survey and Conclude. */
@@ -155,7 +155,7 @@ export const buildSnapshot = async (
     attempts,
     outage,
     silence,
-    rejoinObstacles: await readRejoinObstacles(sources, validator, quarantined, signal),
+    rejoins: await readRejoins(sources, validator, quarantined, signal),
     running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.polls[0] ?? {},
     companions: await readCompanions(sources, reading.polls[0] ?? {}, signal),

@@ -364,7 +364,7 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
     { quarantined: [birch] },
     {
       code: 'CandidateNotReady',
-      sentence: wording('birch', 'baton readmit'),
+      sentence: wording('birch'),
     },
   ],
 ])('is refused when %s', (_, options, expected) => {

@@ -122,3 +122,25 @@ export const explainNeedsOperator = (
   }
   return null;
 };
+
+/** How far a quarantined node is on its way back. */
+export interface RejoinProgress {
+  /** Why Rejoin last left it in quarantine. Undefined before the first attempt. */
+  readonly obstacle: string | undefined;
+  readonly needsOperator: boolean;
+  /** Rejoin has tried to start its units, and could not. */
+  readonly hasFailedStart: boolean;
+}
+
+export const getRejoinProgress = (
+  record: Quarantine,
+  notes: QuarantineNotes | undefined,
+  report: NodeReport | undefined,
+): RejoinProgress => {
+  const attempt = notes?.rejoin?.term === record.term ? notes.rejoin : undefined;
+  return {
+    obstacle: attempt?.obstacle,
+    needsOperator: explainNeedsOperator(record, getCurrentFault(notes, report), false) !== null,
+    hasFailedStart: attempt?.isStarted === false,
+  };
+};

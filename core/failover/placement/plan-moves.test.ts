@@ -107,12 +107,7 @@ describe('a drain', () => {
     ],
     ['Unsettled', { lease: fencing({ claim: endClaim }) }, wording('v1'), 'baton status v1'],
     ['NotReady', { silent: [birch] }, wording('v1', 'birch'), 'baton doctor v1'],
-    [
-      'NotReady',
-      { quarantined: [birch] },
-      wording('v1', 'birch', 'baton readmit'),
-      'baton doctor v1',
-    ],
+    ['NotReady', { quarantined: [birch] }, wording('v1', 'birch'), 'baton doctor v1'],
     [
       'OwnKey',
       { reports: { [birch]: makeReport({ node: birch, distress: 'OwnKey: it has one.' }) } },

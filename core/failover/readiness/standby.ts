@@ -104,7 +104,7 @@ const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPreco
       gate: 'quarantine',
       seen: quarantined ? 'fenced, and not readmitted' : 'none',
       required: 'none',
-      why: quarantined ? 'it was fenced and has not been readmitted (baton readmit)' : null,
+      why: quarantined ? 'it was fenced and has not rejoined yet' : null,
     },
     {
       gate: 'distress',
