@@ -1,5 +1,6 @@
 import type { Attempt } from '../failover/attempts.ts';
 import { getMoveExecution, type Batch, type BatchMove } from '../failover/requests/batch.ts';
+import { formatList } from '../format.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { Drain } from './record.ts';
@@ -48,6 +49,8 @@ export interface MoveProgress extends BatchMove, MoveOutcome {
   readonly execution: ExecutionName;
   /** Counted from 1. */
   readonly wave: number;
+  /** The proof against the node that it left was that its machine was off. */
+  readonly wasPoweredOff?: boolean;
 }
 
 /** True for the execution of a move of a drain or a return. */
@@ -68,6 +71,26 @@ export const isSettledByMove = (
   { to }: BatchMove,
   execution: ExecutionName,
 ): boolean => lease?.claim === execution && lease.phase === 'HELD' && lease.holder === to;
+
+const isProvenOff = (
+  lease: Lease | undefined,
+  { from, execution }: Pick<MoveProgress, 'from' | 'execution'>,
+): boolean =>
+  lease?.evidence?.kind === 'powered-off' &&
+  lease.evidence.node === from &&
+  lease.claim === execution;
+
+/** Null unless a move of the list has cut a machine's power. */
+export const describePowerCuts = (
+  { kind }: Pick<Drain, 'kind'>,
+  moves: readonly MoveProgress[],
+  getName: (move: MoveProgress) => string,
+): string | null => {
+  const names = [...new Set(moves.filter(({ wasPoweredOff }) => wasPoweredOff).map(getName))];
+  if (names.length === 0) return null;
+  const when = kind === 'drain' ? ' once the drain is undone' : '';
+  return `Baton cut the power of ${formatList(names)}, which did not confirm a stop in time. With policy.powerOn it restores the power${when}; otherwise you must.`;
+};
 
 /** How an execution ends when another one has taken the validator's term. */
 const overtakenEnds: readonly string[] = [
@@ -139,6 +162,10 @@ export const listMoveProgress = (options: {
     const move = { ...listed, execution: getMoveExecution(batch, listed), wave: waves[index] ?? 1 };
     const known = facts.get(move.validator);
     const untouched = getUntouchedState(index);
-    return { ...move, ...(known ? evaluateMove(move, known, untouched) : { state: untouched }) };
+    return {
+      ...move,
+      ...(known ? evaluateMove(move, known, untouched) : { state: untouched }),
+      ...(isProvenOff(known?.lease, move) && { wasPoweredOff: true }),
+    };
   });
 };

@@ -1,4 +1,4 @@
-import type { MoveProgress } from '../drain/moves.ts';
+import { describePowerCuts, type MoveProgress } from '../drain/moves.ts';
 import type { DrainObstacle } from '../drain/obstacles.ts';
 import { getDrainProgress, type DrainFacts, type DrainProgress } from '../drain/progress.ts';
 import { formatMachineNames, getRetryCommand, type DrainEnd } from '../drain/record.ts';
@@ -85,7 +85,11 @@ export const getStrictSinceMs = ({
 
 type Ending = Omit<DrainEnd, 'atMs'>;
 
-const toEnd = ({ nowMs }: ObservedDrain, { moves }: DrainProgress, ending: Ending): DrainStep => {
+const toEnd = (
+  { drain, batch, nowMs }: ObservedDrain,
+  { moves }: DrainProgress,
+  ending: Ending,
+): DrainStep => {
   const moved = moves.filter(({ state }) => state === 'moved').length;
   const moving = moves.filter(({ state }) => state === 'moving').length;
   const underWay = moving === 0 ? '' : ` so far, with ${moving} more under way`;
@@ -93,7 +97,15 @@ const toEnd = ({ nowMs }: ObservedDrain, { moves }: DrainProgress, ending: Endin
     moves.length === 0
       ? ''
       : `Moved ${moved} of ${pluralize(moves.length, 'validator')}${underWay}. `;
-  const message = truncateText(`${count}${ending.message}`, maxMessageLength);
+  const cuts = describePowerCuts(
+    drain,
+    moves,
+    ({ from }) => batch.nodes.find(({ id }) => id === from)?.name ?? from,
+  );
+  const message = truncateText(
+    `${count}${cuts === null ? '' : `${cuts} `}${ending.message}`,
+    maxMessageLength,
+  );
   return { kind: 'end', end: { ...ending, message, atMs: nowMs } };
 };
 

@@ -61,7 +61,7 @@ export const drain = async (
   const reason = parseFreeText(options.reason, '--reason');
   const context = withBatchedReads(baseContext);
   const fleet = await readFleetState(context);
-  if (options.undo) return undoDrain(context, fleet, { names, labels });
+  if (options.undo) return undoDrain(context, fleet, { names, labels, wait: options.wait });
 
   const selected = selectMachines(fleet.configs, { names, labels });
   const target = options.to === undefined ? undefined : selectTarget(fleet, options.to, selected);

@@ -9,6 +9,8 @@ export const undoDrainJson = z.object({
   cancelled: z.array(batchId),
   /** The validators that prefer one of the machines, and sign elsewhere. */
   away: z.array(validator),
+  /** Set if a fenced machine is not known to be a standby again. */
+  rejoinPending: z.boolean().optional(),
 });
 
 /** The second form is for --undo. */

@@ -14,6 +14,7 @@ import { formatList } from '../../../core/format.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { FleetState } from '../../operations/drain/fleet.ts';
+import { formatAbsent, waitForRejoin } from '../../operations/drain/rejoin.ts';
 import { sendDrainRequest } from '../../operations/drain/request.ts';
 import type { drainJson } from './json.ts';
 
@@ -94,7 +95,7 @@ const formatWayBack = (away: readonly ValidatorId[], commands: readonly string[]
 export const undoDrain = async (
   context: Context,
   fleet: FleetState,
-  selector: Selector,
+  { wait, ...selector }: Selector & { readonly wait: boolean },
 ): Promise<CommandResult<typeof drainJson>> => {
   const { record } = fleet;
   const machines = selectWithRemoved(fleet, selector);
@@ -114,14 +115,20 @@ export const undoDrain = async (
   if (undone.length > 0) {
     await sendDrainRequest(context, { want: 'undo-drain', machines: undone.map(({ id }) => id) });
   }
+  const rejoin = await waitForRejoin(context, fleet.subjects, {
+    listNodes: ({ config, lease }) =>
+      (lease ? config.nodes : []).map(({ id }) => id).filter((id) => ids.has(id)),
+    wait,
+  });
+  const isBack = rejoin.absent?.length === 0;
+  const outcome = isBack
+    ? `${formatMachineNames(undone)} can take validators again.`
+    : `${formatMachinesAre(undone)} no longer drained, but not ready for every validator.`;
   return {
     lines: [
-      ...(undone.length === 0
-        ? []
-        : [
-            `${formatMachineNames(undone)} can take validators again. Nothing moves back by itself.`,
-          ]),
+      ...(undone.length === 0 ? [] : [`${outcome} Nothing moves back by itself.`]),
       ...(untouched.length === 0 ? [] : [`${formatMachinesAre(untouched)} not drained.`]),
+      ...formatAbsent(rejoin),
       ...cancelled.map(
         (drain) => `The ${nameList(drain)} starts no further move. Moves under way finish.`,
       ),
@@ -130,6 +137,11 @@ export const undoDrain = async (
         : [`${formatMachinesAre(stillExcluded)} still excluded.`]),
       ...formatWayBack(away, commands),
     ],
-    json: { undone, cancelled: cancelled.map(({ id }) => id), away },
+    json: {
+      undone,
+      cancelled: cancelled.map(({ id }) => id),
+      away,
+      ...(!isBack && { rejoinPending: true }),
+    },
   };
 };

@@ -1,8 +1,12 @@
-import { listRunningDrains } from '../../../core/drain/record.ts';
+import { getExcludedNodes, listRunningDrains } from '../../../core/drain/record.ts';
 import type { Batch } from '../../../core/failover/requests/batch.ts';
-import { findPreferredNode } from '../../../core/failover/placement/placement.ts';
+import {
+  findPreferredNode,
+  listPreferredNodes,
+} from '../../../core/failover/placement/placement.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
+import { exitCodes } from '../../io/exit-codes.ts';
 import { withBatchedReads } from '../../operations/batched-reads.ts';
 import {
   parseFreeText,
@@ -14,6 +18,7 @@ import { selectLabelled } from '../../operations/select-validators.ts';
 import { readFleetState, type FleetState } from '../../operations/drain/fleet.ts';
 import { formatObstacles } from '../../operations/drain/format.ts';
 import { planList, type Obstacle } from '../../operations/drain/plan.ts';
+import { formatAbsent, waitForRejoin } from '../../operations/drain/rejoin.ts';
 import {
   attachToList,
   createNodeNamer,
@@ -79,8 +84,22 @@ export const returnToPreferred = async (
     return attachToList(run, running.id, unlisted);
   }
 
+  const excluded = getExcludedNodes(fleet.record);
+  const rejoin = await waitForRejoin(context, selected, {
+    listNodes: ({ config, lease }) =>
+      (lease ? listPreferredNodes(config, lease.holder) : [])
+        .map(({ id }) => id)
+        .filter((id) => !excluded[id]),
+    wait: options.wait && options.dryRun !== true,
+  });
+  for (const line of formatAbsent(rejoin)) context.output.progress(line);
+  const current = rejoin.wasFenced ? await readFleetState(context) : fleet;
   const goal = { kind: 'return', validators } as const;
-  const plan = await planList(context, fleet, { kind: 'return', machines: [], reason, goal });
+  const plan = await planList(context, current, { kind: 'return', machines: [], reason, goal });
+  if (rejoin.interrupted?.aborted) {
+    const result = toPlanResult(plan, ['Nothing was moved.', `  next: ${again}`], 'blocked');
+    return { ...result, exitCode: exitCodes.notReached };
+  }
   if (plan.moves.length > 0) return startList(run, plan);
   if (plan.obstacles.length > 0) {
     const lines = ['No validator can return now.', ...formatObstacles(plan.obstacles)];

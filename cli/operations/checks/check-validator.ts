@@ -333,10 +333,7 @@ const checkReady = (
   const { config } = state;
   const status = `baton status ${config.id}`;
   if (state.quarantined.includes(id)) {
-    return fail(
-      'Not ready: it was fenced and has not been readmitted.',
-      `baton readmit ${config.id} ${name}`,
-    );
+    return fail('Not ready: it was fenced and has not rejoined yet.', status);
   }
   // Until the hand-over the holder has its own key, and its client may be stopped.
   const isHandingOver = isPrepared && name === config.holder && awaitsHandOver(report);

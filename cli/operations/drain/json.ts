@@ -32,6 +32,8 @@ export const moveListJson = z.object({
       execution: executionName.nullable(),
       /** In a plan, the duties that it may miss. Later, why it failed or was skipped. */
       message: text.nullable(),
+      /** Set if Baton cut the power of `from`. */
+      poweredOff: z.boolean().optional(),
     }),
   ),
   /** The arguments of `baton approve`, while the list waits for it. */

@@ -1,5 +1,6 @@
 import { parseFailedMove } from '../../../core/compat/legacy-text.ts';
 import { nodeName } from '../../../core/config/config.ts';
+import { describePowerCuts } from '../../../core/drain/moves.ts';
 import type { DrainProgress } from '../../../core/drain/progress.ts';
 import { formatMachineNames } from '../../../core/drain/record.ts';
 import { getDecisionCommands } from '../../../core/approvals/decision.ts';
@@ -187,8 +188,11 @@ export const toListResult = (
   const { state, lines, next } = describe();
   const isWaiting = run.options.wait && run.options.dryRun !== true;
   const isAccepted = !isWaiting && drain.end === undefined;
+  const cuts = describePowerCuts(drain, progress.moves, ({ validator, from }) =>
+    run.getName(validator, from),
+  );
   return {
-    lines,
+    lines: cuts === null ? lines : [`! ${cuts}`, ...lines],
     json: {
       id: drain.id,
       kind: drain.kind,
@@ -204,6 +208,7 @@ export const toListResult = (
         state: move.state,
         execution,
         message: move.message ?? null,
+        ...(move.wasPoweredOff && { poweredOff: true }),
       })),
       approval: approval
         ? {

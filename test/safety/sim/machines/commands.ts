@@ -17,6 +17,7 @@ export interface Command {
   /** Undefined after an error, and if it was killed. */
   exitCode: number | undefined;
   isSafeToReboot: boolean;
+  json?: unknown;
   kill(): void;
 }
 
@@ -51,6 +52,7 @@ const startCommand = (
       ({ lines, json, exitCode = 0 }) => {
         print(lines.join('\n'));
         command.exitCode = exitCode;
+        command.json = json;
         command.isSafeToReboot = (json as { safeToReboot?: boolean }).safeToReboot === true;
       },
       (error: unknown) => {
