@@ -65,15 +65,76 @@ export const webhookPower = z.strictObject({
   allowPrivate,
 });
 
+/** An OVHcloud dedicated server. Preview. */
+export const ovhPower = z.strictObject({
+  kind: z.literal('ovh'),
+  /** Where the account is registered, which need not be where the server is. */
+  endpoint: z.enum(['ovh-eu', 'ovh-ca', 'ovh-us']),
+  /** The service name. */
+  server: z
+    .string()
+    .max(100)
+    .regex(
+      /^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/,
+      'expected a service name such as ns1234567.ip-203-0-113.eu',
+    ),
+  parameter,
+});
+
+/** A Latitude.sh bare-metal server. Preview. */
+export const latitudePower = z.strictObject({
+  kind: z.literal('latitude'),
+  /** The server's id. */
+  server: z.string().regex(/^sv_[A-Za-z0-9]{1,60}$/, 'expected a server id that begins with sv_'),
+  parameter,
+});
+
+/** A Hetzner dedicated server, through the Robot web service. Preview. */
+export const hetznerRobotPower = z.strictObject({
+  kind: z.literal('hetzner-robot'),
+  /** The server number. */
+  server: z.int({ error: 'expected a server number such as 1234567' }).min(1),
+  parameter,
+});
+
 /** `true` means EC2. `false` means that nothing can cut the power. */
 export const power = z.union([
   z.boolean(),
-  z.discriminatedUnion('kind', [redfishPower, webhookPower]),
+  z.discriminatedUnion('kind', [
+    redfishPower,
+    webhookPower,
+    ovhPower,
+    latitudePower,
+    hetznerRobotPower,
+  ]),
 ]);
 export type RedfishPower = z.infer<typeof redfishPower>;
 export type WebhookPower = z.infer<typeof webhookPower>;
+export type OvhPower = z.infer<typeof ovhPower>;
+export type LatitudePower = z.infer<typeof latitudePower>;
+export type HetznerRobotPower = z.infer<typeof hetznerRobotPower>;
+/** The API of a hosting provider. It gives no proof until a real cut has confirmed it. */
+export type ProviderPower = OvhPower | LatitudePower | HetznerRobotPower;
 type Powered = { readonly power: z.infer<typeof power> };
-export type PowerConfig = { readonly kind: 'ec2' } | RedfishPower | WebhookPower;
+export type PowerConfig = { readonly kind: 'ec2' } | RedfishPower | WebhookPower | ProviderPower;
+
+export const isProviderPower = (setting: PowerConfig | null): setting is ProviderPower =>
+  setting !== null && 'server' in setting;
+
+/** Unique across providers. */
+export const getServerId = (setting: ProviderPower): string =>
+  `${setting.kind === 'ovh' ? setting.endpoint : setting.kind}/${setting.server}`;
+
+/** The shape of each provider's secret, for instructions. */
+export const providerSecretExamples: Readonly<Record<ProviderPower['kind'], string>> = {
+  ovh: '{"clientId":"…","clientSecret":"…"}',
+  latitude: '{"token":"…"}',
+  'hetzner-robot': '{"user":"…","password":"…"}',
+};
+
+/** The command that confirms a provider's switch. The node must be a standby. */
+export const formatConfirmCommand = (validator: string, node: string): string =>
+  `baton fence-test ${validator} --node ${node} --cut-power`;
 
 export const getPowerConfig = ({ power: setting }: Powered): PowerConfig | null => {
   if (setting === false) return null;
@@ -86,6 +147,7 @@ export const getPowerConfig = ({ power: setting }: Powered): PowerConfig | null 
  */
 export const listMachineIds = (node: Powered): readonly string[] => {
   const setting = getPowerConfig(node);
+  if (isProviderPower(setting)) return [getServerId(setting)];
   return setting?.kind === 'redfish'
     ? [`${new URL(setting.url).host}/${setting.system}`, setting.uuid]
     : [];
