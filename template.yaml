@@ -1871,6 +1871,13 @@ Resources:
                 Action: ec2:StartInstances
                 Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
                 Condition: { StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName } }
+              - Sid: AttachEncryptedVolumes
+                Effect: Allow
+                Action: kms:CreateGrant
+                Resource: !Sub arn:${AWS::Partition}:kms:${AWS::Region}:*:key/*
+                Condition:
+                  Bool: { kms:GrantIsForAWSResource: 'true' }
+                  StringEquals: { kms:ViaService: !Sub 'ec2.${AWS::Region}.amazonaws.com' }
               - Sid: NotePowerOn
                 Effect: Allow
                 Action: dynamodb:PutItem
@@ -1963,14 +1970,14 @@ Resources:
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-fence-test
-      Description: Tries every fence that acts on a machine, without stopping anything.
+      Description: Tries every fence that acts on a machine. Stops a standby only on request.
       Handler: fence-test.handler
       Role: !GetAtt FenceTestRole.Arn
       VpcConfig: !If
         - HasPowerNetwork
         - { SubnetIds: !Ref PowerSubnetIds, SecurityGroupIds: !Ref PowerSecurityGroupIds }
         - !Ref AWS::NoValue
-      Timeout: 600
+      Timeout: 900
       MemorySize: 256
       EventInvokeConfig:
         MaximumEventAgeInSeconds: 3600
@@ -2005,13 +2012,24 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, config#*, fleet, fence-test#* ] }
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [ lease#*, config#*, fleet, fence-test#*, node#*, watch#*#home, fence##cut#server#* ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: NoteFenceTest
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
-                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence-test#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence-test#*, config##switch#*, fence##cut#server#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: CallGuards
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, call ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - Sid: SendThisDocument
                 Effect: Allow
                 Action: ssm:SendCommand

@@ -524,6 +524,8 @@ export const fenceTest = {
     /** A node's name or id. */
     node: z.string().min(1).max(40).optional(),
     by: z.string().min(1).max(2_048).optional(),
+    /** Confirm that node's switch with a real cut first. */
+    cutPower: z.boolean().optional(),
   }),
   output: z.strictObject({
     validators: z.number().int().min(0),

@@ -112,7 +112,8 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
     on: async ({ node }, signal) => {
       const { state } = await power.describe(node, signal, site);
       if (state === 'terminated' || state === 'shutting-down') return 'gone';
-      if (state === 'running' || state === 'pending') return 'running';
+      if (state === 'running') return 'running';
+      if (state === 'pending') return 'starting';
       if (state === 'stopping') return 'busy';
       // If the state is unknown, the order's own error names the cause.
       await power.on(node, signal, site);

@@ -267,6 +267,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     const start = async (connection: Connection): Promise<PowerOnResult> => {
       const system = await fetchSystem(connection);
       if (system.PowerState === 'PoweringOff') return 'busy';
+      if (system.PowerState === 'PoweringOn') return 'starting';
       if (!knownStates.includes(system.PowerState)) {
         throw new PowerError('PowerUnusable', 'the controller reports no known power state');
       }

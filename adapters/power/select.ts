@@ -1,4 +1,4 @@
-import type { PowerConfig } from '../../core/config/power.ts';
+import { isProviderPower, type PowerConfig } from '../../core/config/power.ts';
 import type { NamedSite } from '../../core/config/site.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { ec2Switch, type Ec2Power } from './ec2.ts';
@@ -14,7 +14,9 @@ export const getPowerSwitch = (
     readonly power: Ec2Power;
     readonly remotePower: RemoteSwitches;
   },
-  { kind }: PowerConfig,
+  power: PowerConfig,
   site?: NamedSite,
-): PowerSwitch =>
-  kind === 'ec2' ? ec2Switch(switches.power, switches.clock, site) : switches.remotePower[kind];
+): PowerSwitch => {
+  if (power.kind === 'ec2') return ec2Switch(switches.power, switches.clock, site);
+  return switches.remotePower[isProviderPower(power) ? 'provider' : power.kind];
+};

@@ -1,11 +1,21 @@
 import { logAndReturn } from '../os/failure-log.ts';
-import type { PowerConfig } from '../../core/config/power.ts';
+import type {
+  PowerConfig,
+  ProviderPower,
+  RedfishPower,
+  WebhookPower,
+} from '../../core/config/power.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { PowerRequest, PowerReading } from '../../core/safety/power-proof.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
-/** `busy` means that the machine is still stopping. `gone` means that it was terminated. */
-export type PowerOnResult = 'started' | 'running' | 'busy' | 'gone';
+/**
+ * - `started`: this call sent the order, which may yet fail.
+ * - `starting`: an earlier order is under way.
+ * - `busy`: the machine is still stopping.
+ * - `gone`: it was terminated.
+ */
+export type PowerOnResult = 'started' | 'starting' | 'running' | 'busy' | 'gone';
 
 /**
  * Called only if this very call sent an order that was accepted, and not if it relied on an earlier
@@ -43,10 +53,11 @@ export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
 }
 
 /** The kinds other than EC2. They are used by the function that has no EC2 permissions. */
-export type RemoteKind = Exclude<PowerConfig['kind'], 'ec2'>;
-export type RemoteSwitches = {
-  readonly [K in RemoteKind]: PowerSwitch<Extract<PowerConfig, { kind: K }>>;
-};
+export interface RemoteSwitches {
+  readonly redfish: PowerSwitch<RedfishPower>;
+  readonly webhook: PowerSwitch<WebhookPower>;
+  readonly provider: PowerSwitch<ProviderPower>;
+}
 
 /** Call at the end of a pass. Never rejects. */
 export const endAll = async (switches: RemoteSwitches): Promise<void> => {
@@ -59,7 +70,8 @@ export const endAll = async (switches: RemoteSwitches): Promise<void> => {
  */
 export type ReadSecret<T> = (name: string, signal: AbortSignal) => Promise<T>;
 
-export const repeatOrderMs = durationMs(5_000);
+/** A repeated order can restart a controller's delay, which is up to 11 s in sushy-tools. */
+export const repeatOrderMs = durationMs(12_000);
 /** Timeout for an entire query, including a slow login, which can take seconds. */
 export const requestTimeoutMs = durationMs(6_000);
 

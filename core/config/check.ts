@@ -69,7 +69,7 @@ const checkMachines = (config: ValidatorConfig): void => {
       config,
       'nodes',
       `two nodes have the same machine behind power: ${duplicate}`,
-      'Give each node the url, system and uuid of its own machine.',
+      'Give each node the power settings of its own machine.',
     );
   }
 };

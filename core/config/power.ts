@@ -136,6 +136,9 @@ export const providerSecretExamples: Readonly<Record<ProviderPower['kind'], stri
 export const formatConfirmCommand = (validator: string, node: string): string =>
   `baton fence-test ${validator} --node ${node} --cut-power`;
 
+export const describeUnconfirmed = (validator: string, node: string): string =>
+  `The switch of ${node} gives no proof until a real cut has confirmed it. While ${node} is a standby, run: ${formatConfirmCommand(validator, node)}`;
+
 export const getPowerConfig = ({ power: setting }: Powered): PowerConfig | null => {
   if (setting === false) return null;
   return setting === true ? { kind: 'ec2' } : setting;

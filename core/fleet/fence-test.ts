@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { ValidatorConfig } from '../config/config.ts';
-import { getPowerConfig } from '../config/power.ts';
+import type { NodeConfig, ValidatorConfig } from '../config/config.ts';
+import { describeUnconfirmed, getPowerConfig, isProviderPower } from '../config/power.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
 import { acceptsEvidence } from '../safety/proofs.ts';
@@ -50,6 +50,8 @@ export const fenceTestCodes = [
   /** The unit that a fence would stop does not exist. */
   'UnitMissing',
   ...powerTestCodes,
+  /** A provider's switch responds, but no real cut has confirmed it. */
+  'PowerUnconfirmed',
 ] as const;
 export type FenceTestCode = (typeof fenceTestCodes)[number];
 
@@ -108,8 +110,15 @@ const inspectOutput = z.looseObject({
   unitLoad: z.string().overwrite(toOneLine),
   /** What would keep a fence from proving a stop. */
   obstacle: z.string().min(1).max(300).nullish(),
+  /** The kernel's id of this boot. Documents of earlier releases print none. */
+  bootId: z.string().max(100).optional(),
   ok: z.literal(true),
 });
+
+export const findBootId = (output: unknown, nonce: string): string | null => {
+  const { data } = inspectOutput.safeParse(output);
+  return data?.nonce === nonce && data.bootId ? data.bootId : null;
+};
 
 export const checkInspectOutput = (options: {
   readonly validator: ValidatorId;
@@ -245,11 +254,34 @@ export const fenceTotals = (
   ageHours: all.reduce((maxHours, state) => Math.max(maxHours, getAgeHours(state, nowMs)), 0),
 });
 
+interface DescribedFences extends FenceState {
+  readonly config: Pick<ValidatorConfig, 'id' | 'nodes' | 'policy'>;
+  /** If absent, the last test decides. */
+  readonly confirmedSwitches?: readonly NodeId[];
+}
+
+const findUnconfirmed = ({
+  config,
+  record,
+  confirmedSwitches,
+}: DescribedFences): NodeConfig | undefined =>
+  config.nodes
+    .filter(
+      (node) =>
+        acceptsEvidence(config.policy, 'powered-off') && isProviderPower(getPowerConfig(node)),
+    )
+    .find(({ id }) =>
+      confirmedSwitches
+        ? !confirmedSwitches.includes(id)
+        : record?.results.some(({ node, code }) => node === id && code === 'PowerUnconfirmed'),
+    );
+
 /** Summarizes one validator's fences for operators. */
 export const describeFences = (
-  { config, record }: FenceState,
+  state: DescribedFences,
   nowMs: number,
 ): { readonly ok: boolean; readonly sentence: string } => {
+  const { config, record } = state;
   const required = listRequiredFences(config);
   if (required.length === 0) {
     return {
@@ -263,6 +295,10 @@ export const describeFences = (
   const failures = failed
     .map(({ node, kind, code }) => `${nodeName(node)} ${kind} (${code})`)
     .join(', ');
+  const unconfirmed = findUnconfirmed(state);
+  if (unconfirmed && failed.every(({ code }) => code === 'PowerUnconfirmed')) {
+    return { ok: false, sentence: describeUnconfirmed(config.id, unconfirmed.name) };
+  }
   if (failed.length > 0) {
     return {
       ok: false,

@@ -13,7 +13,28 @@ interface RedfishSystem {
 }
 
 /** The part of a node's `power` setting that the proof depends on. */
-type PowerSource = { readonly kind: 'ec2' | 'webhook' } | RedfishSystem;
+type PowerSource =
+  { readonly kind: 'ec2' | 'webhook' | 'ovh' | 'latitude' | 'hetzner-robot' } | RedfishSystem;
+
+/** A guard on the machine, as it was read before the power was seen on. */
+export interface CutGuard {
+  readonly validator: ValidatorId;
+  readonly node: NodeId;
+  /** Set if its node was being fenced in this term. */
+  readonly term?: Term | undefined;
+  readonly writer?: string | undefined;
+}
+
+/** One read of a rented server's state. provider-proof.ts says when it counts. */
+export interface ProviderReading {
+  readonly kind: 'provider';
+  readonly server: string;
+  /** Validators on one machine share a read. */
+  readonly id: string;
+  readonly state: 'on' | 'off';
+  /** The guards of the power-off order that was recorded before this read. */
+  readonly guards: readonly CutGuard[];
+}
 
 /** A request to a power controller. The reading must be about exactly this node and term. */
 export interface PowerRequest<P extends PowerSource = PowerSource> {
@@ -21,13 +42,15 @@ export interface PowerRequest<P extends PowerSource = PowerSource> {
   readonly node: NodeId;
   readonly term: Term;
   readonly power: P;
+  /** For a provider's switch: whom the cut is to count for. */
+  readonly guards?: readonly CutGuard[];
 }
 
 /**
  * A term that had already been taken when an accepted power-off order was sent. Its sender read that
  * term in FENCING first, so the order counts for it, whichever validator of the machine sent it.
  */
-export interface OrderedTerm extends Omit<PowerRequest, 'power'> {
+export interface OrderedTerm extends Omit<PowerRequest, 'power' | 'guards'> {
   /** True if the sender saw the power on after it had read the term. */
   readonly wasOn: boolean;
 }
@@ -66,6 +89,7 @@ export interface Ec2InstanceState {
  */
 export type PowerReading =
   | { readonly kind: 'unknown'; readonly reason: string }
+  | ProviderReading
   | {
       readonly kind: 'ec2';
       readonly node: NodeId;
@@ -109,7 +133,12 @@ export const onStates = { redfish: 'On', webhook: 'on' } as const;
 
 const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
-const sourceNames = { ec2: 'EC2', redfish: 'Redfish', webhook: 'the webhook' } as const;
+const sourceNames = {
+  ec2: 'EC2',
+  redfish: 'Redfish',
+  webhook: 'the webhook',
+  provider: 'a hosting provider',
+} as const;
 
 /** The reason code that EC2 sets when it stops a running instance on request. */
 const requestedStopReason = 'Client.UserInitiatedShutdown';
@@ -262,7 +291,7 @@ export const provePoweredOff = (
   if (reading.kind === 'unknown') return noProof(reading.reason);
   if (reading.kind !== request.power.kind) {
     return noProof(
-      `${sourceNames[reading.kind]} responded, not ${sourceNames[request.power.kind]}`,
+      `${sourceNames[reading.kind]} responded, but the switch is ${request.power.kind}`,
     );
   }
   const observed =

@@ -53,6 +53,8 @@ export interface ValidatorSnapshot extends PlacementFacts {
   readonly atMs: number;
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
+  /** The nodes whose provider's switch a real cut has confirmed. Absent means none. */
+  readonly confirmedSwitches?: readonly NodeId[] | undefined;
   /** Why Rejoin last left each of them in quarantine. */
   readonly rejoinObstacles?: Readonly<Record<string, string | undefined>>;
 

@@ -6,6 +6,8 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { fenceTest as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { requireTestCut } from '../queries/test-cut.ts';
+import { confirmSwitch } from './confirm-switch.ts';
 import { testFences, type FenceTestDeps } from './test-fences.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { pluralize } from '../../core/format.ts';
@@ -36,13 +38,21 @@ const formatSummary = (
  * Tests every fence that acts on a machine, as far as possible without stopping anything, and
  * records the results. A validator that is not reached in time is not recorded as tested; Survey
  * reports the age of its last success. Survey ignores prepared validators, so their results raise no
- * alarm.
+ * alarm. Only an operator's `cutPower` stops a machine.
  */
-export const fenceTest: Task<typeof contract, FenceTestDeps> = async (input, deps, signal) => {
-  const fleet =
-    input.validator === undefined ? await listWithNodes(deps, signal) : [input.validator];
-  const id = deps.randomHex(idBytes);
+export const fenceTest: Task<typeof contract, FenceTestDeps> = async (
+  input,
+  deps,
+  signal,
+  remainingMs,
+) => {
   const by = input.by ?? 'the schedule';
+  const cut = input.cutPower ? await requireTestCut(deps, input, signal) : undefined;
+  if (cut) await confirmSwitch(deps, { ...cut, by }, signal, remainingMs);
+  const fleet =
+    cut?.validators ??
+    (input.validator === undefined ? await listWithNodes(deps, signal) : [input.validator]);
+  const id = deps.randomHex(idBytes);
   // A failure during maintenance would raise the alarm once the drain is undone.
   const excluded =
     input.by === undefined
@@ -58,7 +68,7 @@ export const fenceTest: Task<typeof contract, FenceTestDeps> = async (input, dep
       records.push(
         await testFences(
           deps,
-          { validator, ...stored, only: input.node, id, by, excluded },
+          { validator, ...stored, only: cut?.node.id ?? input.node, id, by, excluded },
           signal,
         ),
       );

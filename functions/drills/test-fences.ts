@@ -1,6 +1,6 @@
 import { explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getPowerConfig } from '../../core/config/power.ts';
+import { describeUnconfirmed, getPowerConfig, isProviderPower } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import type { ExcludedNodes } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -13,9 +13,8 @@ import {
   type RequiredFence,
 } from '../../core/fleet/fence-test.ts';
 import type { NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
-import { durationMs } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { runDocument } from '../failover/run-document.ts';
+import { inspectNode } from './inspect-node.ts';
 import { getPowerSwitch } from '../../adapters/power/select.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
@@ -45,10 +44,7 @@ interface FenceTestContext {
 
 /** A webhook's request must name a term. For a prepared validator it is the one that comes first. */
 const firstTerm = 1 as Term;
-const nonceBytes = 16;
 const maxConcurrency = 10;
-/** SSM tries to deliver a command for 30 s, and the document may run for as long again. */
-const commandTimeoutMs = durationMs(75_000);
 
 const testStopCommand = async ({
   deps,
@@ -56,23 +52,7 @@ const testStopCommand = async ({
   node,
   signal,
 }: FenceTestContext): Promise<FenceVerdict> => {
-  const { clock, inspectCommand } = deps;
-  const site = findNodeSite(config, node);
-  let nonce = '';
-  const result = await runDocument({
-    clock,
-    send: () => {
-      nonce = deps.randomHex(nonceBytes);
-      return inspectCommand.sendOnce(
-        { node, site, validator: config.id, nonce, isNew: true },
-        signal,
-      );
-    },
-    result: (commandId) => inspectCommand.result({ commandId, node, site }, signal),
-    isFinal: ({ outcome }) => outcome === 'failed',
-    limitMs: commandTimeoutMs,
-    signal,
-  });
+  const { result, nonce } = await inspectNode(deps, config, node, signal);
   if (result.outcome === 'done') {
     return checkInspectOutput({ validator: config.id, nonce, output: result.output });
   }
@@ -106,6 +86,16 @@ const testPowerSwitch = async ({
     { validator: config.id, node, term, power },
     signal,
   );
+  if (
+    works &&
+    isProviderPower(power) &&
+    !(await deps.records.servers.isConfirmed(node, power, signal))
+  ) {
+    return {
+      code: 'PowerUnconfirmed',
+      how: `${how} ${describeUnconfirmed(config.id, nodeConfig.name)}`,
+    };
+  }
   return { code: works || code !== 'works' ? code : 'PowerUnusable', how };
 };
 

@@ -1,6 +1,12 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getPowerSwitch } from '../../adapters/power/select.ts';
-import { getPowerConfig } from '../../core/config/power.ts';
+import { nodeName } from '../../core/config/config.ts';
+import {
+  describeUnconfirmed,
+  getPowerConfig,
+  isProviderPower,
+  type ProviderPower,
+} from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { trackHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import { namesAll } from '../../core/failover/incident.ts';
@@ -8,8 +14,10 @@ import {
   checkCutApproval,
   getNeighbourState,
   memberSilenceMs,
+  toCutGuard,
 } from '../../core/failover/fencing/neighbours.ts';
 import { decidePowerCut } from '../../core/failover/fencing/power-cut.ts';
+import { orderTimesMs } from '../../core/failover/fencing/server-record.ts';
 import {
   maxOrderAgeMs,
   needsAnotherOrder,
@@ -27,6 +35,7 @@ import type { Proof } from '../../core/safety/proofs.ts';
 import { findLostMachine, readMachineRequest } from '../queries/incident.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
 import { noProof, type CutObstacle, type ProofSearch } from './proof-search.ts';
+import { readServerProof } from './server-proof.ts';
 import { readSharedPower, sendSharedOrder, type SwitchTarget } from './share-order.ts';
 import { readSignsOfLife } from './signs-of-life.ts';
 
@@ -37,6 +46,9 @@ import { readSignsOfLife } from './signs-of-life.ts';
  * asked sooner unless one is seen to be alive.
  */
 const neighbourGraceMs = memberSilenceMs + 2_000;
+
+/** Controllers and the services behind webhooks limit their requests. */
+const remoteReadMs = 1_000;
 
 /** Why the power stays on for now. */
 interface Refusal {
@@ -156,7 +168,7 @@ const recordCut = async ({
 };
 
 const readProof = async (
-  { deps, lease, report, pass, signal }: ProofSearch,
+  { deps, lease, report, pass, waitedMs, signal }: ProofSearch,
   { powerSwitch, request }: SwitchTarget,
   shared: SharedPower | undefined,
 ): Promise<{ proof: Proof; reading: PowerReading }> => {
@@ -171,6 +183,9 @@ const readProof = async (
     report,
     atMs: deps.clock.epochMs(),
   });
+  if (request.power.kind !== 'ec2' && proof.outcome !== 'proof') {
+    pass.lastPowerRead = { waitedMs, proof };
+  }
   return { proof, reading };
 };
 
@@ -238,11 +253,53 @@ const orderPowerOff = async (
   return null;
 };
 
+/** The server's own record shares one order and its reads among all fences on the machine. */
+const seekServerOff = async (search: ProofSearch, power: ProviderPower): Promise<Proof> => {
+  const { deps, config, lease, report, pass, waitedMs, signal } = search;
+  const { progress } = pass;
+  const { validator, holder: node, term } = lease;
+  const { provider } = deps.remotePower;
+  const startedMs = deps.clock.monotonicMs();
+  // Its order could stop another machine.
+  if (!(await deps.records.servers.isConfirmed(node, power, signal))) {
+    return noProof(describeUnconfirmed(validator, nodeName(config, node)));
+  }
+  const own = toCutGuard({ config, node, lease, report });
+  const request = { validator, node, term, power, guards: [own] };
+  if (!(await provider.wasOn(request, signal))) {
+    if (progress.hasOrdered) {
+      return noProof(
+        'the server stayed on after the order, or showed life while it was shown as off',
+      );
+    }
+    const refusal = await checkCut(search);
+    pass.obstacle = refusal?.obstacle;
+    if (refusal) return noProof(refusal.reason);
+    const guards = [own, ...(pass.neighbours ?? []).map(toCutGuard)];
+    const isOrdered = await provider.off({ ...request, guards }, signal, () => {
+      progress.hasOrdered = true;
+    });
+    if (!isOrdered) return noProof("it waits for its turn at the provider's API");
+    progress.cutMs ??= waitedMs;
+    delete progress.switchDueMs;
+    delete progress.firstOff;
+  }
+  pass.obstacle = undefined;
+  if (progress.switchDueMs === undefined) {
+    progress.switchDueMs = waitedMs + orderTimesMs[power.kind];
+    await recordCut(search);
+  }
+  return readServerProof(search, request, startedMs);
+};
+
 export const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
   const { deps, config, lease, pass } = search;
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const power = node && getPowerConfig(node);
   if (!power) return noProof('its power cannot be switched');
+  if (isProviderPower(power)) return seekServerOff(search, power);
+  const last = pass.lastPowerRead;
+  if (last && search.waitedMs - last.waitedMs < remoteReadMs) return last.proof;
   const target = {
     request: { validator: lease.validator, node: lease.holder, term: lease.term, power },
     powerSwitch: getPowerSwitch(deps, power, findNodeSite(config, lease.holder)),

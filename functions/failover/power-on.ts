@@ -2,12 +2,13 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import { getPowerSwitch } from '../../adapters/power/select.ts';
 import { isStopObstacle } from '../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getPowerConfig } from '../../core/config/power.ts';
+import { getPowerConfig, isProviderPower } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import { hasOwnKeyThere, type Neighbour } from '../../core/failover/fencing/neighbours.ts';
+import { maySignTwiceAtBoot, type Neighbour } from '../../core/failover/fencing/neighbours.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
 import { decidePowerOn, onPowerOnResult } from '../../core/failover/fencing/power-on.ts';
+import { orderTimesMs } from '../../core/failover/fencing/server-record.ts';
 import {
   getSwitchKey,
   isFenceExpected,
@@ -23,11 +24,16 @@ import { readExcludedFor } from '../queries/placement.ts';
 export type PowerOnDeps = 'clock' | 'records' | 'lease' | 'power' | 'remotePower';
 
 const outcomes = {
-  started: 'Baton has powered it on, and it rejoins once it works',
+  started: 'Baton has ordered its power on, and it rejoins once it works',
+  starting: 'it is starting, and rejoins once it works',
   busy: 'it is still stopping, and Baton powers it on after that',
   gone: 'its instance is terminated',
   running: null,
 } as const;
+
+const stayedOff = 'it stayed off after the order to power it on, so Baton has sent another';
+const volumeKeyHint =
+  "If a volume is encrypted, its key's policy must let the Rejoin role create grants";
 
 /** True if the neighbour's fence command failed there, and its guard has not returned since. */
 const hasFailedStop = async (
@@ -92,9 +98,7 @@ export const restorePower = async (
     Promise.all(neighbours.map((neighbour) => isFencedNext(deps, neighbour, signal))),
   ]);
   const hasUncontrolledSigner =
-    neighbours.some(hasOwnKeyThere) ||
-    failedStops.includes(true) ||
-    clients.some((client) => isStopObstacle(client?.setting));
+    failedStops.includes(true) || clients.some((client) => isStopObstacle(client?.setting));
   const nowMs = clock.epochMs();
   const isSuspended = getActivePause(pause, nowMs) !== undefined || frozen !== null;
   const decision = decidePowerOn({
@@ -106,6 +110,8 @@ export const restorePower = async (
     fencedNext: neighbours.filter((_, index) => areNext[index]).map((other) => other.config.id),
     shared,
     hasUncontrolledSigner,
+    signingElsewhere: neighbours.filter(maySignTwiceAtBoot).map((other) => other.config.id),
+    orderTimeMs: isProviderPower(power) ? orderTimesMs[power.kind] : 0,
     isSuspended,
     isDrained: excluded[node] !== undefined,
     nowMs,
@@ -120,7 +126,8 @@ export const restorePower = async (
     const version = before.version + (isDone ? 2 : 1);
     return records.machines.writeSharedPower(switchKey, { ...before, version, start }, signal);
   };
-  if (shared && !(await recordStart(shared, false))) {
+  const takesTurn = shared !== undefined && shared.start?.isDone !== true;
+  if (takesTurn && !(await recordStart(shared, false))) {
     return 'another validator has just sent an order to its power switch';
   }
   const result = await getPowerSwitch(deps, power, findNodeSite(config, node))
@@ -130,8 +137,11 @@ export const restorePower = async (
       logFailure(`Powering ${node} on`, error);
       return error;
     });
-  if (shared && result === 'started') await recordStart(shared, true);
+  if (takesTurn && result === 'started') await recordStart(shared, true);
   const next = onPowerOnResult(cut, result instanceof BatonError ? 'failed' : result, nowMs);
   if (next !== cut) await records.machines.writeCut(config.id, node, next, signal);
+  if (result === 'started' && cut.startedMs !== undefined) {
+    return power.kind === 'ec2' ? `${stayedOff}. ${volumeKeyHint}` : stayedOff;
+  }
   return result instanceof BatonError ? `${result.message}. ${result.fix}` : outcomes[result];
 };

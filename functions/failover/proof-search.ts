@@ -49,6 +49,8 @@ export interface Pass {
   machineRequest?: MachineRequest<ApprovalRecord> | undefined;
   isPingFinished?: boolean;
   instanceState?: string;
+  /** The last reading of a controller or webhook that gave no proof. */
+  lastPowerRead?: { readonly waitedMs: number; readonly proof: Proof };
   readonly progress: FenceProgress;
   /** As of the latest poll whose reads succeeded. */
   obstacle?: CutObstacle | undefined;

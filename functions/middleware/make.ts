@@ -3,6 +3,9 @@ import { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
 import { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import { BatchReads } from '../../adapters/aws/stores/batch.ts';
 import * as clients from '../../adapters/aws/clients.ts';
+import { ServerRecords } from '../../adapters/aws/stores/server-records.ts';
+import { createTransport } from '../../adapters/power/providers/api.ts';
+import { ProviderSwitch } from '../../adapters/power/providers/switch.ts';
 import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
 import { Limits } from '../../adapters/aws/stores/hourly-limit.ts';
 import { surveyMayLag, type Table } from '../../adapters/aws/stores/items.ts';
@@ -115,7 +118,7 @@ export const remotePower = (): RemoteSwitches => {
   const sightings = new PowerSightings(table());
   const ssm = clients.ssm();
   const createSecretReader = <S extends z.ZodType>(schema: S): ReadSecret<z.output<S>> => {
-    const fix = 'Store the SSM parameter as described in docs/concepts/fences.md.';
+    const fix = 'Store the SSM parameter as described in docs/reference/power-switches.md.';
     const cache = new Map<string, SecretParameter<S>>();
     return (name, signal) => {
       const secret =
@@ -131,6 +134,13 @@ export const remotePower = (): RemoteSwitches => {
       secret: createSecretReader(redfishSecret),
       sightings,
       loopback,
+    }),
+    provider: new ProviderSwitch({
+      clock: clock(),
+      randomHex: runtime.randomHex,
+      send: createTransport(loopback),
+      createSecretReader,
+      records: new ServerRecords(table()),
     }),
     webhook: new WebhookSwitch({
       clock: clock(),

@@ -16,6 +16,7 @@ import { createLoadReader, listStandbyIds } from './placement.ts';
 import { type Reading, readValidator, tryRead } from './reading.ts';
 import { readRejoinObstacles } from './quarantine.ts';
 import type { Sources } from './sources.ts';
+import { readConfirmedSwitches } from './switches.ts';
 
 /** Reads the inputs of core/view/, for the command line, the console, Survey and Conclude. */
 
@@ -155,6 +156,8 @@ export const buildSnapshot = async (
     attempts,
     outage,
     silence,
+    confirmedSwitches:
+      reading.config && (await readConfirmedSwitches(sources, reading.config, signal)),
     rejoinObstacles: await readRejoinObstacles(sources, validator, quarantined, signal),
     running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.polls[0] ?? {},

@@ -15,6 +15,7 @@ import { createLoadReader, listStandbyIds, type LoadReader } from './placement.t
 import { findQuarantined } from './quarantine.ts';
 import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
+import { readConfirmedSwitches } from './switches.ts';
 import { inspectTableIdentity } from './table-identity.ts';
 import { isClaimActive } from './validator.ts';
 
@@ -70,6 +71,7 @@ const createReaders = (
     attempts: () => records.journal.readAttempts(config.id, signal),
     outage: () => records.journal.readOutage(config.id, homeVantage, signal),
     drains: () => records.drains.readExcluded(signal),
+    confirmedSwitches: () => readConfirmedSwitches(sources, config, signal),
     loads: async () => {
       const standbys = listStandbyIds(config, await readLease());
       return (readLoads ?? createLoadReader(sources, signal))(config, standbys);
@@ -105,6 +107,7 @@ const getPlaceholders = ({ nodes }: ValidatorConfig): StoredFacts => ({
   loads: null,
   claimRunning: true,
   here: null,
+  confirmedSwitches: [],
 });
 
 /** Unless it is required, a failed read is listed in `unknown`, and does not stop the others. */

@@ -24,5 +24,6 @@ fi
 command -v flock >/dev/null || obstacle='flock (util-linux) is not there'
 if [ -n "$obstacle" ]; then obstacle="\"$(printable "$obstacle")\""; else obstacle=null; fi
 left=$(find "$root$keys" -type f 2>/dev/null | wc -l | tr -d ' ')
-printf '{"baton":"inspect","validator":"%s","nonce":"%s","unit":"%s","unitActive":"%s","unitLoad":"%s","guardActive":"%s","keyFiles":%s,"obstacle":%s,"ok":true}\n' \
-  "$SSM_Validator" "$SSM_Nonce" "$unit" "$(property "$unit" ActiveState)" "$(property "$unit" LoadState)" "$(property "$guard" ActiveState)" "$left" "$obstacle"
+boot=$(head -n 1 /proc/sys/kernel/random/boot_id 2>/dev/null | tr -cd '0-9a-f-')
+printf '{"baton":"inspect","validator":"%s","nonce":"%s","unit":"%s","unitActive":"%s","unitLoad":"%s","guardActive":"%s","keyFiles":%s,"obstacle":%s,"bootId":"%s","ok":true}\n' \
+  "$SSM_Validator" "$SSM_Nonce" "$unit" "$(property "$unit" ActiveState)" "$(property "$unit" LoadState)" "$(property "$guard" ActiveState)" "$left" "$obstacle" "$boot"

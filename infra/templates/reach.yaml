@@ -168,6 +168,14 @@ Resources:
                 Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
                 Condition:
                   StringEquals: { ec2:ResourceTag/baton: !Ref HomeStack }
+              # EC2 needs a grant to attach a volume under a customer managed key.
+              - Sid: AttachEncryptedVolumes
+                Effect: Allow
+                Action: kms:CreateGrant
+                Resource: !Sub arn:${AWS::Partition}:kms:${AWS::Region}:*:key/*
+                Condition:
+                  Bool: { kms:GrantIsForAWSResource: 'true' }
+                  StringEquals: { kms:ViaService: !Sub 'ec2.${AWS::Region}.amazonaws.com' }
               - Sid: SeePower
                 Effect: Allow
                 Action: ec2:DescribeInstances

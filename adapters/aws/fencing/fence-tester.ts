@@ -10,6 +10,7 @@ export interface FenceTestRequest {
   readonly by: string;
   readonly validator?: string;
   readonly node?: string;
+  readonly cutPower?: boolean;
 }
 
 const maxErrorLength = 500;

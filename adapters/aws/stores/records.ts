@@ -8,6 +8,7 @@ import { Incidents } from './incidents.ts';
 import type { Table } from './items.ts';
 import { Journal } from './journal.ts';
 import { MachineRecords } from './machine-records.ts';
+import { ServerRecords } from './server-records.ts';
 import { MonitoredRecords } from './monitored-records.ts';
 import { MoveBatches } from './move-batches.ts';
 import { nodeRecords } from './node-records.ts';
@@ -30,6 +31,7 @@ export const createRecords = (table: Table) => {
     monitored: new MonitoredRecords(table),
     journal: new Journal(table),
     machines: new MachineRecords(table),
+    servers: new ServerRecords(table),
     incidents: new Incidents(table),
     batches: new MoveBatches(table),
     drains: new DrainRecords(table),

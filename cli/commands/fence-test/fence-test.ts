@@ -1,3 +1,4 @@
+import { getServerId } from '../../../core/config/power.ts';
 import { BatonError } from '../../../core/errors.ts';
 import {
   listFailedFences,
@@ -6,8 +7,9 @@ import {
   type FenceResult,
 } from '../../../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { formatUtc } from '../../../core/safety/time.ts';
+import { durationMs, formatUtc } from '../../../core/safety/time.ts';
 import { listWithNodes } from '../../../functions/queries/monitored.ts';
+import { requireTestCut } from '../../../functions/queries/test-cut.ts';
 import { requireNodesConfig } from '../../../functions/queries/validator.ts';
 import { nodeLabel, parseValidator, type Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
@@ -17,7 +19,11 @@ import type { fenceTestJson } from './json.ts';
 export interface FenceTestOptions {
   /** A node's name or id. */
   readonly node?: string;
+  readonly cutPower?: boolean;
+  readonly yes?: boolean;
 }
+
+const readMs = durationMs(30_000);
 
 interface FenceTestSummary {
   readonly ok: boolean;
@@ -49,15 +55,39 @@ const summarize = async (context: Context, validator: ValidatorId): Promise<Fenc
   };
 };
 
-/**
- * `baton fence-test`: has the stack test its fences now, without stopping anything, and prints the
- * results.
- */
+/** The function checks again that the node is a standby. */
+const confirmCut = async (
+  context: Context,
+  validator: ValidatorId | undefined,
+  options: FenceTestOptions,
+): Promise<void> => {
+  const signal = context.clock.timeout(readMs);
+  const { node, power, validators } = await requireTestCut(
+    context,
+    { validator, node: options.node },
+    signal,
+  );
+  context.output.progress(
+    `Baton will cut the power of ${getServerId(power)} without a shutdown. If that is not ${node.name}, another machine stops.`,
+  );
+  context.output.progress(
+    `For up to 15 minutes, ${validators.join(', ')} cannot fail over to ${node.name}. The test continues if you interrupt this command.`,
+  );
+  if (options.yes || (await context.confirm(`Type ${node.name} to begin:`, node.name))) return;
+  throw new BatonError('InputInvalid', 'the cut was not confirmed, so nothing was tested', {
+    reason: 'NotConfirmed',
+    field: '--cut-power',
+    fix: `Type ${node.name} when asked, or give --yes.`,
+  });
+};
+
+/** `baton fence-test`: has the stack test its fences now, and prints the results. */
 export const fenceTest = async (
   context: Context,
   name: string | undefined,
-  { node }: FenceTestOptions,
+  options: FenceTestOptions,
 ): Promise<CommandResult<typeof fenceTestJson>> => {
+  const { node, cutPower } = options;
   const only = name === undefined ? undefined : parseValidator(name);
   if (node !== undefined && only === undefined) {
     throw new BatonError('InputInvalid', '--node needs the validator too', {
@@ -77,11 +107,13 @@ export const fenceTest = async (
       });
     }
   }
+  if (cutPower) await confirmCut(context, only, options);
   context.output.progress('Testing. A machine that does not respond takes more than a minute.');
   await context.fenceTester.run({
     by: await context.whoAmI(),
     ...(only === undefined ? {} : { validator: only }),
     ...(node === undefined ? {} : { node }),
+    ...(cutPower && { cutPower }),
   });
   const fleet = only === undefined ? await listWithNodes(context) : [only];
   const summaries: FenceTestSummary[] = [];

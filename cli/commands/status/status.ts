@@ -13,6 +13,7 @@ import { buildValidatorStatus, type ValidatorStatus } from '../../../core/view/s
 import { readDrainViews } from '../../../functions/queries/drain-views.ts';
 import { listMonitored, readMonitoredSnapshots } from '../../../functions/queries/monitored.ts';
 import { maxWatchShards, readSnapshots } from '../../../functions/queries/snapshot.ts';
+import { readConfirmedSwitches } from '../../../functions/queries/switches.ts';
 import { requireAnyConfig, requireConfig } from '../../../functions/queries/validator.ts';
 import { withBatchedReads } from '../../operations/batched-reads.ts';
 import { type Context, parseValidator } from '../../operations/context.ts';
@@ -35,16 +36,15 @@ const readMs = durationMs(60_000);
 const maxConcurrency = 500;
 
 const readFences = async (
-  { fenceTests, clock }: Context,
+  { fenceTests, records, clock }: Context,
   config: ValidatorConfig | undefined,
 ): Promise<StatusEntry['fences']> =>
   config
-    ? fenceTests
-        .read(config.id)
-        .then(
-          (record) => describeFences({ config, record }, clock.epochMs()),
-          logAndReturn(`Reading the fence test of ${config.id}`, null),
-        )
+    ? Promise.all([fenceTests.read(config.id), readConfirmedSwitches({ records }, config)]).then(
+        ([record, confirmedSwitches]) =>
+          describeFences({ config, record, confirmedSwitches }, clock.epochMs()),
+        logAndReturn(`Reading the fence test of ${config.id}`, null),
+      )
     : null;
 
 const readEntry = async (context: Context, snapshot: ValidatorSnapshot): Promise<StatusEntry> => {

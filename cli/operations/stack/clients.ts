@@ -13,6 +13,6 @@ export const cloudformation = (): CloudFormationClient =>
 export const cloudwatch = (): CloudWatchClient => new CloudWatchClient(requestLimits(requestMs));
 export const scheduler = (): SchedulerClient => new SchedulerClient(requestLimits(requestMs));
 /** Wait as long as FenceTest may take, and never retry: a retry would run the test again. */
-const fenceTestMs = 610_000;
+const fenceTestMs = 910_000;
 export const lambda = (): LambdaClient =>
   new LambdaClient({ ...requestLimits(fenceTestMs), maxAttempts: 1 });

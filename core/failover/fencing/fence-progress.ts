@@ -4,8 +4,8 @@ import { executionName } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
 
 /**
- * What one Fence pass hands to the next. It only decides when the power is cut: no proof depends on
- * it. All times are the execution's `waitedMs`.
+ * What one Fence pass hands to the next. Losing it only delays the cut or its proof.
+ * All times are the execution's `waitedMs`.
  */
 
 const heartbeat = z.object({
@@ -29,6 +29,13 @@ export const fenceProgress = z.object({
   dueMs: z.number().optional(),
   /** When the power switch first accepted the order. */
   cutMs: z.number().optional(),
+  /** This execution has sent its one order to a hosting provider. */
+  hasOrdered: z.boolean().optional(),
+  /** Until when a provider's switch may need for its proof. The fence does not give up earlier. */
+  switchDueMs: z.number().optional(),
+  firstOff: z
+    .object({ readId: z.string(), heartbeat: z.string(), waitedMs: z.number() })
+    .optional(),
 });
 export type FenceProgress = z.infer<typeof fenceProgress>;
 

@@ -4,6 +4,7 @@ import { maxReportIntervalMs } from '../../guard/pace.ts';
 import type { ApprovalRecord } from '../../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
+import type { CutGuard } from '../../safety/power-proof.ts';
 import type { NodeReport } from '../../safety/report.ts';
 import { durationMs } from '../../safety/time.ts';
 import { lapseMs } from '../../safety/timing.ts';
@@ -84,6 +85,25 @@ export interface Neighbour {
 export const hasOwnKeyThere = ({ config, node, isPrepared }: Neighbour): boolean =>
   isPrepared === true && config.nodes.some(({ id, name }) => id === node && name === config.holder);
 
+/**
+ * A prepared validator starts with its own key when its machine boots. Unless the chain shows it
+ * down, its operator may have started it on another machine.
+ */
+export const maySignTwiceAtBoot = (neighbour: Neighbour): boolean =>
+  hasOwnKeyThere(neighbour) && neighbour.verdict !== 'failing' && neighbour.verdict !== 'halted';
+
+export const toCutGuard = ({
+  config,
+  node,
+  lease,
+  report,
+}: Omit<Neighbour, 'verdict'>): CutGuard => ({
+  validator: config.id,
+  node,
+  term: lease?.phase === 'FENCING' && lease.holder === node ? lease.term : undefined,
+  writer: report?.writer,
+});
+
 /** True if the neighbour has the right to sign on this node. */
 export const maySignThere = (neighbour: Neighbour): boolean => {
   const { config, node, lease, report } = neighbour;
@@ -106,7 +126,8 @@ const getStopSilenceMs = ({ config, report, isPrepared }: Neighbour): number => 
 };
 
 const hasFailed = ({ config, lease, verdict, isPrepared }: Neighbour): boolean => {
-  if (isPrepared) return verdict === 'failing';
+  // It cannot fail over, so a cut would keep it from coming back.
+  if (isPrepared) return false;
   // The chain shows the other members' signatures, and the verdict after a release is the previous
   // holder's.
   if (config.custody === 'gate' || lease?.phase === 'RELEASED') return false;

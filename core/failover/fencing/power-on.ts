@@ -18,6 +18,8 @@ export const powerCut = z.object({
   writer: z.string().optional(),
   /** How many orders to power it on have failed. */
   failures: z.number().int().min(0),
+  /** When a switch last accepted the order to power it on. */
+  startedMs: z.number().optional(),
   /** Set once Baton leaves the machine alone, so that it stays off if an operator stops it. */
   isClosed: z.boolean(),
   /** The fence command ran and failed, so no other validator may start the machine either. */
@@ -34,7 +36,7 @@ const stateLagMs = 300_000;
 const releaseGraceMs = 30_000;
 /** A failover that has not begun this long after the cut is better served by the machine's return. */
 const neighbourGraceMs = 120_000;
-/** How long another validator's order to power the machine on may take. */
+/** How long a switch may take to show the effect of an order to power the machine on. */
 const startMs = 30_000;
 
 export interface PowerOnInput {
@@ -49,6 +51,10 @@ export interface PowerOnInput {
   readonly shared?: SharedPower | undefined;
   /** A guard on the machine has reported that it does not control all that its unit launches. */
   readonly hasUncontrolledSigner: boolean;
+  /** The prepared validators that have their key there, and are not known to be down. */
+  readonly signingElsewhere: readonly string[];
+  /** For this long after the cut, a slow switch may still stop a machine that has rebooted. */
+  readonly orderTimeMs: number;
   /** The validator is paused, or the fleet is frozen. */
   readonly isSuspended: boolean;
   /** An operator has drained the machine, and may want it to stay off. */
@@ -65,11 +71,20 @@ const isBeingFenced = ({ node, lease }: Pick<Neighbour, 'node' | 'lease'>): bool
 export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   const { node, cut, lease, report } = input;
   if (isEnded(lease)) return { action: 'close', reason: 'the lease has ended' };
-  if (report !== undefined && report.writer !== cut.writer) {
+  const mayStillStop =
+    input.orderTimeMs > 0 &&
+    cut.startedMs === undefined &&
+    input.nowMs < cut.atMs + input.orderTimeMs;
+  if (report !== undefined && report.writer !== cut.writer && !mayStillStop) {
     return { action: 'close', reason: 'it has been started since' };
   }
   const start = input.shared?.start;
-  if (start?.isDone) return { action: 'close', reason: `${start.validator} has started it` };
+  if (start?.isDone && start.validator !== lease.validator) {
+    return { action: 'close', reason: `${start.validator} has started it` };
+  }
+  if (cut.startedMs !== undefined && input.nowMs - cut.startedMs < startMs) {
+    return { action: 'wait', reason: 'the order to power it on has only just been sent' };
+  }
   if (start && start.validator !== lease.validator && input.nowMs - start.atMs < startMs) {
     return { action: 'wait', reason: `${start.validator} is powering it on` };
   }
@@ -78,6 +93,13 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
     return {
       action: 'wait',
       reason: 'its validator could start without a guard (see baton doctor)',
+    };
+  }
+  if (input.signingElsewhere.length > 0) {
+    const names = input.signingElsewhere.join(', ');
+    return {
+      action: 'wait',
+      reason: `${names} would start there with its own key, and may be signing on another machine`,
     };
   }
   if (input.isSuspended) return { action: 'wait', reason: 'failovers are paused or frozen' };
@@ -104,16 +126,21 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
     : { action: 'start' };
 };
 
-/** Baton starts a machine once for each cut. Returns the same record if nothing has changed. */
+/**
+ * An accepted order is no success: EC2 stops an instance again if it cannot decrypt its volume.
+ * Returns the same record if nothing has changed.
+ */
 export const onPowerOnResult = (
   cut: PowerCut,
-  result: 'started' | 'running' | 'busy' | 'gone' | 'failed',
+  result: 'started' | 'starting' | 'running' | 'busy' | 'gone' | 'failed',
   nowMs: number,
 ): PowerCut => {
-  if (result === 'failed') {
-    const failures = cut.failures + 1;
-    return { ...cut, failures, isClosed: failures >= maxPowerOnTries };
-  }
-  const mayStillStop = result === 'busy' || (result === 'running' && nowMs < cut.atMs + stateLagMs);
+  const failures = cut.failures + 1;
+  const failed = { ...cut, failures, isClosed: failures >= maxPowerOnTries };
+  const wasStarted = cut.startedMs !== undefined;
+  if (result === 'failed') return failed;
+  if (result === 'started') return { ...(wasStarted ? failed : cut), startedMs: nowMs };
+  if (result === 'busy' || result === 'starting') return cut;
+  const mayStillStop = result === 'running' && !wasStarted && nowMs < cut.atMs + stateLagMs;
   return mayStillStop ? cut : { ...cut, isClosed: true };
 };

@@ -1,5 +1,5 @@
 import { type Policy, type ValidatorConfig, nodeName } from '../../config/config.ts';
-import { getPowerConfig } from '../../config/power.ts';
+import { describeUnconfirmed, getPowerConfig, isProviderPower } from '../../config/power.ts';
 import { getPrincipalName } from '../../safety/approval.ts';
 import type { EvidenceKind } from '../../safety/evidence.ts';
 import type { NodeId } from '../../safety/ids.ts';
@@ -75,7 +75,10 @@ export const uncheckedFences: FenceFacts = {
   requester: null,
 };
 
-export interface OutlookInput extends Pick<ValidatorState, 'config' | 'reports' | 'silent'> {
+export interface OutlookInput extends Pick<
+  ValidatorState,
+  'config' | 'reports' | 'silent' | 'confirmedSwitches'
+> {
   readonly lease: Lease;
   /** The node that would take over. */
   readonly to: NodeId;
@@ -196,9 +199,13 @@ const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
     ];
   }
   if (power.kind === 'ec2') return predictEc2PowerOff(input);
+  const { config, lease, confirmedSwitches = [] } = input;
+  if (isProviderPower(power) && !confirmedSwitches.includes(lease.holder)) {
+    return ['never', describeUnconfirmed(config.id, nodeName(config, lease.holder))];
+  }
   return [
     'unknown',
-    `Once the term is taken, Baton cuts the power through its ${power.kind} and checks that it is off.`,
+    `Once the term is taken, Baton cuts the power through its ${power.kind} switch and checks that it is off.`,
   ];
 };
 
@@ -265,12 +272,16 @@ const predictors: Readonly<Record<EvidenceKind, (input: OutlookInput) => Explain
   attested: predictAttested,
 };
 
+/** Whether a switch is confirmed is read afresh. */
+const passingCodes: readonly string[] = ['works', 'PowerUnconfirmed'];
+
 /** @returns a prospect for each kind of evidence that the policy accepts, in the policy's order. */
 export const predictEvidence = (input: OutlookInput): Prospect[] =>
   input.config.policy.evidence.map((kind) => {
     const [outlook, sentence] = predictors[kind](input);
     const failed = input.fences.tests.find(
-      (test) => test.node === input.lease.holder && test.kind === kind && test.code !== 'works',
+      (test) =>
+        test.node === input.lease.holder && test.kind === kind && !passingCodes.includes(test.code),
     );
     return outlook === 'unknown' && failed
       ? { kind, outlook: 'returns', sentence: `Its last fence test failed with ${failed.code}.` }

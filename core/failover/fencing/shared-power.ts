@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { hashJson } from '../../canonical.ts';
-import type { PowerConfig } from '../../config/power.ts';
+import { getServerId, isProviderPower, type PowerConfig } from '../../config/power.ts';
 import { executionName, nodeId, term, validatorId, type NodeId } from '../../safety/ids.ts';
 import {
   findOrderedTerm,
@@ -32,6 +32,7 @@ export type SharedPower = z.infer<typeof sharedPower>;
 /** Equal only for nodes whose orders go to the same switch and name the same machine. */
 export const getSwitchKey = (node: NodeId, power: PowerConfig): string => {
   if (power.kind === 'ec2') return node;
+  if (isProviderPower(power)) return getServerId(power);
   const target = power.kind === 'redfish' ? [power.system, power.uuid] : [node];
   return hashJson([power.kind, new URL(power.url).href, ...target]).slice(0, 32);
 };

@@ -6,6 +6,7 @@ import {
   prefixed,
   ref,
   stackName,
+  sub,
   type Resource,
   type Resources,
 } from '../helpers/cloudformation.ts';
@@ -57,6 +58,9 @@ const describeInstances = allow('SeePower', 'ec2:DescribeInstances', '*');
 
 /** The credentials for management controllers and webhooks. */
 const readPowerSecrets = allow('ReadPowerSecrets', 'ssm:GetParameter', parameterArn('power/*'));
+
+/** The orders and reads of rented servers' switches. */
+const serverRecords = 'fence##cut#server#*';
 
 export const fencing = {
   FenceDocument: ssmDocument('fence'),
@@ -121,6 +125,16 @@ export const fencing = {
       ...runDocument('RejoinDocument'),
       // Starts machines that Fence switched off, and records that it did.
       allow('RestorePower', 'ec2:StartInstances', instances, taggedForStack),
+      // EC2 needs a grant to attach a volume under a customer managed key.
+      allow(
+        'AttachEncryptedVolumes',
+        'kms:CreateGrant',
+        sub('arn:${AWS::Partition}:kms:${AWS::Region}:*:key/*'),
+        {
+          Bool: { 'kms:GrantIsForAWSResource': 'true' },
+          StringEquals: { 'kms:ViaService': sub('ec2.${AWS::Region}.amazonaws.com') },
+        },
+      ),
       putItems('NotePowerOn', ['fence#*#cut#*']),
       describeInstances,
       readPowerSecrets,
@@ -136,18 +150,28 @@ export const fencing = {
   }),
 
   InspectDocument: ssmDocument('inspect'),
-  // Can neither run the fence document nor write a lease. The inspect document changes nothing.
+  // Can neither run the fence document nor change a term. The inspect document changes nothing.
   ...lambda('FenceTest', {
     condition: 'Home',
     entry: 'drills/fence-test.ts',
-    description: 'Tries every fence that acts on a machine, without stopping anything.',
-    timeoutSeconds: 600,
+    description: 'Tries every fence that acts on a machine. Stops a standby only on request.',
+    // A real cut waits for a server to stop and to boot.
+    timeoutSeconds: 900,
     memoryMb: 256,
     inPowerNetwork: true,
     onFailure: retryThenDeadLetter(3600),
     statements: [
-      readItems(['lease#*', 'config#*', 'fleet', 'fence-test#*']),
-      putItems('NoteFenceTest', ['fence-test#*']),
+      readItems([
+        'lease#*',
+        'config#*',
+        'fleet',
+        'fence-test#*',
+        'node#*',
+        'watch#*#home',
+        serverRecords,
+      ]),
+      putItems('NoteFenceTest', ['fence-test#*', 'config##switch#*', serverRecords]),
+      wakeGuards,
       ...runDocument('InspectDocument'),
       // For the dry run. IAM cannot distinguish it from a real call, so this role may stop the same
       // machines as Fence.

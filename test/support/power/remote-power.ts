@@ -15,7 +15,7 @@ export const noRemotePower = (): Deps['remotePower'] => {
       how: 'Nothing is there.',
     }),
   };
-  return { redfish: none, webhook: none };
+  return { redfish: none, webhook: none, provider: none };
 };
 
 /** Fakes for the fence test: the `inspect` document and EC2. Both are healthy by default. */

@@ -1,0 +1,67 @@
+import * as z from 'zod';
+import { hashJson } from '../../../core/canonical.ts';
+import { getServerId, type ProviderPower } from '../../../core/config/power.ts';
+import { serverRecord, type ServerRecord } from '../../../core/failover/fencing/server-record.ts';
+import type { NodeId } from '../../../core/safety/ids.ts';
+import { putItem, readParsed, type Table } from './items.ts';
+import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
+
+const storedRecord = serverRecord.extend({ version: z.number() });
+const confirmation = z.object({ settings: z.string(), isConfirmed: z.boolean() });
+
+/** Under a key that both Fence and Rejoin may write. No validator has the empty id. */
+const serverKey = (power: ProviderPower): string => `fence##cut#server#${getServerId(power)}`;
+/** Under `config#`, which every role that predicts a move may read. */
+const confirmationKey = (node: NodeId): string => `config##switch#${node}`;
+
+/** The items about the power switches of rented servers. */
+export class ServerRecords {
+  readonly #table: Table;
+
+  constructor(table: Table) {
+    this.#table = table;
+  }
+
+  read(power: ProviderPower, signal?: AbortSignal): Promise<ServerRecord | undefined> {
+    return readParsed(this.#table, serverKey(power), storedRecord, signal);
+  }
+
+  /**
+   * @param change returns null to leave the record as it is.
+   * @returns the record after the change.
+   */
+  async update(
+    power: ProviderPower,
+    change: (record: ServerRecord) => ServerRecord | null,
+    signal: AbortSignal,
+  ): Promise<ServerRecord> {
+    const pk = serverKey(power);
+    const initial: ServerRecord = { read: { id: '' }, nextReadMs: 0 };
+    let latest = initial;
+    const prepare = async (): Promise<ConditionalPut | null> => {
+      const stored = await readParsed(this.#table, pk, storedRecord, signal);
+      const changed = change(stored ?? initial);
+      latest = changed ?? stored ?? initial;
+      const version = (stored?.version ?? 0) + 1;
+      return changed && { item: { ...changed, version }, condition: sameVersion(stored) };
+    };
+    await readModifyWrite(this.#table, pk, prepare, { signal });
+    return latest;
+  }
+
+  /** Whether the latest real cut of this node passed, with exactly these settings. */
+  async isConfirmed(node: NodeId, power: ProviderPower, signal?: AbortSignal): Promise<boolean> {
+    const stored = await readParsed(this.#table, confirmationKey(node), confirmation, signal);
+    return stored?.isConfirmed === true && stored.settings === hashJson(power);
+  }
+
+  async writeConfirmation(
+    node: NodeId,
+    power: ProviderPower,
+    result: { readonly isConfirmed: boolean; readonly by: string; readonly atMs: number },
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const item = { ...result, settings: hashJson(power) };
+    await putItem(this.#table, confirmationKey(node), item, null, signal);
+  }
+}

@@ -1,0 +1,236 @@
+import { getServerId, type ProviderPower } from '../../../core/config/power.ts';
+import { BatonError } from '../../../core/errors.ts';
+import {
+  listCutGuards,
+  mayOrder,
+  orderTimesMs,
+  updateOrder,
+  type PowerState,
+  type ServerRecord,
+} from '../../../core/failover/fencing/server-record.ts';
+import type { PowerTest } from '../../../core/fleet/fence-test.ts';
+import type { CutGuard, PowerReading, PowerRequest } from '../../../core/safety/power-proof.ts';
+import { coversGuard } from '../../../core/safety/provider-proof.ts';
+import { durationMs, formatUtc } from '../../../core/safety/time.ts';
+import type { ServerRecords } from '../../aws/stores/server-records.ts';
+import { logAndReturn, logFailure } from '../../os/failure-log.ts';
+import { toPowerError } from '../errors.ts';
+import { requestTimeoutMs, type OnOrder, type PowerOnResult, type PowerSwitch } from '../switch.ts';
+import { RefusedError, type ApiOptions, type ProviderApi } from './api.ts';
+import { createHetznerRobotApi } from './hetzner-robot.ts';
+import { createLatitudeApi } from './latitude.ts';
+import { createOvhApi } from './ovh.ts';
+
+export interface ProviderOptions extends ApiOptions {
+  readonly randomHex: (bytes: number) => string;
+  readonly records: Pick<ServerRecords, 'read' | 'update'>;
+}
+
+type Request = PowerRequest<ProviderPower>;
+type ReadResult = Pick<ServerRecord, 'read' | 'nextReadMs'>;
+
+const idBytes = 8;
+/** No other read begins while one may be in flight. */
+const readClaimMs = requestTimeoutMs + 4_000;
+const awaitReadMs = durationMs(500);
+
+const getOwnGuard = ({ validator, node, guards = [] }: Request): CutGuard =>
+  guards.find((guard) => guard.validator === validator && guard.node === node) ?? {
+    validator,
+    node,
+  };
+
+const failed = ({ validator, power }: Request, reason: string): BatonError =>
+  new BatonError('PowerFailed', `Baton cannot switch ${getServerId(power)}: ${reason}`, {
+    fix: `baton fence-test ${validator}`,
+  });
+
+/** The switch of every hosting provider. It keeps no state but the server's record in the table. */
+export class ProviderSwitch implements PowerSwitch<ProviderPower> {
+  readonly #options: ProviderOptions;
+  readonly #apis: Readonly<Record<ProviderPower['kind'], ProviderApi<ProviderPower>>>;
+
+  constructor(options: ProviderOptions) {
+    this.#options = options;
+    this.#apis = {
+      ovh: createOvhApi(options),
+      latitude: createLatitudeApi(options),
+      'hetzner-robot': createHetznerRobotApi(options),
+    };
+  }
+
+  #withTimeout(signal: AbortSignal): AbortSignal {
+    return AbortSignal.any([signal, this.#options.clock.timeout(requestTimeoutMs)]);
+  }
+
+  #toFailure(power: ProviderPower, id: string, cause: unknown): ReadResult {
+    const api = this.#apis[power.kind];
+    const { code, message } = toPowerError(cause, 'it');
+    const pauseMs =
+      cause instanceof RefusedError
+        ? Math.max(api.getPauseMs(cause.status), cause.retryAfterMs)
+        : api.readIntervalMs;
+    const nextReadMs = this.#options.clock.epochMs() + pauseMs;
+    const text = `${api.name}: ${message} (not asked again before ${formatUtc(nextReadMs)})`;
+    return { read: { id, error: { code, message: text } }, nextReadMs };
+  }
+
+  /** Asks the provider if a read is due. That read then has this `id`. */
+  async #refresh(
+    power: ProviderPower,
+    signal: AbortSignal,
+    id = this.#options.randomHex(idBytes),
+  ): Promise<ServerRecord> {
+    const { clock, records } = this.#options;
+    const api = this.#apis[power.kind];
+    const claim = (record: ServerRecord): ServerRecord | null =>
+      clock.epochMs() < record.nextReadMs
+        ? null
+        : { ...record, read: { id }, nextReadMs: clock.epochMs() + readClaimMs };
+    const claimed = await records.update(power, claim, signal);
+    if (claimed.read.id !== id) return claimed;
+    const result = await api.read(power, this.#withTimeout(signal)).then(
+      (state): ReadResult => ({
+        read: { id, state },
+        nextReadMs: clock.epochMs() + api.readIntervalMs,
+      }),
+      (error: unknown) => this.#toFailure(power, id, error),
+    );
+    const store = ({ read, order }: ServerRecord): ServerRecord | null =>
+      read.id === id
+        ? { ...result, order: updateOrder(order, result.read.state, clock.epochMs()) }
+        : null;
+    return records.update(power, store, signal);
+  }
+
+  async #awaitRead(power: ProviderPower, signal: AbortSignal): Promise<ServerRecord> {
+    for (;;) {
+      const record = await this.#refresh(power, signal);
+      if (record.read.state ?? record.read.error) return record;
+      await this.#options.clock.sleep(awaitReadMs, signal);
+    }
+  }
+
+  /**
+   * Records an order, and then sends it. One without a response stays recorded, because it may work.
+   * @returns false if the record no longer allows it.
+   * @throws BatonError if it certainly had no effect.
+   */
+  async #order(
+    request: Request,
+    target: PowerState,
+    readId: string,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { clock, records, randomHex } = this.#options;
+    const { power, guards = [] } = request;
+    const api = this.#apis[power.kind];
+    const id = randomHex(idBytes);
+    const dueMs = clock.epochMs() + orderTimesMs[power.kind];
+    const claim = (record: ServerRecord): ServerRecord | null =>
+      record.read.id === readId && mayOrder(record, target)
+        ? { ...record, order: { id, target, dueMs, guards: [...guards], status: 'sent' } }
+        : null;
+    if ((await records.update(power, claim, signal)).order?.id !== id) return false;
+    try {
+      await api.prepare?.(power, target, this.#withTimeout(signal));
+      signal.throwIfAborted();
+      await api.order(power, target, this.#withTimeout(signal)).catch((error: unknown) => {
+        if (error instanceof RefusedError) throw error;
+        logFailure(`Ordering ${getServerId(power)} ${target}`, toPowerError(error, api.name));
+      });
+      return true;
+    } catch (cause) {
+      // Another proof may have cancelled `signal`.
+      if (target === 'off') {
+        await api
+          .prepare?.(power, 'on', clock.timeout(requestTimeoutMs))
+          .catch(logAndReturn(`Restoring the boot entry of ${getServerId(power)}`, undefined));
+      }
+      const failure = this.#toFailure(power, id, cause);
+      const withdraw = ({ order }: ServerRecord): ServerRecord | null =>
+        order?.id === id ? failure : null;
+      await records.update(power, withdraw, clock.timeout(requestTimeoutMs));
+      throw failed(request, toPowerError(cause, 'it').message);
+    }
+  }
+
+  /** @returns false while it waits for its turn to see the server on. */
+  async off(request: Request, signal: AbortSignal, onOrder?: OnOrder): Promise<boolean> {
+    const { power, guards = [] } = request;
+    const id = this.#options.randomHex(idBytes);
+    const record = await this.#refresh(power, signal, id);
+    if (coversGuard(listCutGuards(record), getOwnGuard(request))) return true;
+    if (record.order?.status === 'overruled') {
+      throw failed(request, 'the node showed life after the provider had shown it as off');
+    }
+    if (record.read.error) throw failed(request, record.read.error.message);
+    if (record.read.state === 'off') {
+      throw failed(request, 'it is shown as off already, and only a change from on to off counts');
+    }
+    if (record.read.id !== id) return false;
+    if (await this.#order(request, 'off', id, signal)) {
+      onOrder?.(true);
+      return true;
+    }
+    const join = ({ order, ...rest }: ServerRecord): ServerRecord | null =>
+      rest.read.id === id && order?.target === 'off' && order.status === 'sent'
+        ? { ...rest, order: { ...order, guards: [...order.guards, ...guards] } }
+        : null;
+    const joined = await this.#options.records.update(power, join, signal);
+    return coversGuard(listCutGuards(joined), getOwnGuard(request));
+  }
+
+  async wasOn(request: Request, signal: AbortSignal): Promise<boolean> {
+    const record = await this.#options.records
+      .read(request.power, signal)
+      .catch(logAndReturn("Reading the server's last power order", undefined));
+    return coversGuard(listCutGuards(record), getOwnGuard(request));
+  }
+
+  async on(request: Request, signal: AbortSignal): Promise<PowerOnResult> {
+    const { read, order } = await this.#awaitRead(request.power, signal);
+    if (read.error) throw failed(request, read.error.message);
+    if (read.state === 'on') {
+      return order?.target === 'off' && order.status === 'sent' ? 'busy' : 'running';
+    }
+    return (await this.#order(request, 'on', read.id, signal)) ? 'started' : 'starting';
+  }
+
+  async state({ power }: Request, signal: AbortSignal): Promise<PowerReading> {
+    try {
+      const record = await this.#refresh(power, signal);
+      const { id, state, error } = record.read;
+      return state === undefined
+        ? { kind: 'unknown', reason: error?.message ?? 'its provider has not responded yet' }
+        : {
+            kind: 'provider',
+            server: getServerId(power),
+            id,
+            state,
+            guards: listCutGuards(record),
+          };
+    } catch (error) {
+      return { kind: 'unknown', reason: (error as Error).message };
+    }
+  }
+
+  async test({ power }: Request, signal: AbortSignal): Promise<PowerTest> {
+    const api = this.#apis[power.kind];
+    let read: ServerRecord['read'];
+    try {
+      ({ read } = await this.#awaitRead(power, signal));
+    } catch (error) {
+      return { works: false, code: 'PowerUnreachable', how: `${(error as Error).message}.` };
+    }
+    if (read.error) return { works: false, code: read.error.code, how: `${read.error.message}.` };
+    try {
+      await api.check?.(power, this.#withTimeout(signal));
+    } catch (error) {
+      const { code, message } = toPowerError(error, 'it');
+      return { works: false, code, how: `${api.name}: ${message}.` };
+    }
+    const how = `${api.name} (preview) shows server ${power.server} as ${read.state}.`;
+    return { works: true, code: 'works', how };
+  }
+}

@@ -1,0 +1,79 @@
+import { getRecheckDelay } from '../../chains/still-signing.ts';
+import { getServerId, type ProviderPower } from '../../core/config/power.ts';
+import type { ServerRecord } from '../../core/failover/fencing/server-record.ts';
+import type { PowerRequest } from '../../core/safety/power-proof.ts';
+import type { Proof } from '../../core/safety/proofs.ts';
+import { getHeartbeat, proveServerOff } from '../../core/safety/provider-proof.ts';
+import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
+import { noProof, type ProofSearch } from './proof-search.ts';
+
+/** Compares a provider's "off" with the guard's report and the chain. */
+
+/** A signature that Watch still sees this long after the chain's own delay was made after the cut. */
+const signatureLagMs = 60_000;
+
+/**
+ * Whether any vantage saw a signature in Watch's last conclusive round. Null if Watch has stored
+ * nothing, as for a healthy validator. Fence may run in a network that reaches no vantage.
+ */
+const readIsSigning = async ({ deps, lease, signal }: ProofSearch): Promise<boolean | null> => {
+  const watched = await deps.records.readWatch(lease.validator, homeVantage, signal);
+  if (!watched) return null;
+  const latest = watched.samples
+    .map(({ observations }) => Object.values(observations))
+    .findLast((round) => round.some((observation) => observation !== 'unobservable'));
+  return latest?.includes('signing') === true;
+};
+
+/** Stored, so that a later silence cannot make a false "off" count for any term or validator. */
+const overrule = ({ order, ...rest }: ServerRecord): ServerRecord | null =>
+  order?.target === 'off' ? { ...rest, order: { ...order, status: 'overruled' } } : null;
+
+/**
+ * The caller must have checked that the switch is confirmed.
+ * @param pollStartedMs the moment to which `search.waitedMs` refers.
+ */
+export const readServerProof = async (
+  search: ProofSearch,
+  request: PowerRequest<ProviderPower>,
+  pollStartedMs: MonotonicMs,
+): Promise<Proof> => {
+  const { deps, config, lease, waitedMs, signal } = search;
+  const { progress } = search.pass;
+  const reading = await deps.remotePower.provider.state(request, signal);
+  if (reading.kind !== 'provider') {
+    return noProof(reading.kind === 'unknown' ? reading.reason : 'another switch responded');
+  }
+  if (reading.state === 'on') {
+    delete progress.firstOff;
+    return noProof(`${reading.server} is still shown as on`);
+  }
+  const [report, isSigning] = await Promise.all([
+    deps.records.readReport(lease.validator, lease.holder, signal),
+    readIsSigning(search),
+  ]);
+  if (report) {
+    const heartbeat = getHeartbeat(report);
+    progress.firstOff ??= {
+      readId: reading.id,
+      heartbeat,
+      waitedMs: waitedMs + elapsedMs(pollStartedMs, deps.clock.monotonicMs()),
+    };
+    const settledMs = progress.firstOff.waitedMs + getRecheckDelay(config) + signatureLagMs;
+    progress.switchDueMs = Math.max(progress.switchDueMs ?? 0, settledMs);
+    if (progress.firstOff.heartbeat !== heartbeat || (isSigning === true && waitedMs > settledMs)) {
+      await deps.records.servers.update(request.power, overrule, signal);
+      delete progress.switchDueMs;
+    }
+  }
+  return proveServerOff(lease, {
+    confirmedServer: getServerId(request.power),
+    reading,
+    firstOff: progress.firstOff,
+    report,
+    maySign: isSigning !== false,
+    waitedMs,
+    atMs: deps.clock.epochMs(),
+  });
+};
