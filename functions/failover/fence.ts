@@ -82,7 +82,8 @@ const getDeadlineMs = (
   const waitsForEc2 = stopping === true && (!policy.evidence.includes('attested') || isAttested);
   // A cut that had to wait for a neighbour or an approval still gets its full time.
   const fromMs = progress.blockedMs === undefined ? 0 : (progress.cutMs ?? 0);
-  return fromMs + timing.fenceDeadlineMs * (waitsForEc2 ? deadlinesWhileStopping : 1);
+  const deadlineMs = fromMs + timing.fenceDeadlineMs * (waitsForEc2 ? deadlinesWhileStopping : 1);
+  return Math.max(deadlineMs, progress.switchDueMs ?? 0);
 };
 
 /** Seeks proof that the holder cannot sign, and records the first proof in the lease. */

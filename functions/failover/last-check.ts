@@ -31,6 +31,7 @@ import { releaseLimitSlot } from '../watch/hourly-limit.ts';
 import { probeUntilVerdict } from '../watch/probe-vantages.ts';
 import { findHaltCause } from '../watch/standstill.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
+import { readConfirmedSwitches } from '../queries/switches.ts';
 import { uncheckedFences } from '../../core/failover/fencing/proof-outlook.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 
@@ -144,6 +145,7 @@ const checkPlannedMove = async (
     lease,
     reports,
     silent,
+    confirmedSwitches: await readConfirmedSwitches(deps, config, signal),
     to: plan.candidate,
     fences: {
       ...uncheckedFences,
