@@ -55,6 +55,8 @@ export interface ValidatorSnapshot extends PlacementFacts {
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
   readonly rejoins?: Readonly<Record<string, RejoinProgress | undefined>>;
+  /** The nodes whose provider's switch a real cut has confirmed. Absent means none. */
+  readonly confirmedSwitches?: readonly NodeId[] | undefined;
 
   readonly readErrors: {
     readonly malformed: string | null;

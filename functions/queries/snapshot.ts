@@ -16,6 +16,7 @@ import { createLoadReader, listStandbyIds } from './placement.ts';
 import { type Reading, readValidator, tryRead } from './reading.ts';
 import { readRejoins } from './quarantine.ts';
 import type { Sources } from './sources.ts';
+import { readConfirmedSwitches } from './switches.ts';
 
 /** Reads the inputs of core/view/, for the command line, the console, Survey and Conclude. */
 
@@ -156,6 +157,8 @@ export const buildSnapshot = async (
     outage,
     silence,
     rejoins: await readRejoins(sources, validator, quarantined, signal),
+    confirmedSwitches:
+      reading.config && (await readConfirmedSwitches(sources, reading.config, signal)),
     running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.polls[0] ?? {},
     companions: await readCompanions(sources, reading.polls[0] ?? {}, signal),
