@@ -1,3 +1,4 @@
+import { formatList } from '../../../core/format.ts';
 import { parseValidator, type Context } from '../../operations/context.ts';
 import {
   countByState,
@@ -7,6 +8,7 @@ import {
   type Finding,
 } from '../../operations/checks/finding.ts';
 import { withDrainFindings } from '../../operations/checks/check-drains.ts';
+import { machineLossCheck } from '../../operations/checks/check-machine-loss.ts';
 import { checkPeople } from '../../operations/checks/check-people.ts';
 import { formatStages } from './format-stages.ts';
 import { readStages } from './read-stages.ts';
@@ -22,6 +24,17 @@ const formatFinding = ({ check, validator, node, state, sentence, next }: Findin
     `${label.padEnd(11)}  ${subject.padEnd(28)}  ${sentence}`,
     ...(next === null ? [] : [`             next: ${next}`]),
   ];
+};
+
+/** Shown although the check has passed. Validators with the same answer share a line. */
+const formatMachineLoss = (findings: readonly Finding[]): string[] => {
+  const passed = findings.filter(
+    ({ check, state }) => check === machineLossCheck && state === 'ok',
+  );
+  return [...Map.groupBy(passed, ({ sentence }) => sentence)].map(
+    ([sentence, group]) =>
+      `${formatList(group.flatMap(({ validator }) => validator ?? []))}: ${sentence}`,
+  );
 };
 
 export const doctor = async (
@@ -48,7 +61,7 @@ export const doctor = async (
   const shown = order.flatMap((state) => findings.filter((finding) => finding.state === state));
   return {
     lines: [
-      ...(options.all ? [] : people.lines),
+      ...(options.all ? [] : [...people.lines, ...formatMachineLoss(findings)]),
       ...shown.flatMap(formatFinding),
       options.all ? summary : `${summary} Add --all to list the checks that passed.`,
       ...(examination.isFleetKnown ? ['', ...formatStages(stages)] : []),

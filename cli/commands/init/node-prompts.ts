@@ -8,6 +8,7 @@ import { isPrivateHost } from '../../operations/stack/vantage-reach.ts';
 import type { draftNode } from '../../operations/draft/answers.ts';
 import type { LookupDeps } from '../../operations/discovery/lookup.ts';
 import { prompt, splitList, type Terminal } from '../../io/prompt.ts';
+import { promptProviderPower, providerKinds } from './provider-prompts.ts';
 
 /** Asks where each node is, and what can cut its power. */
 
@@ -41,9 +42,10 @@ const promptSite = async (
 };
 
 const powerHelp = [
-  'If a machine stops responding, only cutting its power proves that it cannot sign.',
+  'If a machine stops responding, a power switch lets Baton prove that it cannot sign, and move the key.',
   'ec2: EC2 stops the instance. redfish: its management controller (iDRAC, iLO). webhook: a service of yours.',
-  'none: when this machine is lost while it signs, Baton alerts, but by default moves nothing until it is back.',
+  'ovh, latitude, hetzner-robot: the provider’s API (preview). It gives no proof until one real cut has confirmed it.',
+  'none: you power a lost machine off yourself, and attest that. A later question sets this up.',
 ].join('\n');
 
 const promptRedfishSystem = async (
@@ -68,7 +70,7 @@ const promptPower = async (
   deps: LookupDeps,
   { name, isEc2, isFirst }: { name: string; isEc2: boolean; isFirst: boolean },
 ): Promise<DraftNode['power']> => {
-  const choices = [...(isEc2 ? ['ec2'] : []), 'redfish', 'webhook', 'none'];
+  const choices = [...(isEc2 ? ['ec2'] : []), 'redfish', 'webhook', ...providerKinds, 'none'];
   const kind = await prompt(terminal, {
     field: 'power',
     help: isFirst ? powerHelp : undefined,
@@ -78,6 +80,9 @@ const promptPower = async (
     read: (line) => line.toLowerCase(),
   });
   if (kind === 'ec2' || kind === 'none') return kind === 'ec2';
+  const parameter = name.replace(/-+$/, '');
+  const provider = providerKinds.find((known) => known === kind);
+  if (provider) return promptProviderPower(terminal, name, { kind: provider, parameter });
   const isRedfish = kind === 'redfish';
   const url = await prompt(terminal, {
     field: 'power.url',
@@ -101,7 +106,7 @@ const promptPower = async (
   });
   return {
     ...target,
-    parameter: name.replace(/-+$/, ''),
+    parameter,
     ...(fingerprint !== undefined && { fingerprint }),
     ...(allowPrivate && { allowPrivate }),
   };

@@ -6,9 +6,13 @@ import {
   validatorConfig,
   type ChainConfig,
   type Policy,
+  type ValidatorConfig,
 } from '../../../core/config/config.ts';
 import { shortLease } from '../../../core/config/short-lease.ts';
+import { parseDraftFile } from '../../../core/config/validators-file.ts';
+import { formatList } from '../../../core/format.ts';
 import { timing } from '../../../core/safety/timing.ts';
+import { listUnprovableNodes, withAttestation } from '../../operations/draft/attestation.ts';
 import { proposeOutagePolicy } from '../../operations/draft/outage-policy.ts';
 import {
   prompt,
@@ -41,6 +45,30 @@ export const promptSingleOperator = async (
     read: (line) => words[line] ?? line.toLowerCase().split(' ')[0],
   });
   return answer === 'one';
+};
+
+/** Asks only if nothing else could prove the loss of a node, and somebody could attest. */
+export const promptAttestation = async (
+  terminal: Terminal,
+  config: ValidatorConfig,
+): Promise<boolean> => {
+  const names = listUnprovableNodes(config);
+  if (names.length === 0 || config.policy.approvers.length === 0) return false;
+  terminal.print(
+    [
+      `\nNo proven power switch covers ${formatList(names)}. If such a machine is lost while it signs:`,
+      'yes: Baton pages, an approver powers it off at the provider and attests that, and the key moves. A false attestation can get the validator slashed.',
+      'no: the validator stays down until the machine is back.',
+    ].join('\n'),
+  );
+  const accepting = { ...config, policy: withAttestation(config.policy, config.policy) };
+  return promptUntilValid(
+    terminal,
+    () => promptYesNo(terminal, 'Accept attestation as proof?', true),
+    (isAccepted) => {
+      if (isAccepted) parseDraftFile({ version: 1, validators: [accepting] }, registry);
+    },
+  );
 };
 
 type Custody = Pick<ValidatorDraft, 'custody' | 'kmsKey'>;
@@ -104,6 +132,7 @@ const promptEvidence = async (
       field: `policy.assumptions.${kind}`,
       text: `${kind} depends on an assumption. State it in your own words`,
       schema: assumptionSchema(kind),
+      fallback: defaults.assumptions[kind],
     });
   }
   return { evidence, ...(needed.length === 0 ? {} : { assumptions }) };

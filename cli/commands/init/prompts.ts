@@ -13,6 +13,7 @@ import { validatorId } from '../../../core/safety/ids.ts';
 import { checkEndpoint } from '../../operations/discovery/discover.ts';
 import { toUniqueName, toVantages } from '../../operations/discovery/endpoint.ts';
 import type { InitAnswers } from '../../operations/draft/answers.ts';
+import { withAttestation } from '../../operations/draft/attestation.ts';
 import { promptChain, promptEthereumMode } from './chain-prompts.ts';
 import { promptGuards, type GuardSubject } from './guard-prompts.ts';
 import {
@@ -21,9 +22,14 @@ import {
   splitUrls,
   type LookupDeps,
 } from '../../operations/discovery/lookup.ts';
-import { promptAnotherNode, promptNodes } from './node-prompts.ts';
+import { promptAnotherNode, promptNodes, type DraftNode } from './node-prompts.ts';
 import { withOutagePolicy } from '../../operations/draft/outage-policy.ts';
-import { promptChoices, promptSingleOperator, type Choices } from './policy-prompts.ts';
+import {
+  promptAttestation,
+  promptChoices,
+  promptSingleOperator,
+  type Choices,
+} from './policy-prompts.ts';
 import { prompt, promptUntilAccepted, promptUntilValid, type Terminal } from '../../io/prompt.ts';
 
 /** The order of the questions of `baton init`. Each answer is validated before the next question. */
@@ -131,9 +137,10 @@ const promptProtection = async (
   { lookup, stackName, fleet }: PromptDeps,
   entry: Entry,
 ): Promise<InitAnswers> => {
-  const check = (part: object): void => {
+  const check = (part: object): ValidatorConfig => {
     const validators = [withOutagePolicy({ ...entry, ...part })];
-    parseDraftFile({ version: 1, groups: fleet.groups, validators }, registry);
+    const file = parseDraftFile({ version: 1, groups: fleet.groups, validators }, registry);
+    return file.validators[0] as ValidatorConfig;
   };
   const vantages = await promptVantages(terminal, lookup, entry);
   const nodes = await promptUntilValid(
@@ -153,10 +160,16 @@ const promptProtection = async (
     ));
   const approver = singleOperator ? operator : `role/${stackName}-approver`;
   const machines = { holder: names[0], nodes, vantages };
-  const choices = await promptChoices(
-    terminal,
-    { chain: entry.chain, proposed: proposeChoices(entry, hasApprovers ? undefined : approver) },
-    (given) => check({ ...machines, ...given }),
+  const proposed = proposeChoices(entry, hasApprovers ? undefined : approver);
+  // The rest of the policy is left out, because the next questions can still correct it.
+  const { approvers, quorum, evidence, assumptions } = proposed.policy ?? {};
+  const proofs = { approvers, quorum, assumptions, ...(evidence && { evidence }) };
+  const config = check({ ...machines, policy: { ...proofs, mode: 'watch' } });
+  if (await promptAttestation(terminal, config)) {
+    proposed.policy = withAttestation(proposed.policy, config.policy);
+  }
+  const choices = await promptChoices(terminal, { chain: entry.chain, proposed }, (given) =>
+    check({ ...machines, ...given }),
   );
   const { id, chain } = entry;
   return { validator: { id, chain, ...machines, ...choices }, ...install, singleOperator };
@@ -176,17 +189,23 @@ const promptNodeFor = async (
   config: ValidatorConfig,
 ): Promise<InitAnswers> => {
   const { id, chain, vantages, nodes } = config;
+  const withNode = (given: DraftNode): ValidatorConfig => {
+    const validators = [{ ...config, nodes: [...nodes, given] }];
+    return parseDraftFile({ version: 1, validators }, registry).validators[0] as ValidatorConfig;
+  };
   const node = await promptUntilValid(
     terminal,
     () => promptAnotherNode(terminal, lookup, nodes),
-    (given) => {
-      const validators = [{ ...config, nodes: [...nodes, given] }];
-      parseDraftFile({ version: 1, validators }, registry);
-    },
+    withNode,
   );
+  const attest = await promptAttestation(terminal, withNode(node));
   const sibling = await fleet.readSibling(config);
   const subject = { chain, vantages, names: [node.name], sibling };
-  return { node: { ...node, validator: id }, ...(await promptGuards(terminal, lookup, subject)) };
+  return {
+    node: { ...node, validator: id },
+    attest,
+    ...(await promptGuards(terminal, lookup, subject)),
+  };
 };
 
 const promptFor = async (

@@ -1,8 +1,10 @@
 import { getChain } from '../../../chains/registry.ts';
 import type { ChainConfig, NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { FieldError } from '../../../core/config/field-error.ts';
+import { lossRemedy } from '../../../core/config/machine-loss.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';
 import type { InitAnswers } from '../../operations/draft/answers.ts';
+import { listUnprovableNodes } from '../../operations/draft/attestation.ts';
 import type { Draft } from '../../operations/draft/file.ts';
 import { proposeSocket, proposeUnit } from '../../operations/draft/guard-settings.ts';
 import { findNetwork } from '../../operations/draft/networks.ts';
@@ -85,6 +87,14 @@ const reviewChainId = ({ chain: { kind, chainId } }: ValidatorConfig): string[] 
       ];
 };
 
+const reviewMachineLoss = (config: ValidatorConfig, added: readonly string[]): string[] => {
+  const names = listUnprovableNodes(config).filter((name) => added.includes(name));
+  if (names.length === 0) return [];
+  return [
+    `! If ${names.join(' or ')} is lost while it signs, ${config.id} stays down until that machine is back. ${lossRemedy}`,
+  ];
+};
+
 /** @throws BatonError InputInvalid. */
 export const summarize = (draft: Draft, answers: InitAnswers, target: Target): Summary => {
   const isJoining = 'node' in answers;
@@ -131,6 +141,13 @@ export const summarize = (draft: Draft, answers: InitAnswers, target: Target): S
       isJoining: names.length < config.nodes.length,
       singleOperator: !isJoining && answers.singleOperator === true,
     }),
-    warnings: [...new Set([...reviewChainId(config), ...guessed, ...warnings])],
+    warnings: [
+      ...new Set([
+        ...reviewChainId(config),
+        ...guessed,
+        ...warnings,
+        ...reviewMachineLoss(config, names),
+      ]),
+    ],
   };
 };

@@ -8,6 +8,7 @@ import { readSingleOperator } from '../single-operator.ts';
 import { checkClients } from './check-client.ts';
 import { checkCompanions } from './check-companions.ts';
 import { checkKeyFiles } from './check-key-files.ts';
+import { checkMachineLoss } from './check-machine-loss.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
 import { checkValidatorReading, type ValidatorReading, toWatchedState } from './check-validator.ts';
@@ -45,10 +46,11 @@ export const checkValidators = async (
       readClients(context, config),
       readCompanions(context, observedValue(reports)?.after ?? {}, context.clock.timeout(readMs)),
     ]);
+    const tests = observedValue(reading.fenceTest)?.results ?? [];
     const fences = lease && {
       ...getHolderFacts(facts, clients, lease.holder),
       stack: context.stackReader.stack,
-      tests: observedValue(reading.fenceTest)?.results ?? [],
+      tests,
       requester: null,
     };
     // The checks `lease` and `guards` report what is missing otherwise.
@@ -58,6 +60,7 @@ export const checkValidators = async (
         : [];
     return [
       ...checkOutage(config, isHomeRegion),
+      checkMachineLoss(state, tests),
       ...checkMachines(facts, config),
       ...checkClients(config, clients),
       ...checkCompanions(config, companions),

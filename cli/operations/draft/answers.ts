@@ -55,6 +55,8 @@ const validatorAnswers = z.strictObject({
 });
 const nodeAnswers = z.strictObject({
   node: z.strictObject({ validator: validatorId, ...draftNode.shape }),
+  /** Adds `attested` to the validator's evidence. */
+  attest: z.boolean().optional(),
   ...installFields,
 });
 

@@ -9,6 +9,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { findEntryIndex, parseYamlDocument, parseYaml } from '../../io/yaml.ts';
 import type { InitAnswers } from './answers.ts';
+import { withAttestation, type PolicyDraft } from './attestation.ts';
 import { withOutagePolicy } from './outage-policy.ts';
 import { withPowerOn } from './power-on.ts';
 
@@ -122,6 +123,14 @@ const addFirstNodes = (document: Document, answers: InitAnswers, index: number):
   updateMap(document, entry, before, withProposals({ ...before, ...added }));
 };
 
+const acceptAttestation = (document: Document, config: ValidatorConfig, index: number): void => {
+  const entry = document.getIn(['validators', index], true);
+  if (!isMap(entry)) return;
+  const before = entry.toJS(document) as { readonly policy?: PolicyDraft };
+  const policy = withAttestation(before.policy, config.policy);
+  updateMap(document, entry, before, { ...before, policy });
+};
+
 /**
  * Adds one validator or node to the file, or gives nodes to a validator that has none. Comments are kept, and nothing else changes.
  * @throws BatonError as `apply` would.
@@ -136,13 +145,19 @@ export const addToDraft = (text: string, answers: InitAnswers, file: string): Dr
   else if (isSeq(document.get('validators'))) {
     document.addIn(['validators'], document.createNode(withProposals(answers.validator)));
   }
-  const after = toDraft(document.toString(format), file);
+  const added = toDraft(document.toString(format), file);
+  const attesting =
+    'node' in answers && answers.attest === true
+      ? added.file.validators.find(({ id }) => id === target)
+      : undefined;
+  if (attesting) acceptAttestation(document, attesting, index);
+  const after = attesting ? toDraft(document.toString(format), file) : added;
   const isUnchanged = (old: ValidatorConfig): boolean => {
     const { id } = old;
     const now = after.file.validators.find((config) => config.id === id);
     const withoutAddition =
       'node' in answers && answers.node.validator === id && now
-        ? { ...now, nodes: now.nodes.slice(0, -1) }
+        ? { ...now, nodes: now.nodes.slice(0, -1), policy: (attesting ?? now).policy }
         : now;
     return canonicalJson(old) === canonicalJson(withoutAddition);
   };

@@ -1,6 +1,12 @@
 import { dirname, join } from 'node:path';
 import { getChain } from '../../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import {
+  formatConfirmCommand,
+  getPowerConfig,
+  isProviderPower,
+  providerSecretExamples,
+} from '../../../core/config/power.ts';
 import { hasId, hasPrincipal } from '../../../core/config/draft.ts';
 import { version } from '../../../adapters/os/installation.ts';
 import type { InstallAnswers } from './answers.ts';
@@ -156,6 +162,7 @@ export interface Path {
 const secretExamples = {
   redfish: '{"user":"…","password":"…"}',
   webhook: '{"secrets":["whsec_…"]}',
+  ...providerSecretExamples,
 } as const;
 
 const listSetupCommands = (config: ValidatorConfig, path: Path): string[] => {
@@ -177,8 +184,7 @@ export interface Stage {
   readonly commands: readonly string[];
 }
 
-/** The commands to run next, in order. */
-export const listStages = (config: ValidatorConfig, path: Path): Stage[] => {
+const listInstallStages = (config: ValidatorConfig, path: Path): Stage[] => {
   const { id, custody, kmsKey, nodes, holder, policy } = config;
   const { file, added, isJoining } = path;
   const isAlone = policy.approvers.includes(`role/${path.stackName}-operator`);
@@ -229,3 +235,19 @@ export const listStages = (config: ValidatorConfig, path: Path): Stage[] => {
     },
   ];
 };
+
+const listConfirmStages = ({ id, custody, nodes }: ValidatorConfig, { added }: Path): Stage[] => {
+  const commands = nodes
+    .filter((node) => added.includes(node.name) && isProviderPower(getPowerConfig(node)))
+    .map(({ name }) => formatConfirmCommand(id, name));
+  if (commands.length === 0 || custody === 'gate' || nodes.length < 2) return [];
+  const title =
+    'Last, confirm each provider’s switch with one real power cut. Its node must be a standby, so switch over in between:';
+  return [{ title, commands }];
+};
+
+/** The commands to run next, in order. */
+export const listStages = (config: ValidatorConfig, path: Path): Stage[] => [
+  ...listInstallStages(config, path),
+  ...listConfirmStages(config, path),
+];

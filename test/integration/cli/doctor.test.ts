@@ -64,8 +64,8 @@ describe('doctor', () => {
       checksInState('unknown'),
       checksInState('unchecked'),
       checksInState('warn'),
-    ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences', 'outage', 'region']]);
-    expect(printedJson['counts']).toEqual({ ok: 37, warn: 5, fail: 0, unknown: 0, unchecked: 0 });
+    ]).toEqual([[], [], ['machine-loss'], ['alert-test', 'drill', 'fences', 'outage', 'region']]);
+    expect(printedJson['counts']).toEqual({ ok: 37, warn: 5, fail: 0, unknown: 0, unchecked: 1 });
     expect(await leases().read(hub)).toEqual(before);
   });
   test('warns about an untested client, and fails a setting that stops a standby', async () => {
@@ -73,7 +73,7 @@ describe('doctor', () => {
     await reportClient(amber, '2.0.0-rc1', 'unknown');
     await reportClient(birch, '1.0.0', 'on');
     expect(await baton('doctor', 'hub-1', '--vault')).toBe(7);
-    expect(checksInState('unchecked')).toEqual(['client-settings amber']);
+    expect(checksInState('unchecked')).toEqual(['machine-loss', 'client-settings amber']);
     expect(findings().filter(({ state }) => state === 'fail')).toMatchObject([
       { check: 'client-settings', node: 'birch', sentence: 'Why.', next: 'How.' },
     ]);
@@ -88,12 +88,12 @@ describe('doctor', () => {
   test('leaves the client of an older guard unchecked', async () => {
     await enrolled();
     await baton('doctor', 'hub-1', '--vault');
-    expect(checksInState('unchecked')).toEqual(['client amber', 'client birch']);
+    expect(checksInState('unchecked')).toEqual(['machine-loss', 'client amber', 'client birch']);
   });
   test('reads no key without --vault, and says so', async () => {
     await enrolHealthy();
     expect(await baton('doctor')).toBe(0);
-    expect(checksInState('unchecked')).toEqual(['key']);
+    expect(checksInState('unchecked')).toEqual(['key', 'machine-loss']);
     expect(findings().find(({ check }) => check === 'key')).toMatchObject({
       validator: 'hub-1',
       next: expect.stringContaining('--vault') as string,
@@ -236,7 +236,7 @@ describe('doctor', () => {
       'machine amber',
       'machine birch',
     ]);
-    expect(checksInState('unchecked')).toEqual(['subscriptions', 'key', 'chain']);
+    expect(checksInState('unchecked')).toEqual(['subscriptions', 'key', 'machine-loss', 'chain']);
   });
   test('fails if Watch cannot observe the chain', async () => {
     await enrolHealthy();

@@ -18,7 +18,7 @@ import { networks } from '../../system/watch/networks.ts';
 import { linesWith } from '../../support/cli/messages.ts';
 import { toStableText } from '../../support/wording.ts';
 
-/** The lines to type for each field, in order. `change` and `write` answer the yes/no questions. */
+/** The lines to type for each field, in order. `attest`, `change` and `write` answer the yes/no questions. */
 type Answers = Readonly<Record<string, string | readonly string[]>>;
 
 let out = '';
@@ -68,6 +68,7 @@ const run = async (answers: Answers, options: Partial<InitOptions> = {}) => {
   const findField = (question: string): string => {
     const asked = prompt.mock.lastCall?.[1];
     if (asked && question.startsWith(asked.text)) return asked.field;
+    if (question.includes('attest')) return 'attest';
     return question.includes(out) ? 'write' : 'change';
   };
   const terminal: prompts.Terminal = {
@@ -306,6 +307,58 @@ describe('the nodes', () => {
       id: ['hub-1', amber, amber, birch],
     });
     expect(linesWith(printed, /^ {2}[^ -]/)).toMatchSnapshot();
+  });
+});
+
+describe('rented servers', () => {
+  const rented = { ...online, id: 'hub-1' };
+  test.each<[string, Answers, boolean]>([
+    ['by default', {}, true],
+    ['for one person alone', { approvers: 'one' }, true],
+    ['with the other defaults of the policy', { change: 'y' }, true],
+    ['unless that is declined', { attest: 'n' }, false],
+  ])('get attestation %s', async (_, answers, isAccepted) => {
+    const { lines } = await run({ ...rented, ...answers });
+    expect(read().policy.evidence.includes('attested')).toBe(isAccepted);
+    expect(lines.join().includes('policy.evidence')).toBe(!isAccepted);
+  });
+
+  test.each([
+    ['ovh', 'ns1.ip-203-0-113.eu'],
+    ['latitude', 'sv_a1'],
+    ['hetzner-robot', 321],
+  ])(
+    'can use the switch of %s, which needs attestation until it is confirmed',
+    async (kind, server) => {
+      const { json } = await run({
+        ...online,
+        id: ['hub-1', amber],
+        power: ['ec2', kind],
+        'power.server': ['not one', String(server)],
+      });
+      expect(read().nodes[1]?.power).toMatchObject({ kind, server, parameter: 'birch' });
+      expect(read().policy.evidence).toContain('attested');
+      expect(json.commands.join()).toContain("/power/birch --value '{");
+      expect(json.commands.at(-1)).toBe('baton fence-test hub-1 --node birch --cut-power');
+    },
+  );
+
+  test('that join a validator get attestation, but not its neighbour with the same policy', async () => {
+    await run(online);
+    const neighbour = `  - id: other
+    chain: {kind: cometbft, chainId: other, publicKey: '${hubChain.members[1]?.publicKey}'}
+    vantages: [{name: a, url: 'https://a.example'}, {name: b, url: 'https://b.example'}]
+    holder: oslo
+    nodes: [{name: oslo}]
+    policy: *shared
+`;
+    writeFileSync(out, readFileSync(out, 'utf8').replace('policy:', 'policy: &shared') + neighbour);
+    await run({ validator: 'hub-1', name: 'cedar' }, { add: true });
+    const { validators } = parseDraftFile(parseYaml(readFileSync(out, 'utf8'), out), registry);
+    expect(validators.map(({ policy }) => policy.evidence.includes('attested'))).toEqual([
+      true,
+      false,
+    ]);
   });
 });
 

@@ -68,7 +68,7 @@ test("attested: Watch detects the failure while an operator's request is pending
   expect(await at.type('second', attest, attesting())).toContain('Attested');
   expect(await at.agreeOnBirch(2)).toContain('Decided by alex, sam.');
   expect(await request).toContain('Who may sign now: birch, in term 2.');
-  await at.until('next: baton readmit drill amber');
+  await at.until('amber is in quarantine');
 });
 
 // Both tests mostly wait, so run them concurrently.
