@@ -11,6 +11,7 @@ import { checkKeyFiles } from './check-key-files.ts';
 import { checkMachineLoss } from './check-machine-loss.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
+import { checkSwitches } from './check-switches.ts';
 import { checkValidatorReading, type ValidatorReading, toWatchedState } from './check-validator.ts';
 import { observedValue, type Observed } from '../../../core/observed.ts';
 import type { Finding } from './finding.ts';
@@ -61,6 +62,7 @@ export const checkValidators = async (
     return [
       ...checkOutage(config, isHomeRegion),
       checkMachineLoss(state, tests),
+      ...checkSwitches(state),
       ...checkMachines(facts, config),
       ...checkClients(config, clients),
       ...checkCompanions(config, companions),

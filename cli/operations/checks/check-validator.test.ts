@@ -22,6 +22,7 @@ import {
   type FleetReading,
   type ValidatorReading,
 } from './check-validator.ts';
+import { checkSwitches } from './check-switches.ts';
 import type { StoredState } from '../../../functions/queries/validator-state.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { observedValue } from '../../../core/observed.ts';
@@ -117,6 +118,26 @@ test('a failed fence test is a failure, and a missing one is a warning', () => {
   ];
   const record = { validator: v, id: 'a'.repeat(16), by: robin, atMs: now, results };
   expect(diagnosisFor({ fenceTest: { value: record } }, 'fences')).toBe('fail');
+});
+
+test('a switch that only lacks its real cut is a warning, and does not hold up the hand-over', () => {
+  const base = makeConfig();
+  const nodes = base.nodes.map((node) => ({
+    ...node,
+    power: { kind: 'latitude', server: `sv_${node.name}`, parameter: 'p' } as const,
+  }));
+  const config = { ...base, nodes };
+  const results = nodes.flatMap(({ id: node }) => [
+    { node, kind: 'stopped', code: 'works', how: 'x', atMs: now, workedAtMs: now } as const,
+    { node, kind: 'powered-off', code: 'PowerUnconfirmed', how: 'x', atMs: now } as const,
+  ]);
+  const record = { validator: v, id: 'a'.repeat(16), by: robin, atMs: now, results };
+  expect(diagnosisFor({ config: { value: config }, fenceTest: { value: record } }, 'fences')).toBe(
+    'ok',
+  );
+  expect(checkSwitches({ config, confirmedSwitches: [birch] })).toMatchObject([
+    { node: 'amber', state: 'warn', next: 'baton fence-test hub-1 --node amber --cut-power' },
+  ]);
 });
 
 describe('the stack', () => {

@@ -12,6 +12,7 @@ import {
   listRequiredFences,
   type FenceTestRecord,
 } from '../../../core/fleet/fence-test.ts';
+import { withoutUnconfirmed } from './check-switches.ts';
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../../core/fleet/survey.ts';
 import { pluralize, endWithPeriod } from '../../../core/format.ts';
 import { areBuildsCompatible, formatBuild } from '../../../core/guard/builds.ts';
@@ -223,11 +224,12 @@ const checkFences = (
   }
   const next = `baton fence-test ${validator}`;
   return checkObserved(fenceTest, next, (record) => {
-    const { ok: passed, sentence } = describeFences({ config, record }, nowMs);
+    const tested = withoutUnconfirmed(config, record);
+    const { ok: passed, sentence } = describeFences({ config: tested, record }, nowMs);
     return passed
       ? ok(sentence)
       : diagnose(
-          listFailedFences(listRequiredFences(config), record).length > 0 ? 'fail' : 'warn',
+          listFailedFences(listRequiredFences(tested), record).length > 0 ? 'fail' : 'warn',
           sentence,
           next,
         );
