@@ -584,6 +584,12 @@ describe('a retry', () => {
   });
 });
 
+const settling = {
+  lease: makeLease({ term: t(2), claim: first, evidence: proof({ atMs: endMs }) }),
+  attempts: [open()],
+  history: [],
+};
+
 test.each<[string, Partial<Observed>, Reason]>([
   ['is older than the move', { nowMs: epochMs(endMs + 19_999) }, 'JustMoved'],
   ['began as the move settled', { nowMs: epochMs(endMs + 9_000), beganMs: endMs }, 'Failover'],
@@ -592,6 +598,8 @@ test.each<[string, Partial<Observed>, Reason]>([
     { nowMs: epochMs(endMs), history: [{ execution: 'b', atMs: endMs }] },
     'Failover',
   ],
+  ['is read between the two writes of Settle', { ...settling, nowMs: epochMs(endMs) }, 'JustMoved'],
+  ['follows a Settle that died', { ...settling, nowMs: epochMs(endMs + 600_000) }, 'Failover'],
   [
     'meets an unsettled lease',
     {
