@@ -133,7 +133,7 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
   }
   if (!lease || !holder || lease.claim === endClaim) return null;
   if (isMidMove(lease)) {
-    const text = `${lease.claim} left term ${lease.term} in ${lease.phase}, in which no node may sign.`;
+    const text = `${lease.claim} left term ${lease.term} in ${lease.phase}, which keeps every gate closed.`;
     return { code: 'MidMove', text };
   }
   if ((reports[holder.id]?.relinquished?.term ?? 0) >= lease.term) {

@@ -21,6 +21,8 @@ import { checkCompanions } from '../../../cli/operations/checks/check-companions
 import { checkDryRun } from '../../../cli/operations/checks/check-dry-run.ts';
 import { checkPeople } from '../../../cli/operations/checks/check-people.ts';
 import { stepNames } from '../../../cli/commands/doctor/stage.ts';
+import { checkMachineLoss } from '../../../cli/operations/checks/check-machine-loss.ts';
+import { checkSwitches } from '../../../cli/operations/checks/check-switches.ts';
 import { checkOutage } from '../../../cli/operations/checks/check-outage.ts';
 import { checkSharedKeys } from '../../../cli/operations/checks/check-shared-keys.ts';
 import { checkSharedMachines } from '../../../cli/operations/checks/check-shared-machines.ts';
@@ -128,6 +130,17 @@ test('names every check, in order', async () => {
       { nowMs: epochMs(1), chains: registry },
     ),
     ...checkFailover(makeAssessInput(), uncheckedFences),
+    checkMachineLoss({ config }, []),
+    ...checkSwitches({
+      config: {
+        ...config,
+        custody: 'release',
+        nodes: config.nodes.map((node) => ({
+          ...node,
+          power: { kind: 'latitude', server: 'sv_1', parameter: 'p' },
+        })),
+      },
+    }),
     ...checkOutage(config, () => true),
     ...checkMachines(machines, config),
     ...checkCompanions(config, { [amber]: null }),
