@@ -24,6 +24,9 @@ const long = [
 /** Its 24 guards and their functions need two cores to themselves. */
 const fleet = ['test/integration/drill/drain.slow.test.ts'];
 
+/** Installs sushy-tools from PyPI. */
+const redfish = ['test/system/redfish/*.slow.test.ts'];
+
 const quiet = { setupFiles: ['test/support/quiet-log.ts'], testTimeout: 120_000 };
 // Sharing the loaded modules between files halves the time, so no test may leave state in a module.
 const shared = {
@@ -65,11 +68,12 @@ export default defineConfig({
         test: {
           name: 'slow',
           include: ['test/**/*.slow.test.ts', `${sourceFolders}/**/*.slow.test.ts`],
-          exclude: long,
+          exclude: [...long, ...redfish],
           ...slow,
         },
       },
       { test: { name: 'long', include: long, exclude: fleet, ...slow } },
+      { test: { name: 'redfish', include: redfish, ...slow } },
       { test: { name: 'fleet', include: fleet, sequence: { groupOrder: 1 }, ...slow } },
       {
         test: {

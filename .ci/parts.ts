@@ -260,6 +260,12 @@ export const fullParts: readonly CiPart[] = [
     jobs: [{ ...alone(npm('test:prometheus')), vitest: true }],
   },
   {
+    name: 'redfish',
+    description: 'the Redfish switch against the emulator of sushy-tools',
+    needs: ['python3-venv'],
+    jobs: [{ command: 'vitest run --project redfish', vitest: true }],
+  },
+  {
     name: 'drills',
     description: 'every drill, six of them on CometBFT, and their controls',
     needs: ['cometbft'],
@@ -330,6 +336,7 @@ export const requestParts: readonly CiPart[] = [
       alone(npm('bench:lambda', '--runs 4 --check')),
       alone(npm('bench:status')),
       alone(npm('bench:uptime', '--quick')),
+      alone(npm('bench:uptime', '--rented --only holder/lost')),
       alone(npm('bench:watch', '--quick')),
       {
         ...alone(npm('bench:failover', '--quick --only baton,pacemaker --scenarios crash')),

@@ -117,13 +117,13 @@ describe('a fence', () => {
     await redfish.end();
     expect(bmc.tokens.size).toBe(0);
   });
-  test('a controller that returns 204 but stays on gives no proof, and the order is repeated every five seconds', async () => {
+  test('a controller that returns 204 but stays on gives no proof, and the order is repeated only after a pause', async () => {
     const redfish = client();
     bmc.afterOrder = ['On'];
     for (nowMs = 0; nowMs < 20_000; nowMs += 2_500) {
       expect(await pass(redfish)).toEqual(noProof(wording('On')));
     }
-    expect(bmc.heard.filter((item) => item === order)).toHaveLength(4);
+    expect(bmc.heard.filter((item) => item === order)).toHaveLength(2);
   });
   test('202 starts a task, whose result shows in the state', async () => {
     const redfish = client();

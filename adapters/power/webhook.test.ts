@@ -104,11 +104,11 @@ describe('a fence', () => {
     expect(await pass()).toEqual(noProof(wording()));
   });
   test.each(['on', 'unknown'])(
-    '%s is no proof, and the order is repeated every five seconds',
+    '%s is no proof, and the order is repeated only after a pause',
     async (state) => {
       hook.afterOrder = state;
       const webhook = client();
-      for (nowMs = 0; nowMs < 10_000; nowMs += 2_500) {
+      for (nowMs = 0; nowMs < 20_000; nowMs += 2_500) {
         expect(await pass(webhook)).toEqual(noProof(wording(state)));
       }
       expect(hook.received.filter(({ type }) => type === 'fence.off')).toHaveLength(2);

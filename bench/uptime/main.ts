@@ -7,6 +7,7 @@ import { writeSection } from '../page.ts';
 import { catalogue, selectEvents } from './catalogue.ts';
 import { measureDrivers, selectJobs } from './drivers.ts';
 import { measure } from './measure.ts';
+import { measureRented, rentedEvents } from './rented.ts';
 import {
   buildSummary,
   formatRow,
@@ -21,6 +22,7 @@ import {
 const usage = `Measures the seconds without a signature, with Baton and without it, in the simulator.
 
   --driver NAMES   measure other chains than CometBFT, on one thread: all, or names with commas
+  --rented         measure rented servers, with each provider's switch and with none, on one thread
   --only PATTERNS  events by id, separated by commas; * matches any text
   --quick          only a few important events
   --list           print the ids, and run nothing
@@ -114,6 +116,7 @@ const parseOptions = () => {
   const { values } = parseArgs({
     options: {
       driver: { type: 'string' },
+      rented: { type: 'boolean', default: false },
       only: { type: 'string', default: '*' },
       quick: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
@@ -131,6 +134,17 @@ const parseOptions = () => {
     runs: parseCount('--runs', values.runs),
     jobs: parseCount('--jobs', values.jobs),
   };
+  if (values.rented) {
+    if (values.quick || values.driver !== undefined)
+      throw new Error('--rented has no --quick or --driver. Select events with --only.');
+    if (values.write && values.only !== '*')
+      throw new Error('--write needs the whole table. Leave out --only.');
+    return {
+      ...common,
+      driverJobs: null,
+      events: selectEvents(values.only === '*' ? rentedEvents : values.only),
+    };
+  }
   if (values.driver !== undefined) {
     if (values.quick) throw new Error('--driver has no --quick. Select events with --only.');
     if (values.write && (values.driver !== 'all' || values.only !== '*')) {
@@ -151,6 +165,7 @@ const runBenchmark = async (options: ReturnType<typeof parseOptions>): Promise<n
   const { events, seed, runs, quick, log } = options;
   const command = ['npm run bench:uptime --', ...process.argv.slice(2)].join(' ');
   const caption = `${command}. The clock is virtual, so the figures do not depend on the machine.`;
+  if (options.rented) return measureRented(events, { ...options, caption });
   if (options.driverJobs) return measureDrivers(options.driverJobs, { ...options, caption });
   const jobs = events.flatMap(({ id }) =>
     Array.from({ length: runs }, (_, index) => ({ id, seed: seed + index })),

@@ -3,7 +3,11 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { keysIn, type Call } from '../../test/safety/sim/cloud/clients.ts';
 import { listAttempts } from '../../test/safety/sim/on-call.ts';
-import { advance, startUnattended } from '../../test/safety/sim/unattended.ts';
+import {
+  advance,
+  startUnattended,
+  type UnattendedOptions,
+} from '../../test/safety/sim/unattended.ts';
 import type { World } from '../../test/safety/sim/world.ts';
 import { startPlainNode } from './plain-node.ts';
 import type { Measurement, Setup } from './report.ts';
@@ -19,6 +23,9 @@ const calmMs = 30_000;
 const stepMs = 1_000;
 /** From the loss of power until EC2 reports `stopped`: 20 s in all, as in bench:failover. */
 const stopReportMs = 18_000;
+
+/** What differs if the machines are not on EC2. */
+export type Hosting = Required<Pick<UnattendedOptions, 'configure' | 'prepare' | 'attests'>>;
 
 interface Run {
   readonly stage: Stage;
@@ -46,14 +53,21 @@ const configure = (config: ValidatorConfig): ValidatorConfig => ({
   timing: { ...config.timing, quietWaitMs: durationMs(0) },
 });
 
-const prepare = ({ machines }: World): void => {
+const prepareEc2 = ({ machines }: World): void => {
   for (const machine of machines.values()) {
     machine.stopReportMs = stopReportMs;
     machine.credentials = { kind: 'role' };
   }
 };
 
-const startRun = async (event: UptimeEvent, setup: Setup, baseSeed: number): Promise<Run> => {
+const ec2: Hosting = { configure: (config) => config, prepare: prepareEc2, attests: false };
+
+const startRun = async (
+  event: UptimeEvent,
+  setup: Setup,
+  baseSeed: number,
+  hosting: Hosting,
+): Promise<Run> => {
   const seed = deriveSeed(event, baseSeed);
   let run: Run | null = null;
   const onCall = (call: Call): void => {
@@ -62,7 +76,13 @@ const startRun = async (event: UptimeEvent, setup: Setup, baseSeed: number): Pro
   const world =
     setup === 'plain'
       ? await startPlainNode(seed)
-      : await startUnattended({ mode: setup, seed, onCall, prepare, configure });
+      : await startUnattended({
+          ...hosting,
+          mode: setup,
+          seed,
+          onCall,
+          configure: (config) => hosting.configure(configure(config)),
+        });
   run = { stage: new Stage(world, setup !== 'plain'), takenMs: 0, powerOffs: new Map() };
   world.log(`The event ${event.id} begins.`);
   event.begin(run.stage);
@@ -114,8 +134,9 @@ export const measure = async (
   event: UptimeEvent,
   setup: Setup,
   seed: number,
+  hosting = ec2,
 ): Promise<{ measurement: Measurement; log: readonly string[] }> => {
-  const { stage, powerOffs } = await startRun(event, setup, seed);
+  const { stage, powerOffs } = await startRun(event, setup, seed, hosting);
   const { world } = stage;
   const { scheduler, signatures, chain, checker } = world;
   const from = { ms: scheduler.nowMs, height: chain.head };
@@ -123,7 +144,7 @@ export const measure = async (
   scheduler.end();
   let needlessPowerOffs = 0;
   for (const [term, takenMs] of powerOffs) {
-    if (await wasNeedless(await startRun(event, setup, seed), term, takenMs)) {
+    if (await wasNeedless(await startRun(event, setup, seed, hosting), term, takenMs)) {
       needlessPowerOffs += 1;
     }
   }

@@ -101,7 +101,7 @@ export const formatTargets = (summary: Summary): string =>
   );
 
 /** The seconds of these runs, as one figure or a range. `–` if no run met its fault. */
-const formatSeconds = (runs: readonly Measurement[]): string => {
+export const formatSeconds = (runs: readonly Measurement[]): string => {
   const seconds = runs
     .filter(({ reachedStep, recovered }) => reachedStep || !recovered)
     .map((run) => (run.recovered ? run.seconds : Infinity));

@@ -3,6 +3,7 @@ import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { amber, birch, makeConfig, makeLease, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { wording, errorNamed } from '../../test/support/message-matchers.ts';
+import { makeProviderPower } from '../../test/support/power/providers.ts';
 import { makeInspectOutput } from '../../test/support/power/remote-power.ts';
 import { fenceTest } from './fence-test.ts';
 
@@ -132,4 +133,28 @@ describe('fence-test', () => {
     await expect(call(world)).rejects.toThrow(errorNamed('CommandFailed'));
     expect(await readRecord(world)).toBeUndefined();
   });
+});
+
+test.each([
+  ['this node and server', amber, 1, false, 'works'],
+  ['another node', birch, 1, false, 'PowerUnconfirmed'],
+  ['another server', amber, 2, false, 'PowerUnconfirmed'],
+  ['another node, which must not block an enrolment', birch, 1, true, 'works'],
+])("a provider's switch after a real cut of %s", async (_, node, server, isPrepared, code) => {
+  const world = createWorld();
+  const nodes = world.config.nodes.map((entry, index) => ({
+    ...entry,
+    power: makeProviderPower('ovh', index + 1),
+  }));
+  world.config = { ...world.config, nodes };
+  if (isPrepared) {
+    world.table.delete(itemKeys.config(v));
+    await world.records.monitored.write(world.config, { over: null, atMs: 0 });
+  }
+  const passed = { isConfirmed: true, by: 'robin', atMs: 0 };
+  await world.records.servers.writeConfirmation(node, makeProviderPower('ovh', server), passed);
+  const deps = world.deps();
+  deps.remotePower.provider.test = async () => ({ works: true, code: 'works', how: 'On.' });
+  await world.clock.run(fenceTest({ validator: v }, deps, never, () => 500_000));
+  expect(await codes(world)).toContain(`${amber} powered-off ${code}`);
 });

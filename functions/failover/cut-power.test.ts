@@ -182,7 +182,7 @@ test('the wait for a failing neighbour ends even if no progress can be stored', 
 test.each([
   ['signs there', 'amber', 'healthy', 0, 0],
   ['was last seen failing long ago', 'amber', 'failing', maxHealthAgeMs, 0],
-  ['is failing too', 'amber', 'failing', 0, 1],
+  ['is failing too', 'amber', 'failing', 0, 0],
   ['signs on another machine', 'birch', 'healthy', 0, 1],
 ] as const)('a prepared neighbour that %s', async (_, holder, state, ageMs, offs) => {
   const world = new FakeWorld();

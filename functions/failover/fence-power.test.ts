@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { makeConfig, fencing, run, t } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
@@ -76,4 +76,18 @@ test('a pass closes its controller sessions, even when it fails', async () => {
     name: 'StaleTerm',
   });
   expect(ended).toBe(2);
+});
+
+test('a webhook is asked for its state less often than the fence polls', async () => {
+  const world = createWorld();
+  const power = {
+    kind: 'webhook',
+    url: 'https://fence.example.com/power',
+    parameter: 'amber',
+  } as const;
+  world.config = { ...world.config, nodes: world.config.nodes.map((node) => ({ ...node, power })) };
+  const deps = world.deps();
+  const state = vi.spyOn(deps.remotePower.webhook, 'state');
+  await call(world, fence, input, deps);
+  expect(state).toHaveBeenCalledTimes(4);
 });

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import type { ClientInfo } from '../../core/guard/client.ts';
 import { noProofPrefix } from '../../core/compat/legacy-text.ts';
+import { emptyHealthRecord } from '../../core/health/record.ts';
+import { hashChain, maxHealthAgeMs } from '../../core/health/stored.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { amber, birch, fencing, makeConfig, makeLease, t, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
@@ -32,24 +35,52 @@ const restore = async (
   return restorePower(deps, world.config, node, never);
 };
 
-test('starts the machine once, so that it stays off if an operator stops it again', async () => {
+const restoreLater = async (world: FakeWorld, state: string): Promise<string | null> => {
+  await world.clock.run(world.clock.sleep(durationMs(60_000)));
+  world.powerState = state;
+  return restore(world);
+};
+
+test('leaves a machine alone once it has run, so that an operator can stop it again', async () => {
   const world = await createWorld();
   expect(await restore(world)).toEqual(wording());
   expect(world.powerState).toBe('pending');
-  world.powerState = 'stopped';
-  expect([await restore(world), world.powerState]).toEqual([null, 'stopped']);
+  expect(await restoreLater(world, 'running')).toBe(null);
+  expect([await restoreLater(world, 'stopped'), world.powerState]).toEqual([null, 'stopped']);
 });
 
-test('leaves a machine off on which a prepared validator would start with its own key', async () => {
+test('counts a start as failed if the instance stops again without having run', async () => {
   const world = await createWorld();
-  world.lease = moved;
-  const other = makeConfig({ id: 'hub-2' });
-  await world.records.machines.addNeighbours([world.config, other]);
-  const deps = world.deps();
-  await deps.records.monitored.write(other, { over: null, atMs: 0 });
-  expect(await restorePower(deps, world.config, amber, never)).toEqual(wording());
-  expect(world.powerState).toBe('stopped');
+  await restore(world);
+  expect(await restoreLater(world, 'pending')).toEqual(wording());
+  expect([await restoreLater(world, 'stopped'), world.powerState]).toEqual([wording(), 'pending']);
+  expect(await world.records.machines.readCut(v, amber)).toMatchObject({
+    failures: 1,
+    isClosed: false,
+  });
 });
+
+test.each([
+  ['is down', 'failing', 0, 'pending'],
+  ['signs, and so runs elsewhere', 'healthy', 0, 'stopped'],
+  ['was last probed long ago', 'failing', maxHealthAgeMs, 'stopped'],
+] as const)(
+  'a machine with the key of a prepared validator that %s',
+  async (_, state, ageMs, after) => {
+    const world = await createWorld();
+    const other = makeConfig({ id: 'hub-2' });
+    await world.records.machines.addNeighbours([world.config, other]);
+    await world.records.monitored.write(other, { over: null, atMs: 0 });
+    const atMs = world.clock.epochMs() - ageMs;
+    const history = { samples: [], uncounted: [], vantages: {}, memories: {} };
+    const record = {
+      ...emptyHealthRecord,
+      probe: { ...history, atMs, state, details: 'So.', head: 100 },
+    };
+    await world.records.health.write(other.id, { record, savedMs: atMs, chain: hashChain(other) });
+    expect([await restore(world), world.powerState]).toEqual([wording(), after]);
+  },
+);
 
 test('leaves a drained machine off, unless the key is still there', async () => {
   const world = await createWorld();

@@ -1,4 +1,4 @@
-import { getRecheckDelay } from '../../chains/still-signing.ts';
+import { getChain } from '../../chains/registry.ts';
 import { getServerId, type ProviderPower } from '../../core/config/power.ts';
 import type { ServerRecord } from '../../core/failover/fencing/server-record.ts';
 import type { PowerRequest } from '../../core/safety/power-proof.ts';
@@ -6,20 +6,28 @@ import type { Proof } from '../../core/safety/proofs.ts';
 import { getHeartbeat, proveServerOff } from '../../core/safety/provider-proof.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
+import { readVerdict } from '../queries/reading.ts';
 import { noProof, type ProofSearch } from './proof-search.ts';
 
 /** Compares a provider's "off" with the guard's report and the chain. */
 
-/** A signature that Watch still sees this long after the chain's own delay was made after the cut. */
-const signatureLagMs = 60_000;
+/**
+ * A signature that Watch still sees this long after the "off" was made after it. Ethereum is the
+ * slowest to show a missed duty, with up to three epochs.
+ */
+const getSignatureLagMs = ({ config }: ProofSearch): number =>
+  getChain(config).signsEachBlock === true ? 60_000 : 1_200_000;
 
 /**
- * Whether any vantage saw a signature in Watch's last conclusive round. Null if Watch has stored
- * nothing, as for a healthy validator. Fence may run in a network that reaches no vantage.
+ * Whether any vantage saw a signature in Watch's last conclusive round. Fence cannot probe, because
+ * it may run in a network that reaches no vantage.
  */
-const readIsSigning = async ({ deps, lease, signal }: ProofSearch): Promise<boolean | null> => {
+const readIsSigning = async ({ deps, lease, signal }: ProofSearch): Promise<boolean> => {
   const watched = await deps.records.readWatch(lease.validator, homeVantage, signal);
-  if (!watched) return null;
+  if (!watched || watched.state === 'healthy') {
+    // Watch stores no rounds for a validator that signs, or that has no duties.
+    return (await readVerdict(deps, lease.validator, signal)) !== 'inactive';
+  }
   const latest = watched.samples
     .map(({ observations }) => Object.values(observations))
     .findLast((round) => round.some((observation) => observation !== 'unobservable'));
@@ -39,7 +47,7 @@ export const readServerProof = async (
   request: PowerRequest<ProviderPower>,
   pollStartedMs: MonotonicMs,
 ): Promise<Proof> => {
-  const { deps, config, lease, waitedMs, signal } = search;
+  const { deps, lease, waitedMs, signal } = search;
   const { progress } = search.pass;
   const reading = await deps.remotePower.provider.state(request, signal);
   if (reading.kind !== 'provider') {
@@ -60,9 +68,9 @@ export const readServerProof = async (
       heartbeat,
       waitedMs: waitedMs + elapsedMs(pollStartedMs, deps.clock.monotonicMs()),
     };
-    const settledMs = progress.firstOff.waitedMs + getRecheckDelay(config) + signatureLagMs;
+    const settledMs = progress.firstOff.waitedMs + getSignatureLagMs(search);
     progress.switchDueMs = Math.max(progress.switchDueMs ?? 0, settledMs);
-    if (progress.firstOff.heartbeat !== heartbeat || (isSigning === true && waitedMs > settledMs)) {
+    if (progress.firstOff.heartbeat !== heartbeat || (isSigning && waitedMs > settledMs)) {
       await deps.records.servers.update(request.power, overrule, signal);
       delete progress.switchDueMs;
     }
@@ -72,7 +80,7 @@ export const readServerProof = async (
     reading,
     firstOff: progress.firstOff,
     report,
-    maySign: isSigning !== false,
+    maySign: isSigning,
     waitedMs,
     atMs: deps.clock.epochMs(),
   });

@@ -77,6 +77,10 @@ export const itemKeys = {
     `fence#${validator}#${term}${attempt === 0 ? '' : `#${attempt}`}`,
   fenceProgress: (validator: string, term: number) => `fence#${validator}#${term}#progress`,
   powerCut: (validator: string, node: string) => `fence#${validator}#cut#${node}`,
+  /** A rented server's orders and reads, under a key that both Fence and Rejoin may write. */
+  server: (server: string) => `fence##cut#server#${server}`,
+  /** Under `config#`, which every role that predicts a move may read. */
+  switchConfirmation: (node: string) => `config##switch#${node}`,
   watch: (validator: string, vantage: string) => `watch#${validator}#${vantage}`,
   watcher: (vantage: string) => `watcher#${vantage}`,
   history: (validator: string) => `history#${validator}`,

@@ -3,16 +3,13 @@ import { hashJson } from '../../../core/canonical.ts';
 import { getServerId, type ProviderPower } from '../../../core/config/power.ts';
 import { serverRecord, type ServerRecord } from '../../../core/failover/fencing/server-record.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import { putItem, readParsed, type Table } from './items.ts';
+import { itemKeys, putItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const storedRecord = serverRecord.extend({ version: z.number() });
 const confirmation = z.object({ settings: z.string(), isConfirmed: z.boolean() });
 
-/** Under a key that both Fence and Rejoin may write. No validator has the empty id. */
-const serverKey = (power: ProviderPower): string => `fence##cut#server#${getServerId(power)}`;
-/** Under `config#`, which every role that predicts a move may read. */
-const confirmationKey = (node: NodeId): string => `config##switch#${node}`;
+const serverKey = (power: ProviderPower): string => itemKeys.server(getServerId(power));
 
 /** The items about the power switches of rented servers. */
 export class ServerRecords {
@@ -51,7 +48,12 @@ export class ServerRecords {
 
   /** Whether the latest real cut of this node passed, with exactly these settings. */
   async isConfirmed(node: NodeId, power: ProviderPower, signal?: AbortSignal): Promise<boolean> {
-    const stored = await readParsed(this.#table, confirmationKey(node), confirmation, signal);
+    const stored = await readParsed(
+      this.#table,
+      itemKeys.switchConfirmation(node),
+      confirmation,
+      signal,
+    );
     return stored?.isConfirmed === true && stored.settings === hashJson(power);
   }
 
@@ -62,6 +64,6 @@ export class ServerRecords {
     signal?: AbortSignal,
   ): Promise<void> {
     const item = { ...result, settings: hashJson(power) };
-    await putItem(this.#table, confirmationKey(node), item, null, signal);
+    await putItem(this.#table, itemKeys.switchConfirmation(node), item, null, signal);
   }
 }

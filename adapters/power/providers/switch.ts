@@ -34,6 +34,8 @@ const idBytes = 8;
 const readClaimMs = requestTimeoutMs + 4_000;
 const awaitReadMs = durationMs(500);
 
+const overruled = "the node showed life while it was shown as off, so check the provider's console";
+
 const getOwnGuard = ({ validator, node, guards = [] }: Request): CutGuard =>
   guards.find((guard) => guard.validator === validator && guard.node === node) ?? {
     validator,
@@ -162,7 +164,7 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     const record = await this.#refresh(power, signal, id);
     if (coversGuard(listCutGuards(record), getOwnGuard(request))) return true;
     if (record.order?.status === 'overruled') {
-      throw failed(request, 'the node showed life after the provider had shown it as off');
+      throw failed(request, overruled);
     }
     if (record.read.error) throw failed(request, record.read.error.message);
     if (record.read.state === 'off') {
@@ -194,6 +196,8 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     if (read.state === 'on') {
       return order?.target === 'off' && order.status === 'sent' ? 'busy' : 'running';
     }
+    // The order would stop a server that is in fact running.
+    if (order?.status === 'overruled') throw failed(request, overruled);
     return (await this.#order(request, 'on', read.id, signal)) ? 'started' : 'starting';
   }
 

@@ -143,8 +143,8 @@ test.each<[string, Partial<Neighbour>, number | 'reports', string]>([
   ],
   ['a prepared validator with its own key', prepared, 'reports', 'signing'],
   ['a prepared validator whose guard is silent', { ...prepared, ...armed }, 1e6, 'unknown'],
-  ['a prepared validator that fails', { ...prepared, verdict: 'failing' }, 0, 'stopped'],
-  ['a prepared member that fails', { ...member, ...prepared, verdict: 'failing' }, 0, 'stopped'],
+  ['a prepared validator that fails', { ...prepared, verdict: 'failing' }, 0, 'unknown'],
+  ['a prepared member that fails', { ...member, ...prepared, verdict: 'failing' }, 0, 'unknown'],
   ['a prepared validator whose key is elsewhere', { ...prepared, node: birch }, 0, 'stopped'],
 ])('%s', (_, change, silentMs, state) => {
   const heartbeat = { value: '', sinceMs: 0, hasChanged: silentMs === 'reports' };

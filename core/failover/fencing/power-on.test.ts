@@ -29,6 +29,8 @@ const moved: PowerOnInput = {
   report: makeReport({ writer }),
   neighbours: [],
   fencedNext: [],
+  signingElsewhere: [],
+  orderTimeMs: 0,
   hasUncontrolledSigner: false,
   isSuspended: false,
   nowMs: 20_000,
@@ -117,13 +119,20 @@ test.each<[string, Partial<PowerOnInput>, object]>([
     { report: makeReport({ writer: 'b'.repeat(32) }) },
     close(wording()),
   ],
+  [
+    'it has rebooted, but a slow switch may still stop it',
+    { report: makeReport({ writer: 'b'.repeat(32) }), orderTimeMs: 20_001 },
+    start,
+  ],
+  ['the order to start it is recent', { cut: { ...cut, startedMs: 0 } }, wait(wording())],
   ['the lease has ended', { lease: { ...fenced, claim: endClaim }, nowMs: 1e9 }, close(wording())],
 ])('%s', (_, change, decision) => {
   expect(decidePowerOn({ ...moved, ...change })).toEqual(decision);
 });
 
 test.each([
-  ['started', 0, true],
+  ['started', 0, false],
+  ['starting', 1e9, false],
   ['gone', 0, true],
   ['busy', 1e9, false],
   ['running', 299_999, false],

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { wording } from '../../../test/support/message-matchers.ts';
 import type { EvidenceKind } from '../../safety/evidence.ts';
 import {
   amber,
@@ -206,6 +207,23 @@ describe('powered-off', () => {
   });
   test('never comes from a node with power: false, even if it is terminated', () => {
     expect(predict('powered-off', { holder: { machine: ec2('terminated') } }, false)).toBe('never');
+  });
+  test("comes from a provider's switch only once it is confirmed, whatever the last test said", () => {
+    const input = buildInput({
+      change: policy({ evidence: ['powered-off'] }, false),
+      holder: { tests: [{ node: amber, kind: 'powered-off', code: 'PowerUnconfirmed' }] },
+    });
+    const power = { kind: 'latitude', server: 'sv_1', parameter: 'amber' } as const;
+    const config = {
+      ...input.config,
+      nodes: input.config.nodes.map((node) => ({ ...node, power })),
+    };
+    expect(predictEvidence({ ...input, config, confirmedSwitches: [cedar] })).toMatchObject([
+      { outlook: 'never', sentence: wording('--cut-power') },
+    ]);
+    expect(predictEvidence({ ...input, config, confirmedSwitches: [amber] })).toMatchObject([
+      { outlook: 'unknown' },
+    ]);
   });
   test('is unknown for other power controllers, which are called only once the term is taken', () => {
     const power = { kind: 'webhook', url: 'https://fence.example.com/power', parameter: 'amber' };

@@ -2,8 +2,9 @@ import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import type { OnCall } from '../../safety/sim/cloud/clients.ts';
 import { listHolders, startFleet } from '../../safety/sim/fleet.ts';
 import { Neighbour, neighbourId } from '../../safety/sim/neighbour.ts';
+import { rentServers, toRentedConfig } from '../../safety/sim/rented.ts';
 import { advance, startUnattended } from '../../safety/sim/unattended.ts';
-import { amber, birch } from '../../support/core.ts';
+import { amber, birch, robin } from '../../support/core.ts';
 import { storeItem } from './operators.ts';
 
 /**
@@ -37,5 +38,23 @@ export const recordLostMachineCalls = async (onCall: OnCall): Promise<void> => {
   world.injectFault(amber, 'crash', 0);
   await advance(world, 90_000, () => !listHolders(world).includes('amber'));
   await advance(world, 15_000);
+  world.scheduler.end();
+};
+
+/** A real cut confirms a standby's switch. The holder is then lost, powered off and powered on. */
+export const recordRentedCalls = async (onCall: OnCall): Promise<void> => {
+  const world = await startUnattended({
+    mode: 'auto',
+    configure: (config) => toRentedConfig(config, 'latitude'),
+    onCall: (call) => {
+      if (['FenceTest', 'Fence', 'Rejoin'].includes(call.actor)) onCall(call);
+    },
+  });
+  const [holder] = rentServers(world, 'latitude').servers;
+  const request = { validator: world.config.id, node: birch, by: robin, cutPower: true };
+  void world.lambda.invoke('FenceTest', request, undefined);
+  await advance(world, 180_000);
+  world.injectFault(amber, 'crash', 0);
+  await advance(world, 300_000, () => holder?.orders.includes('on') === true);
   world.scheduler.end();
 };

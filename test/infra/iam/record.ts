@@ -17,7 +17,7 @@ import { recordDrainCalls } from './drain.ts';
 import { recordFenceCalls } from './fences.ts';
 import { recordOperatorCalls, storeItem } from './operators.ts';
 import { contextKeys, toAccessRequests } from './requests.ts';
-import { recordLostMachineCalls, recordSharedMachineCalls } from './power.ts';
+import { recordLostMachineCalls, recordRentedCalls, recordSharedMachineCalls } from './power.ts';
 import { recordRelayCalls } from './relay.ts';
 import { listServiceCalls } from './services.ts';
 import { recordSlackCalls } from './slack.ts';
@@ -86,7 +86,6 @@ const identifyCallers = (call: Call): { name: string; whos: readonly Identity[] 
       'Announce',
       'Relay',
       'AlertTest',
-      'FenceTest',
       'Console',
       'TakeRequest',
       'SelfTest',
@@ -442,6 +441,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordFenceCalls(recorder.onCall);
   await recordSharedMachineCalls(recorder.onCall);
   await recordLostMachineCalls(recorder.onCall);
+  await recordRentedCalls(recorder.onCall);
   await recordReservation(recorder.onCall);
   recorder.addServices();
   return recorder;

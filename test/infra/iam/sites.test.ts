@@ -117,6 +117,16 @@ test.each(purposes)(
         purpose === 'rejoin' && node.id.startsWith('i-') ? [node] : [],
       );
       expect(await reached('ec2:StartInstances', {})).toEqual([]);
+      const volumeKey = `arn:aws:kms:${node.region}:${node.account}:key/volume`;
+      const byEc2 = {
+        ...here,
+        'kms:GrantIsForAWSResource': 'true',
+        'kms:ViaService': `ec2.${node.region}.amazonaws.com`,
+      };
+      expect(await isAllowed(identity, 'kms:CreateGrant', volumeKey, byEc2)).toBe(
+        purpose === 'rejoin',
+      );
+      expect(await isAllowed(identity, 'kms:CreateGrant', volumeKey, here)).toBe(false);
       const names = [
         'baton-fence',
         'baton-rejoin',

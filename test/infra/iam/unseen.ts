@@ -30,6 +30,10 @@ export const unseen: Readonly<Record<string, string>> = {
       'the simulator has one account; test/integration/accounts makes these calls',
     ]),
   ),
+  'RejoinRole AttachEncryptedVolumes ':
+    'EC2 makes this call for the role; see sites.test.ts and denied/keys.ts',
+  'FenceTestRole ReadItems dynamodb:GetItem watch#*#home':
+    'read before a real cut of a shared machine; see test/safety/sim/tests/rented.test.ts',
   'CustodianPolicy ReadItems dynamodb:BatchGetItem ':
     'the same items as GetItem; a statement of its own would not fit into the policy',
   'CustodianPolicy ReadItems dynamodb:GetItem batch#*':

@@ -311,6 +311,7 @@ test('no role can both start and approve', () => {
     'ApproverRole',
   ]);
   expect(roles.filter((id) => allowed(id, 'kms:CreateGrant'))).toEqual([
+    'RejoinRole',
     'ReleaseKeyRole',
     'ReinstateRole',
     'CustodianPolicy',

@@ -11,12 +11,14 @@ import {
   enrolled,
   fenceTestRequests,
   hub,
+  records,
   set,
   text,
   printedJson,
   useCli,
 } from '../../support/cli/cli-harness.ts';
-import { makeConfig, robin } from '../../support/core.ts';
+import { amber, birch, makeConfig, robin } from '../../support/core.ts';
+import { makeProviderPower } from '../../support/power/providers.ts';
 
 useCli();
 
@@ -107,4 +109,37 @@ test('reports that the stack did not respond', async () => {
   set({ unreachable: true });
   expect(await baton('fence-test', 'hub-1')).toBe(5);
   expect(text).toContain('no answer');
+});
+
+const enrolRented = (): Promise<string> =>
+  enrolled((entry) => {
+    for (const [index, node] of (entry['nodes'] as Record<string, unknown>[]).entries()) {
+      node['power'] = makeProviderPower('latitude', index + 1);
+    }
+  });
+
+test('--cut-power reaches the stack only for a standby, and after a confirmation', async () => {
+  await enrolRented();
+  recordOnRun();
+  set({ onConfirm: async () => false });
+  for (const args of [['--yes'], ['--node', 'amber', '--yes'], ['--node', 'birch']]) {
+    expect(await baton('fence-test', 'hub-1', '--cut-power', ...args)).toBe(2);
+  }
+  expect(await baton('fence-test', 'hub-1', '--node', 'birch', '--cut-power', '--yes')).toBe(0);
+  expect(fenceTestRequests).toEqual([
+    { by: robin, validator: 'hub-1', node: 'birch', cutPower: true },
+  ]);
+});
+
+test('status names the command for each unconfirmed switch, although the last test passed', async () => {
+  await enrolRented();
+  await recordResults();
+  for (const [index, [name, id]] of Object.entries({ amber, birch }).entries()) {
+    await baton('status', 'hub-1');
+    expect(text()).toContain(`baton fence-test hub-1 --node ${name} --cut-power`);
+    const passed = { isConfirmed: true, by: robin, atMs: nowMs };
+    await records().servers.writeConfirmation(id, makeProviderPower('latitude', index + 1), passed);
+  }
+  await baton('status', 'hub-1');
+  expect(printedJson).toMatchObject({ validators: [{ fences: { ok: true } }] });
 });

@@ -12,6 +12,7 @@ import { retireModel } from './fence/retire.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
 import { memberTableModel, type MemberTableScope } from './member-table.ts';
 import { isVoteLost, neededModel, countStepsToBlock, type NeededScope } from './needed.ts';
+import { providerBreaks, providerModel, type ProviderBreak } from './provider.ts';
 import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';
 
@@ -319,6 +320,12 @@ export const scopes: readonly Scope[] = [
   },
   needed,
   activeActiveTable,
+  {
+    name: 'provider',
+    about: "a rented server's switch toggles, loses orders, and shows stale or false states",
+    model: () => erase(providerModel('provider', null)),
+    maxStates: defaultMaxStates,
+  },
   approval(
     'approval',
     'one approver: late, doubled, by the requester in another role, by a stranger',
@@ -585,6 +592,12 @@ export const controls: readonly Control[] = [
           broken: broken as TableScope['broken'],
         }),
       ),
+    maxStates: defaultMaxStates,
+  })),
+  ...Object.entries(providerBreaks).map(([broken, about]) => ({
+    name: `provider-${broken}`,
+    about,
+    model: () => erase(providerModel(`provider-${broken}`, broken as ProviderBreak)),
     maxStates: defaultMaxStates,
   })),
   ...Object.entries(memberTableBreaks).map(([broken, about]) => ({

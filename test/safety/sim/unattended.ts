@@ -17,6 +17,8 @@ const scheduleMs = 60_000;
 export interface UnattendedOptions extends Pick<WorldOptions, 'planned' | 'onCall'> {
   readonly mode: 'auto' | 'approve';
   readonly seed?: number;
+  /** An operator stops the holder and attests, when Baton asks for that. */
+  readonly attests?: boolean;
   /** Changes what `baton init` wrote. */
   readonly configure?: (config: ValidatorConfig) => ValidatorConfig;
   /** Runs before the machines boot. */
@@ -24,9 +26,23 @@ export interface UnattendedOptions extends Pick<WorldOptions, 'planned' | 'onCal
 }
 
 export const createUnattended = async (options: UnattendedOptions): Promise<World> => {
-  const { mode, seed = 1, configure = (config) => config, prepare, ...rest } = options;
+  const {
+    mode,
+    seed = 1,
+    configure = (config) => config,
+    prepare,
+    attests = false,
+    ...rest
+  } = options;
   const config = configure(await buildInitConfig(mode));
-  const scenario = { ...getScenario('watched'), mode, config, approveAfterMs, begin: () => {} };
+  const scenario = {
+    ...getScenario('watched'),
+    mode,
+    config,
+    attests,
+    approveAfterMs,
+    begin: () => {},
+  };
   // No duty is requested late, so that each missed one has a cause.
   const world = new World({ ...rest, seed, scenario, switches: { lateDutyChance: 0 } });
   prepare?.(world);

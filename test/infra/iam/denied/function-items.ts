@@ -117,6 +117,7 @@ export const functionItems: readonly Denied[] = [
   }),
   ...deniedTo(role('FenceTest'), {
     'a fence test writes that a fence was begun': onTable('PutItem', item('fence#hub-1')),
+    'a fence test writes a configuration': onTable('PutItem', item('config#hub-1')),
     'a fence test writes the lease': writeTerm('lease#hub-1'),
   }),
   ...deniedTo(role('AlertTest'), {

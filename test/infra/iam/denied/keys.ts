@@ -84,6 +84,15 @@ export const keys: readonly Denied[] = [
   ...deniedTo(role('Reinstate'), {
     'reinstate opens a released key': onCustodyKey('Decrypt', sealedFor('2')),
   }),
+  ...deniedTo(role('Rejoin'), {
+    'rejoin gives a grant, even through EC2': onCustodyKey(
+      'CreateGrant',
+      grant({
+        'kms:GrantIsForAWSResource': 'true',
+        'kms:ViaService': 'ec2.us-east-1.amazonaws.com',
+      }),
+    ),
+  }),
   ...deniedTo(role('Assess'), { 'assess gives a grant': onCustodyKey('CreateGrant', grant()) }),
   ...deniedTo(role('Fence'), {
     'fence seals a key for a node': onCustodyKey('ReEncryptTo', { ...sealedFor('2'), ...sameKey }),

@@ -126,7 +126,7 @@ const inspect = (machine: Machine, parameters: Parameters, done: Done): void => 
   const { Validator: validator, Nonce: nonce } = parameters;
   machine.options.scheduler.after(300, `${machine.name} agent`, () => {
     agent.deliver(() => {
-      done(0, toOutputLine(makeInspectOutput({ validator, nonce, unit })));
+      done(0, toOutputLine(makeInspectOutput({ validator, nonce, unit, bootId: machine.place })));
     });
   });
 };

@@ -32,6 +32,8 @@ import { withContract, type Action } from '../../../../functions/middleware/hand
 import { logger } from '../../../../functions/middleware/log.ts';
 import { noMetrics } from '../../../support/aws/fake-metrics.ts';
 import { noRemotePower } from '../../../support/power/remote-power.ts';
+import type { FakeProvider } from '../../../support/power/providers.ts';
+import { fenceTest } from '../../../../functions/drills/fence-test.ts';
 import { drill } from '../../../../functions/drills/drill.ts';
 import { startOnAlarm } from '../../../../functions/watch/start-on-alarm.ts';
 import { survey } from '../../../../functions/watch/survey.ts';
@@ -97,6 +99,7 @@ const handlers: Readonly<Record<string, HandlerEntry>> = Object.fromEntries(
     defineHandler('Answer', contract.answer, answer),
     defineHandler('Survey', contract.survey, survey),
     defineHandler('Drill', contract.drill, drill),
+    defineHandler('FenceTest', contract.fenceTest, fenceTest),
     defineHandler('StartOnAlarm', contract.startOnAlarm, startOnAlarm),
   ].map((entry) => [entry.name, entry]),
 );
@@ -126,6 +129,7 @@ const timeoutsMs: Readonly<Record<string, number>> = {
   Assess: 50_000,
   Survey: 50_000,
   Drill: 60_000,
+  FenceTest: 900_000,
 };
 const usualTimeoutMs = 28_000;
 const sdkTimeoutMs = 3_000;
@@ -137,6 +141,8 @@ const outageFaults: Readonly<Record<OutageFault, string>> = {
 };
 
 export class Lambda {
+  /** Set if the machines are rented; see rented.ts. */
+  provider: FakeProvider | null = null;
   readonly #options: LambdaOptions;
   /** One function for each running invocation, which ends it. */
   readonly #running = new Set<() => void>();
@@ -159,9 +165,16 @@ export class Lambda {
     const read = name === 'Watch' ? { ...table, batch: new BatchReads(table) } : table;
     const command = (document: string): Command =>
       new Command({ client: clients.ssm, document, deliverySeconds: 30 });
+    const records = createRecords(read);
+    const randomHex = (bytes: number): string => random.hex(bytes);
+    const provider = this.provider?.connect({
+      clock: proc.clock,
+      randomHex,
+      records: records.servers,
+    });
     return {
       clock: proc.clock,
-      randomHex: (bytes) => random.hex(bytes),
+      randomHex,
       runbooks: '',
       taskCanceller: new TaskCanceller(clients.sfn),
       lastReports: new LastReports(),
@@ -170,14 +183,14 @@ export class Lambda {
       singleOperator: false,
       metrics: noMetrics,
       lease: new LeaseStore(read),
-      records: createRecords(read),
+      records,
       limits: new Limits(read, 5),
       approvals: new Approvals(table),
       fenceCommand: command('baton-fence'),
       rejoinCommand: command('baton-rejoin'),
       keys: new Keys({ client: clients.kms, keyId }),
       power: new Power({ client: clients.ec2 }),
-      remotePower: noRemotePower(),
+      remotePower: { ...noRemotePower(), ...(provider && { provider }) },
       inspectCommand: command('baton-inspect'),
       fenceTests: new FenceTests(table),
       workflow: new Workflow({ client: clients.sfn, stateMachine }),

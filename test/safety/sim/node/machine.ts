@@ -278,8 +278,8 @@ export class Machine {
   }
 
   /** An operator cuts the power. */
-  pullPlug(): void {
-    this.options.log(`A person cuts the power of ${this.name}.`);
+  pullPlug(by = 'A person'): void {
+    this.options.log(`${by} cuts the power of ${this.name}.`);
     this.#goDown();
     this.#setPower('stopped');
   }
