@@ -136,21 +136,16 @@ describe('fence-test', () => {
 });
 
 test.each([
-  ['this node and server', amber, 1, false, 'works'],
-  ['another node', birch, 1, false, 'PowerUnconfirmed'],
-  ['another server', amber, 2, false, 'PowerUnconfirmed'],
-  ['another node, which must not block an enrolment', birch, 1, true, 'works'],
-])("a provider's switch after a real cut of %s", async (_, node, server, isPrepared, code) => {
+  ['this node and server', amber, 1, 'works'],
+  ['another node', birch, 1, 'PowerUnconfirmed'],
+  ['another server', amber, 2, 'PowerUnconfirmed'],
+])("a provider's switch after a real cut of %s", async (_, node, server, code) => {
   const world = createWorld();
   const nodes = world.config.nodes.map((entry, index) => ({
     ...entry,
     power: makeProviderPower('ovh', index + 1),
   }));
   world.config = { ...world.config, nodes };
-  if (isPrepared) {
-    world.table.delete(itemKeys.config(v));
-    await world.records.monitored.write(world.config, { over: null, atMs: 0 });
-  }
   const passed = { isConfirmed: true, by: 'robin', atMs: 0 };
   await world.records.servers.writeConfirmation(node, makeProviderPower('ovh', server), passed);
   const deps = world.deps();

@@ -38,7 +38,6 @@ interface FenceTestContext {
   readonly deps: Pick<Deps, FenceTestDeps>;
   readonly config: ValidatorConfig;
   readonly term: Term;
-  readonly isPrepared: boolean;
   readonly node: NodeId;
   readonly signal: AbortSignal;
 }
@@ -77,7 +76,6 @@ const testPowerSwitch = async ({
   deps,
   config,
   term,
-  isPrepared,
   node,
   signal,
 }: FenceTestContext): Promise<FenceVerdict> => {
@@ -94,8 +92,7 @@ const testPowerSwitch = async ({
     !(await deps.records.servers.isConfirmed(node, power, signal))
   ) {
     return {
-      // A failure would block the enrolment, without which the holder cannot become a standby.
-      code: isPrepared ? 'works' : 'PowerUnconfirmed',
+      code: 'PowerUnconfirmed',
       how: `${how} ${describeUnconfirmed(config.id, nodeConfig.name)}`,
     };
   }
@@ -134,9 +131,9 @@ export const testFences = async (
   },
   signal: AbortSignal,
 ): Promise<FenceTestRecord> => {
-  const { validator, config, only, id, by, excluded = {}, isPrepared = false } = options;
-  const lease = isPrepared ? undefined : await deps.lease.read(validator, signal);
-  const term = isPrepared ? firstTerm : lease?.term;
+  const { validator, config, only, id, by, excluded = {} } = options;
+  const lease = options.isPrepared ? undefined : await deps.lease.read(validator, signal);
+  const term = options.isPrepared ? firstTerm : lease?.term;
   if (term === undefined) {
     throw new BatonError('ValidatorUnknown', `${validator} is not enrolled`, {
       fix: 'baton apply validators.yaml',
@@ -157,7 +154,7 @@ export const testFences = async (
   }
   const tested = await mapConcurrently(selected, maxConcurrency, async (fence) => ({
     ...fence,
-    ...(await testFence({ deps, config, term, isPrepared, node: fence.node, signal }, fence)),
+    ...(await testFence({ deps, config, term, node: fence.node, signal }, fence)),
   }));
   // Treat a malformed record as missing.
   const previous = await deps.fenceTests.read(validator, signal).catch((error: unknown) => {

@@ -175,7 +175,7 @@ Resources:
                 Resource: !Sub arn:${AWS::Partition}:kms:${AWS::Region}:*:key/*
                 Condition:
                   Bool: { kms:GrantIsForAWSResource: 'true' }
-                  StringEquals: { kms:ViaService: !Sub 'ec2.${AWS::Region}.amazonaws.com' }
+                  StringEquals: { kms:ViaService: !Sub 'ec2.${AWS::Region}.${AWS::URLSuffix}' }
               - Sid: SeePower
                 Effect: Allow
                 Action: ec2:DescribeInstances

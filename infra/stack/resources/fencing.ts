@@ -132,7 +132,7 @@ export const fencing = {
         sub('arn:${AWS::Partition}:kms:${AWS::Region}:*:key/*'),
         {
           Bool: { 'kms:GrantIsForAWSResource': 'true' },
-          StringEquals: { 'kms:ViaService': sub('ec2.${AWS::Region}.amazonaws.com') },
+          StringEquals: { 'kms:ViaService': sub('ec2.${AWS::Region}.${AWS::URLSuffix}') },
         },
       ),
       putItems('NotePowerOn', ['fence#*#cut#*']),

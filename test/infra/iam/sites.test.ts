@@ -118,15 +118,25 @@ test.each(purposes)(
       );
       expect(await reached('ec2:StartInstances', {})).toEqual([]);
       const volumeKey = `arn:aws:kms:${node.region}:${node.account}:key/volume`;
+      const delegation = {
+        Effect: 'Allow',
+        Principal: { AWS: `arn:aws:iam::${node.account}:root` },
+        Action: 'kms:*',
+        Resource: '*',
+      } as const;
+      const withKey = {
+        ...all,
+        resource: { [volumeKey]: { holder: 'key', statements: [delegation] } },
+      };
       const byEc2 = {
         ...here,
         'kms:GrantIsForAWSResource': 'true',
         'kms:ViaService': `ec2.${node.region}.amazonaws.com`,
       };
-      expect(await isAllowed(identity, 'kms:CreateGrant', volumeKey, byEc2)).toBe(
+      expect(await isAllowed(identity, 'kms:CreateGrant', volumeKey, byEc2, withKey)).toBe(
         purpose === 'rejoin',
       );
-      expect(await isAllowed(identity, 'kms:CreateGrant', volumeKey, here)).toBe(false);
+      expect(await isAllowed(identity, 'kms:CreateGrant', volumeKey, here, withKey)).toBe(false);
       const names = [
         'baton-fence',
         'baton-rejoin',
@@ -165,7 +175,7 @@ test.each(['FenceRole', 'RejoinRole', 'FenceTestRole'])(
         .filter(({ Effect }) => Effect === 'Allow');
     expect(reach && allowed(collectPolicies(reach))).toEqual(
       allowed(home)?.filter(({ Action }) =>
-        /^(ec2:|ssm:(?!GetParameter))/.test(String(toArray(Action)[0])),
+        /^(ec2:|kms:CreateGrant|ssm:(?!GetParameter))/.test(String(toArray(Action)[0])),
       ),
     );
   },

@@ -63,6 +63,8 @@ const partResource: Readonly<Record<string, string>> = {
     'limited by a condition to machines that carry the tag',
   'arn:aws:ssm:us-east-1:123456789012:managed-instance/':
     'limited by a condition to machines that carry the tag',
+  'arn:aws:kms:us-east-1:*:key/':
+    "the keys of the machines' volumes, limited by a condition to grants that EC2 creates",
   'arn:aws:execute-api:us-east-1:123456789012:': 'the whole of one API, denied',
   'arn:aws:dynamodb:us-east-1:123456789012:table/baton-':
     'the table and its backups, denied, or tables of this stack',

@@ -136,7 +136,7 @@ test('status names the command for each unconfirmed switch, although the last te
   await recordResults();
   for (const [index, [name, id]] of Object.entries({ amber, birch }).entries()) {
     await baton('status', 'hub-1');
-    expect(text()).toContain(`baton fence-test hub-1 --node ${name} --cut-power`);
+    expect(text).toContain(`baton fence-test hub-1 --node ${name} --cut-power`);
     const passed = { isConfirmed: true, by: robin, atMs: nowMs };
     await records().servers.writeConfirmation(id, makeProviderPower('latitude', index + 1), passed);
   }

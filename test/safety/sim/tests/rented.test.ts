@@ -63,6 +63,19 @@ test('validators on one server share one press of its button, and one to start i
   ]);
 });
 
+test('a server that reboots and relinquishes before the order stops it is powered on again', async () => {
+  const { world, holder } = await start('latitude');
+  world.injectFault(amber, 'crash', 0);
+  await advance(world, 60_000, () => holder.orders.length > 0);
+  world.machine(amber).boot();
+  await advance(world, 200_000, () => holder.orders.length > 1);
+  finish(world);
+  expect([world.lease().evidence?.kind === 'powered-off', holder.orders]).toEqual([
+    false,
+    ['off', 'on'],
+  ]);
+});
+
 test('an unconfirmed switch gets no order', async () => {
   const { world, holder } = await start('latitude', { isConfirmed: false });
   world.injectFault(amber, 'crash', 0);
