@@ -10,9 +10,11 @@ import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { HealthSummary } from './duty-health.ts';
+import { findLockout } from './lockout.ts';
 import type { NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
 import type { PendingRequest } from './pending-request.ts';
+import { describeQuarantine } from './rejoin.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './signing-status.ts';
 import { endWithPeriod } from '../format.ts';
@@ -30,6 +32,7 @@ export type Level = (typeof levels)[number];
 export const runbookByConcern = {
   'waiting for an answer': 'ApprovalWaiting',
   down: 'ValidatorFailing',
+  'kept down': 'NeedsPerson',
   stuck: 'NeedsPerson',
   unreadable: 'NeedsPerson',
   'in distress': 'NeedsPerson',
@@ -184,6 +187,8 @@ const getMainFinding = (
   if (waits) {
     return act('waiting for an answer', `${waits.sentence} ${waits.deadline}`, waits.command);
   }
+  const lockout = findLockout(snapshot, evaluation);
+  if (lockout) return act('kept down', lockout.text, lockout.command);
   if (readErrors.malformed !== null) {
     return act(
       'unreadable',
@@ -252,10 +257,8 @@ const listNodeFindings = (
   // A drained machine is expected to be down.
   if (node.drain !== null && !node.holder) return [];
   if (node.quarantined && !node.holder) {
-    const obstacle =
-      snapshot.rejoinObstacles?.[node.id] ?? 'it was fenced, and has not shown yet that it works';
-    const text = `${name} is in quarantine: ${obstacle}. If you know that it works:`;
-    return isMoving ? [] : [warn('short of a standby', text, `baton readmit ${validator} ${name}`)];
+    const { text, command } = describeQuarantine(snapshot, node.id);
+    return isMoving ? [] : [warn('short of a standby', text, command)];
   }
   if (node.holder && (isMoving || lease?.phase !== 'HELD' || evaluation.health === 'failing')) {
     return [];
@@ -335,7 +338,8 @@ export const listFindings = (
   if (pause) {
     all.push(describePause(validator, pause));
   } else if (!snapshot.readErrors.unreachable && !snapshot.restored) {
-    all.push(...nodes.flatMap((node) => listNodeFindings(snapshot, evaluation, node)));
+    const others = nodes.filter(({ holder }) => !holder || main?.concern !== 'kept down');
+    all.push(...others.flatMap((node) => listNodeFindings(snapshot, evaluation, node)));
   }
   if (frozen && !all.some(({ command }) => command === 'baton breaker')) {
     all.push(warn('barred from failing over', frozen.sentence, 'baton breaker'));
