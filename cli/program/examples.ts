@@ -90,7 +90,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'baton breaker --lift hub-1 --reason "the data centre is down"',
   ],
   'alert-test': ['baton alert-test', 'baton alert-test --ack 1a2b3c4d'],
-  'fence-test': ['baton fence-test', 'baton fence-test hub-1 --node birch'],
+  'fence-test': [
+    'baton fence-test',
+    'baton fence-test hub-1 --node birch',
+    'baton fence-test hub-1 --node birch --cut-power',
+  ],
   gate: [
     'baton gate show hub-1',
     'baton gate add hub-1 cedar',

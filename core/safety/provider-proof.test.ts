@@ -80,3 +80,9 @@ test('unknown terms and writers do not match each other', () => {
   const unknown = { validator: v, node: amber };
   expect(coversGuard([unknown], unknown)).toBe(false);
 });
+
+test('the parts of a heartbeat do not run into each other', () => {
+  expect(getHeartbeat({ ...report, writer: 'a1', sequence: 1 })).not.toBe(
+    getHeartbeat({ ...report, writer: 'a', sequence: 11 }),
+  );
+});
