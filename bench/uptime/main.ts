@@ -165,8 +165,8 @@ const runBenchmark = async (options: ReturnType<typeof parseOptions>): Promise<n
   const { events, seed, runs, quick, log } = options;
   const command = ['npm run bench:uptime --', ...process.argv.slice(2)].join(' ');
   const caption = `${command}. The clock is virtual, so the figures do not depend on the machine.`;
-  if (options.rented) return measureRented(events, { ...options, caption });
   if (options.driverJobs) return measureDrivers(options.driverJobs, { ...options, caption });
+  if (options.rented) return measureRented(options.events, { ...options, caption });
   const jobs = events.flatMap(({ id }) =>
     Array.from({ length: runs }, (_, index) => ({ id, seed: seed + index })),
   );

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { NodeConfig, ValidatorConfig } from '../config/config.ts';
 import { describeUnconfirmed, getPowerConfig, isProviderPower } from '../config/power.ts';
+import { powerErrorCodes } from '../failover/fencing/power-errors.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
 import { acceptsEvidence } from '../safety/proofs.ts';
@@ -24,19 +25,7 @@ export interface PowerTest {
   readonly how: string;
 }
 
-export const powerTestCodes = [
-  'works',
-  /** The service, controller or webhook does not respond. */
-  'PowerUnreachable',
-  /** It rejects the caller's role, password or secret. */
-  'PowerNotAllowed',
-  /** It responds for another machine. */
-  'PowerOtherMachine',
-  /** Its response is unusable. */
-  'PowerUnusable',
-  /** The secret cannot be read. */
-  'PowerSecretMissing',
-] as const;
+export const powerTestCodes = ['works', ...powerErrorCodes] as const;
 export type PowerTestCode = (typeof powerTestCodes)[number];
 
 export const fenceTestCodes = [

@@ -157,3 +157,11 @@ test.each([
   provider.rewrite = (body) => body.replace(from, to);
   expect(await check()).toMatchObject({ works: false, code });
 });
+
+test('ovh: a server that ignored the order boots from its disk again', async () => {
+  const { server, wait, off, on } = setUp('ovh');
+  server.fault = 'ignores';
+  await off();
+  await wait(orderTimesMs.ovh);
+  expect([await on(), server.bootId]).toEqual(['running', ovhBootIds['harddisk']]);
+});

@@ -113,6 +113,13 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     }
   }
 
+  /** It has its own timeout, because another proof may have cancelled the caller. */
+  async #undoPreparation(power: ProviderPower): Promise<void> {
+    await this.#apis[power.kind]
+      .prepare?.(power, 'on', this.#options.clock.timeout(requestTimeoutMs))
+      .catch(logAndReturn(`Restoring the boot entry of ${getServerId(power)}`, undefined));
+  }
+
   /**
    * Records an order, and then sends it. One without a response stays recorded, because it may work.
    * @returns false if the record no longer allows it.
@@ -143,12 +150,7 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
       });
       return true;
     } catch (cause) {
-      // Another proof may have cancelled `signal`.
-      if (target === 'off') {
-        await api
-          .prepare?.(power, 'on', clock.timeout(requestTimeoutMs))
-          .catch(logAndReturn(`Restoring the boot entry of ${getServerId(power)}`, undefined));
-      }
+      if (target === 'off') await this.#undoPreparation(power);
       const failure = this.#toFailure(power, id, cause);
       const withdraw = ({ order }: ServerRecord): ServerRecord | null =>
         order?.id === id ? failure : null;
@@ -194,6 +196,8 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     const { read, order } = await this.#awaitRead(request.power, signal);
     if (read.error) throw failed(request, read.error.message);
     if (read.state === 'on') {
+      // A power-off that never took effect would otherwise do so at the next reboot.
+      if (order === undefined) await this.#undoPreparation(request.power);
       return order?.target === 'off' && order.status === 'sent' ? 'busy' : 'running';
     }
     // The order would stop a server that is in fact running.

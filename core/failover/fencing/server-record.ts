@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { ProviderPower } from '../../config/power.ts';
-import { powerTestCodes } from '../../fleet/fence-test.ts';
 import { nodeId, term, validatorId } from '../../safety/ids.ts';
 import type { CutGuard } from '../../safety/power-proof.ts';
+import { powerErrorCodes } from './power-errors.ts';
 
 /**
  * The one item through which every function and validator uses a rented server's switch. A second
@@ -46,9 +46,7 @@ export const serverRecord = z.object({
   read: z.object({
     id: z.string(),
     state: powerState.optional(),
-    error: z
-      .object({ code: z.enum(powerTestCodes).exclude(['works']), message: z.string() })
-      .optional(),
+    error: z.object({ code: z.enum(powerErrorCodes), message: z.string() }).optional(),
   }),
   nextReadMs: z.number(),
   order: order.optional(),

@@ -332,6 +332,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       last: {
         unitActive: 'active',
         unitLoad: 'loaded',
+        bootId: expect.stringMatching(/^[0-9a-f-]{36}$/) as string,
         guardActive: 'active',
         keyFiles: 1,
         ok: true,

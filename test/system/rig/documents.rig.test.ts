@@ -189,6 +189,7 @@ test('inspect reports what is running, and changes nothing', async () => {
     last: {
       unitActive: 'active',
       unitLoad: 'loaded',
+      bootId: expect.stringMatching(/^[0-9a-f-]{36}$/) as string,
       guardActive: 'active',
       keyFiles: 1,
       ok: true,
