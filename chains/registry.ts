@@ -38,7 +38,11 @@ export const getDutyNumbering = (config: ValidatorConfig): DutyNumbering =>
 /** What the decision of Assess needs to know about the validator's chain. */
 export const getChainFacts = (
   config: ValidatorConfig,
-): { duty: DutyNumbering; standbyNeedsOperator: boolean } => ({
-  duty: getDutyNumbering(config),
-  standbyNeedsOperator: getChain(config).standbyNeedsOperator?.(config.chain) ?? false,
-});
+): { duty: DutyNumbering; standbyNeedsOperator: boolean; startsWithTerm: boolean } => {
+  const chain = getChain(config);
+  const duty = getDutyNumbering(config);
+  const standbyNeedsOperator = chain.standbyNeedsOperator?.(config.chain) ?? false;
+  const startsWithTerm =
+    chain.runsOnlyWithKey === true || standbyNeedsOperator || duty.kind === 'eip3076';
+  return { duty, standbyNeedsOperator, startsWithTerm };
+};

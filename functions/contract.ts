@@ -14,6 +14,7 @@ import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts'
 import { toOneLine } from '../core/safety/text.ts';
 import { watermark } from '../core/safety/watermark.ts';
 import { selfTestRequest, selfTestResponse } from '../core/self-test/check.ts';
+import { reportRef } from '../core/watch/holder-health.ts';
 import { isValidShard, shardFields } from '../core/watch/shard.ts';
 
 /**
@@ -29,8 +30,13 @@ const termFields = { validator: validatorId, term, claim: executionName };
 const pass = z.number().int().min(1).max(10_000);
 const waitedMs = z.number().min(0).max(86_400_000);
 
+const startRequest = moveRequest.extend({
+  /** Set by Watch if it still waits for the holder's guard to replace this report. */
+  suspect: reportRef.optional(),
+});
+
 /** Input of the execution. */
-export const executionInput = moveRequest.refine(hasValidWindow, invalidWindowIssue);
+export const executionInput = startRequest.refine(hasValidWindow, invalidWindowIssue);
 
 const preconditions = z.array(precondition).max(maxPreconditions);
 
@@ -38,7 +44,7 @@ const preconditions = z.array(precondition).max(maxPreconditions);
 const restart = z.strictObject({ term, claim: executionName, node: nodeId }).optional();
 
 export const assess = {
-  input: moveRequest
+  input: startRequest
     .extend({
       execution: executionName,
       onward: z
@@ -121,8 +127,16 @@ export const requestApproval = {
 
 /** A dry run of the release that the plan needs. The function ReleaseKey serves it. */
 export const checkRelease = {
-  input: z.strictObject({ check: plan }),
-  output: z.strictObject({ sentence }),
+  input: z.strictObject({
+    check: plan,
+    /** TakeTerm has woken the guards, and takes the term straight after this check. */
+    isFinal: z.literal(true).optional(),
+  }),
+  output: z.strictObject({
+    /** The term is still a wait away, so check again after it. Earlier releases omit it. */
+    repeat: z.literal(true).optional(),
+    sentence,
+  }),
 };
 
 /**
@@ -139,6 +153,11 @@ export const takeTerm = {
      * waits.
      */
     quiet: z.strictObject({ waitedMs, notAfter: instant.nullable() }).optional(),
+    /**
+     * For a switchover. Null: only wake the guards. A list: the result of that. If it is absent, as
+     * in earlier definitions, one call does everything.
+     */
+    silent: z.array(z.string()).nullable().optional(),
     /** The error of the state CheckRelease, if it failed. */
     releaseFailure: z.strictObject({ error: z.string(), cause: z.string() }).optional(),
   }),
@@ -152,6 +171,7 @@ export const takeTerm = {
       selfApproved: z.literal(true).optional(),
       sentence,
     }),
+    z.strictObject({ state: z.literal('woken'), silent: z.array(z.string()), sentence }),
     z.strictObject({
       state: z.literal('later'),
       seconds: z.number().int().min(1).max(3_600),
@@ -236,6 +256,8 @@ export const verify = {
      * releases omit it.
      */
     next: z.string().nullable().optional(),
+    /** Set if the holder is known to have failed, so that the deadline is not worth waiting for. */
+    failure: sentence.optional(),
     sentence,
   }),
 };

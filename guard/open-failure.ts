@@ -1,6 +1,8 @@
 import { isKmsOutage } from '../adapters/aws/kms/keys.ts';
+import { parseDistressCode } from '../core/compat/legacy-text.ts';
 import { BatonError } from '../core/errors.ts';
 import {
+  formatDistress,
   NotReadyError,
   toDistress,
   type Distress,
@@ -41,5 +43,8 @@ export const describeOpenFailure = (error: unknown, mayPass: boolean): OpenFailu
   }
   const distress = toDistress(error);
   const isTemporary = error instanceof NotReadyError || (mayPass && distress.code !== 'KeyInvalid');
-  return { distress, isTemporary };
+  // Verify takes a report without a code for a wait. A message may begin with its own.
+  const hasCode = parseDistressCode({ distress: formatDistress(distress) }) !== null;
+  const needsCode = !hasCode && !(error instanceof NotReadyError);
+  return { distress: needsCode ? { ...distress, code: 'OpenFailed' } : distress, isTemporary };
 };

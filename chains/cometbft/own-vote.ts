@@ -1,11 +1,16 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { logUnlessMissing } from '../../adapters/os/failure-log.ts';
 import { loweringOrder, type LoweringOrder } from '../../core/failover/lower-floor.ts';
 import { covers, isSameWatermark, watermark, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
-import { parseSignState, type SignState, type StateFile } from '../watermark-file.ts';
+import {
+  parseSignState,
+  realDisk,
+  type Disk,
+  type SignState,
+  type StateFile,
+} from '../watermark-file.ts';
 
 /**
  * Remembers what this node really signed while its watermark is raised to a higher starting
@@ -28,19 +33,22 @@ const serializeState = ({ watermark: position, detail }: SignState): string =>
 
 export class OwnVote {
   readonly #file: string;
+  readonly #disk: Disk;
   readonly #state: Pick<StateFile, 'load' | 'save'>;
 
   constructor(options: {
     readonly stateDir: string;
     readonly state: Pick<StateFile, 'load' | 'save'>;
+    readonly disk?: Disk;
   }) {
+    this.#disk = options.disk ?? realDisk;
     this.#file = join(options.stateDir, fileName);
     this.#state = options.state;
   }
 
   #read(): z.infer<typeof recordSchema> | 'none' | 'unknown' {
     try {
-      return recordSchema.parse(JSON.parse(readFileSync(this.#file, 'utf8')));
+      return recordSchema.parse(JSON.parse(this.#disk.readFileSync(this.#file, 'utf8')));
     } catch (error) {
       logUnlessMissing("Reading this node's last vote", error);
       return (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'none' : 'unknown';
@@ -62,12 +70,15 @@ export class OwnVote {
       signed === 'unknown'
         ? '\n'
         : `${JSON.stringify({ upTo, signed: signed && serializeState(signed) })}\n`;
-    replaceDurably({
-      file: this.#file,
-      temporary: `${this.#file}.tmp`,
-      text,
-      description: "this node's last vote",
-    });
+    replaceDurably(
+      {
+        file: this.#file,
+        temporary: `${this.#file}.tmp`,
+        text,
+        description: "this node's last vote",
+      },
+      this.#disk,
+    );
   }
 
   /** Takes over the last vote of the signer that this node had before its guard. */

@@ -49,7 +49,7 @@ export class FinalityWait {
   async readHead(url: string, signal: AbortSignal): Promise<number> {
     const { peers, shouldHavePeers, isSyncing } = await fetchHealth(this.#call, url, signal);
     if (isSyncing || (shouldHavePeers && peers === 0)) {
-      throw new Error('the node does not know the head of the chain yet');
+      throw new NotReadyError(null, 'the node does not know the head of the chain yet');
     }
     return (await fetchHeader(this.#call, { url }, signal)).number;
   }

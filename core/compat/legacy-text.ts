@@ -41,6 +41,11 @@ export const unitDead: Distress = {
 export const reportsUnitDead = (report: Report): boolean =>
   report?.distress === formatDistress(unitDead);
 
+/** A restart has not helped. */
+export const reportsCrashLoop = (report: Report): boolean =>
+  reportsUnitDead(report) ||
+  /^ValidatorDown: \S+ (has crashed( again)?,|keeps crashing)/.test(report?.distress ?? '');
+
 /**
  * The unit is starting, was stopped on request, as in a reboot, or has crashed for the first time.
  * @param text a report's distress, or the reason of a plan, which quotes it.

@@ -26,7 +26,7 @@ describe('the machines of a request', () => {
   const makeFleet = (...validators: object[][]) =>
     validators.map((nodes, index) => ({
       id: `hub-${index + 1}` as ValidatorId,
-      nodes: nodes as NodeConfig[],
+      nodes: nodes.map((node) => ({ power: false, ...node })) as NodeConfig[],
     }));
 
   test('include the other node ids behind the same power switch, once', () => {

@@ -21,6 +21,8 @@ export const attempt = z.object({
   startedMs: z.number(),
   askedBy: z.string().overwrite(toOneLine),
   reason: z.string().overwrite(toOneLine),
+  /** Set for a switchover, which counts towards no limit. */
+  planned: z.boolean().optional(),
   /** Absent if Assess made no plan. */
   move: z
     .object({
@@ -29,6 +31,8 @@ export const attempt = z.object({
       lowersFloor: z.boolean(),
       /** Absent if no approval is required. */
       answerByMs: z.number().optional(),
+      /** The kinds of the plan's overrides, if nothing else requires the approval. */
+      askedFor: z.array(z.string()).optional(),
       /** Set if the fleet was frozen, so that the holder is fenced and no key is released. */
       fencesOnly: z.boolean().optional(),
       /** The earlier move whose holder was never seen signing, and which this plan gives up on. */
@@ -136,9 +140,23 @@ const findSameEnd = (attempts: readonly Attempt[], execution: string): Attempt |
   return undefined;
 };
 
+/** `NotSigning` has already said that no other node is ready. */
+const followsNotSigning = (attempts: readonly Attempt[], execution: string): boolean => {
+  const [retry, earlier] = attempts.slice(
+    attempts.findIndex((entry) => entry.execution === execution),
+  );
+  return (
+    retry !== undefined &&
+    isRetry(execution) &&
+    getEndReason(retry) === 'CandidateNotReady' &&
+    earlier?.end?.name === 'NotSigning'
+  );
+};
+
 /** True if operators have already been notified of this ending. */
 export const repeatsEarlierEnd = (attempts: readonly Attempt[], execution: string): boolean =>
   attempts.some((entry) => entry.execution === execution && entry.folded !== undefined) ||
+  followsNotSigning(attempts, execution) ||
   findSameEnd(attempts, execution) !== undefined;
 
 /** A retry that moved no key, and that no operator answered, is worth no entry of its own. */

@@ -14,6 +14,13 @@ export const cause = z.strictObject({
 });
 export type Cause = z.infer<typeof cause>;
 
+/** An obstacle that approvers may set aside, in every mode. */
+const override = z.strictObject({
+  kind: z.enum(['limit', 'drain', 'vantages']),
+  message: z.string(),
+});
+export type Override = z.infer<typeof override>;
+
 /** What an execution is going to do. Assess decides it once, and approvers approve exactly this. */
 export const plan = z.strictObject({
   validator: validatorId,
@@ -44,6 +51,11 @@ export const plan = z.strictObject({
   fencesHolder: z.literal(true).optional(),
   /** Set if the candidate's machine is being drained, and the validator is down. */
   lastResort: z.literal(true).optional(),
+  overrides: z.array(override).min(1).optional(),
+  /** Set if the approval also covers the return to the holder, in case the candidate fails. */
+  wayBack: z.literal(true).optional(),
+  /** Set if this is that return: the execution whose approval covers it. */
+  undoes: executionName.optional(),
   /** The other validators that sign on the holder's machine, if Baton may cut its power. */
   neighbours: z.array(validatorId).min(1).optional(),
   /** Set if the plan is one move of this list, whose approval then covers it. */
@@ -52,6 +64,9 @@ export const plan = z.strictObject({
   config: z.string().length(64),
 });
 export type Plan = z.infer<typeof plan>;
+
+export const hasOverride = ({ overrides = [] }: Plan, kind: Override['kind']): boolean =>
+  overrides.some((entry) => entry.kind === kind);
 
 export const namedNode = z.strictObject({ id: nodeId, name: z.string().overwrite(toOneLine) });
 export type NamedNode = z.infer<typeof namedNode>;

@@ -1,7 +1,6 @@
 import type { ExecutionName, NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { isMidMove } from '../safety/resumption.ts';
-import { dayMs, epochMs } from '../safety/time.ts';
 import {
   type Attempt,
   countTries,
@@ -11,7 +10,7 @@ import {
   isDenied,
 } from './attempts.ts';
 import { isPlacementKnown } from './placement/placement.ts';
-import { coolDownAfter, listCountedFailovers } from './assess/preconditions.ts';
+import { getLimitEndMs } from './limits/validator-limits.ts';
 import { getReadiness, moveKinds, type StandbyFacts } from './readiness/standby.ts';
 
 /**
@@ -148,13 +147,15 @@ export const isNodeReady = (facts: Omit<RetryFacts, 'outage'>, node: NodeId): bo
   getReadiness(facts, node, moveKinds.outage).reason === null;
 
 /** True if what stopped the last attempt has visibly gone. */
-const isCleared = (facts: RetryFacts, reason: string): boolean => {
+const isCleared = (facts: RetryFacts, after: Attempt): boolean => {
+  const reason = getEndReason(after);
   const { lease, outage, reports, silent } = facts;
-  if (reason === 'CandidateNotReady')
+  if (reason === 'CandidateNotReady' || after.move?.askedFor?.includes('drain'))
     return facts.config.nodes.some(({ id }) => isNodeReady(facts, id));
   // Watch starts nothing during a pause or a freeze, so it tries again only once that has ended.
   if (reason === 'Paused' || reason === 'FleetFrozen') return true;
   if (reason === 'Watching') return facts.config.policy.mode !== 'watch';
+  if (reason === 'Unfenceable' && facts.config.policy.evidence.includes('attested')) return true;
   // The holder signs after all, so only the lease remains to be settled.
   if (lease.phase === 'RELEASED') return outage === null && reason !== 'DryRun';
   // The holder that could not be fenced is back, and has given the proof itself.
@@ -165,23 +166,17 @@ const isCleared = (facts: RetryFacts, reason: string): boolean => {
   );
 };
 
-/** When the cool-down or the daily limit that refused an attempt at `refusedMs` ends. */
-const findLimitEndMs = (facts: RetryFacts, reason: string, refusedMs: number): number => {
-  const { config, history } = facts;
-  const counted = listCountedFailovers(history, epochMs(refusedMs)).toSorted(
-    (a, b) => b.atMs - a.atMs,
-  );
-  if (reason === 'CoolDown') {
-    const lastMs = Math.max(-Infinity, ...history.map(({ atMs }) => atMs));
-    return lastMs + coolDownAfter(config.timing.coolDownMs, counted.length);
-  }
-  const oldest = reason === 'CircuitBreaker' ? counted[config.policy.maxPerDay - 1] : undefined;
-  return oldest ? oldest.atMs + dayMs : -Infinity;
-};
+/** True if a try before the end of the limits would only be refused. */
+const waitsForLimits = ({ config, outage }: RetryFacts, reason: string): boolean =>
+  outage !== null &&
+  (reason === 'CoolDown' ||
+    reason === 'CircuitBreaker' ||
+    (reason === 'NotSigning' && config.policy.approvers.length === 0));
 
-const getBackoff = ({ lease, silent }: RetryFacts, reason: string): Backoff => {
+const getBackoff = ({ lease, silent }: RetryFacts, after: Attempt): Backoff => {
+  const reason = getEndReason(after);
   const isHolderBack = lease.phase === 'HELD' && !silent.includes(lease.holder);
-  if (reason === 'Withdrawn' && isHolderBack) return catchingUp;
+  if (reason === 'Withdrawn' && isHolderBack && !after.move?.askedFor) return catchingUp;
   return backoffByReason[reason] ?? temporary;
 };
 
@@ -195,15 +190,18 @@ export const planRetry = (facts: RetryFacts): RetryPlan => {
   const after = current.find((attempt) => !hasYielded(attempt)) ?? newest;
   const reason = getEndReason(after);
   const endMs = Math.max(...current.map(({ end, startedMs }) => end?.atMs ?? startedMs));
-  // Only the daily limit and the cool-down of a move away from the holder have a known end.
-  const limitEndMs = facts.outage ? findLimitEndMs(facts, reason, endMs) : -Infinity;
-  if (limitEndMs > endMs) return { state: 'retry', atMs: limitEndMs, after };
+  const limitEndMs = getLimitEndMs(facts, endMs);
+  const isLimited = limitEndMs > endMs && limitEndMs < Infinity;
+  if (isLimited && waitsForLimits(facts, reason))
+    return { state: 'retry', atMs: limitEndMs, after };
 
-  const { initialMs, maxMs } = getBackoff(facts, reason);
+  const { initialMs, maxMs } = getBackoff(facts, after);
   const tries = current
     .filter((attempt) => getEndReason(attempt) === reason)
     .reduce((sum, attempt) => sum + countTries(attempt), 0);
   const backoffMs = Math.min(maxMs, initialMs * 2 ** (tries - 1));
-  const delayMs = isCleared(facts, reason) ? backoffMs / clearedSpeedUp : backoffMs;
-  return { state: 'retry', atMs: endMs + Math.ceil(delayMs), after };
+  const delayMs = isCleared(facts, after) ? backoffMs / clearedSpeedUp : backoffMs;
+  // A request that nobody answered must not outlast the limit that called for it.
+  const latestMs = isLimited && after.move?.askedFor ? limitEndMs : Infinity;
+  return { state: 'retry', atMs: Math.min(latestMs, endMs + Math.ceil(delayMs)), after };
 };

@@ -26,8 +26,12 @@ export interface Observed extends Omit<RetryFacts, 'lease' | 'outage'> {
   readonly details: string;
   /** The latest probes, oldest first. */
   readonly samples: readonly Sample[];
-  /** The chain has halted for no other known reason, and the holder's guard is silent or down. */
+  /**
+   * The holder's guard is silent or down, and either a vantage shows misses or the chain has halted
+   * for no other known reason.
+   */
   readonly holderDown: boolean;
+  readonly hasFewVantages: boolean;
   /** Undefined if there is none, or if this round had no reason to read it. */
   readonly lease: Lease | undefined;
   readonly paused: boolean;
@@ -98,7 +102,7 @@ const wait = (reason: Reason, message: string): Decision => ({ reason, message, 
 
 /** A chain that halted together with the validator may be waiting for it. */
 const isDown = ({ verdict, holderDown }: Observed): boolean =>
-  verdict === 'failing' || (verdict === 'halted' && holderDown);
+  verdict === 'failing' || ((verdict === 'halted' || verdict === 'unobservable') && holderDown);
 
 const isAlertOnly = ({ policy, custody }: ValidatorConfig): boolean =>
   policy.mode === 'watch' || custody === 'gate';
@@ -107,10 +111,13 @@ const isAlertOnly = ({ policy, custody }: ValidatorConfig): boolean =>
 const shouldPage = (observed: Observed): boolean => {
   const { config, verdict, paged, paused } = observed;
   if (paged || paused || verdict === 'healthy') return false;
+  const isAsking = observed.attempts.some(
+    ({ move, end }) => !end && (move?.answerByMs ?? 0) > observed.nowMs,
+  );
   return (
     (verdict === 'failing' && isAlertOnly(config)) ||
     verdict === 'halted' ||
-    isUnobservable(observed)
+    (isUnobservable(observed) && !observed.holderDown && !isAsking)
   );
 };
 
@@ -143,8 +150,8 @@ const holdsSlot = (attempt: Attempt, lease: Lease): boolean =>
   (attempt.end?.name !== 'Refused' || attempt.move !== undefined);
 
 /**
- * True while the verdict still counts duties that the previous holder missed. An execution would only
- * be refused for the cool-down, and page operators about a validator that signs.
+ * True while the verdict still counts duties that the previous holder missed. An execution could
+ * move, or page operators about, a validator that signs.
  */
 const predatesMove = (observed: Observed, lease: Lease): boolean => {
   const { config, history, attempts, beganMs, nowMs } = observed;
@@ -206,7 +213,7 @@ const decideExecution = (observed: Observed): Decision => {
   if (idle) return idle;
   if (running.length > 0) return wait('Running', `Waiting for ${running.join(' and ')}.`);
   if (paused) return wait('Paused', 'The validator is paused.');
-  return predatesMove(observed, lease)
+  return predatesMove(observed, lease) && !observed.holderDown
     ? wait('JustMoved', 'The new holder was seen signing, and the verdict is older than that.')
     : decideStart(observed, lease);
 };

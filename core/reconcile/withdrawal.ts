@@ -1,4 +1,5 @@
-import { isByWatch } from '../failover/attempts.ts';
+import { countTries, isByWatch } from '../failover/attempts.ts';
+import { getLimitEndMs } from '../failover/limits/validator-limits.ts';
 import { isNodeReady, listCurrentAttempts, type RetryFacts } from '../failover/retry.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { acceptsEvidence, proveRelinquished } from '../safety/proofs.ts';
@@ -13,16 +14,22 @@ export interface WithdrawAction {
   readonly kind: 'withdraw';
   readonly execution: ExecutionName;
   readonly purpose: 'approval' | 'attestation';
+  /** Completes "because" in the execution's last message, in place of the usual reason. */
+  readonly cause?: string;
 }
 
 export interface Withdrawal {
-  readonly reason: 'Recovered' | 'HolderRelinquished' | 'NodeReturned';
+  readonly reason: 'Recovered' | 'HolderRelinquished' | 'NodeReturned' | 'ObstacleGone';
   readonly message: string;
   readonly actions: readonly WithdrawAction[];
 }
 
 type WithdrawalFacts = Omit<RetryFacts, 'outage'> &
-  ExecutionFacts & { readonly verdict: VerdictState };
+  ExecutionFacts & {
+    readonly verdict: VerdictState;
+    readonly hasFewVantages: boolean;
+    readonly beganMs: number;
+  };
 
 const needsNoAttestation = ({ config, lease, reports, nowMs }: WithdrawalFacts): boolean =>
   acceptsEvidence(config.policy, 'attested') &&
@@ -36,6 +43,33 @@ const needsNoAttestation = ({ config, lease, reports, nowMs }: WithdrawalFacts):
 const canFinishUnapproved = (facts: WithdrawalFacts): boolean =>
   [facts.lease.candidate, facts.lease.holder].some((node) => isNodeReady(facts, node)) &&
   !listCurrentAttempts({ ...facts, outage: null }).some(({ end }) => end?.name === 'Withdrawn');
+
+/** Assess may still see the obstacle, and approvers must then get time to answer. */
+const maxWithdrawals = 3;
+
+const isObstacleGone = (facts: WithdrawalFacts, kind: string): boolean => {
+  if (kind === 'limit') return getLimitEndMs(facts, facts.nowMs) <= facts.nowMs;
+  if (kind === 'drain') return facts.config.nodes.some(({ id }) => isNodeReady(facts, id));
+  return kind === 'vantages' && !facts.hasFewVantages;
+};
+
+const withdrawOverride = (
+  facts: WithdrawalFacts,
+  action: WithdrawAction,
+  kinds: readonly string[],
+): Withdrawal | null => {
+  const withdrawals = listCurrentAttempts({ ...facts, outage: { beganMs: facts.beganMs } })
+    .filter(({ end }) => end?.name === 'Withdrawn')
+    .reduce((sum, attempt) => sum + countTries(attempt), 0);
+  if (withdrawals >= maxWithdrawals || !kinds.every((kind) => isObstacleGone(facts, kind))) {
+    return null;
+  }
+  return {
+    reason: 'ObstacleGone',
+    message: 'The obstacle has gone, so no approval is needed.',
+    actions: [{ ...action, cause: 'it can now fail over without one' }],
+  };
+};
 
 /** @param running the executions that are working on the validator. */
 export const decideWithdrawal = (
@@ -58,7 +92,10 @@ export const decideWithdrawal = (
         : name === requested && !isMidMove(lease);
     })
     .map((execution): WithdrawAction => ({ kind: 'withdraw', execution, purpose: 'approval' }));
-  if (actions.length === 0) return null;
+  const [action] = actions;
+  if (!action) return null;
+  const askedFor = attempts.find(({ execution }) => execution === action.execution)?.move?.askedFor;
+  if (askedFor && verdict !== 'healthy') return withdrawOverride(facts, action, askedFor);
   if (!isMidMove(lease)) {
     const message = 'The validator signs again, so no approval is needed.';
     return verdict === 'healthy' ? { reason: 'Recovered', message, actions } : null;

@@ -187,6 +187,12 @@ export const findLastPossibleDuty = (options: {
 };
 
 /**
+ * The margin for an estimate from a minority of the vantages and the candidate's height. It holds if
+ * one of those views is correct, which means within `maxLag` of what a majority would show.
+ */
+export const getWideMargin = (margin: number, maxLag: number): number => margin + maxLag;
+
+/**
  * Returns the source epoch in the holder's ceiling, if the ceiling is for the term in which it held
  * the key and is final. A holder that can still sign can still withdraw its ceiling. So it must be
  * fenced, or have written this report after it saw a newer term.

@@ -63,9 +63,11 @@ const describeCause = (batch: Batch): string => {
 /** The first words of every request, so that even a shortened one cannot pass for a single move. */
 const describeEffect = ({ kind, moves }: Batch): string => {
   const validators = pluralize(moves.length, 'validator');
-  return kind === 'lost-machine'
-    ? `Baton moves ${validators}, each only if it is down.`
-    : `Baton moves ${validators} with this one approval.`;
+  const effect =
+    kind === 'lost-machine'
+      ? `Baton moves ${validators}, each only if it is down.`
+      : `Baton moves ${validators} with this one approval.`;
+  return `${effect} If a new holder fails to take over, Baton fences it and moves the key back.`;
 };
 
 /** Each listed validator has a policy of its own, which the list does not hold. */

@@ -3,6 +3,7 @@ import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts'
 import type { Pause } from '../failover/limits/pause.ts';
 import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
+import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
 import { getPrincipalName } from '../safety/approval.ts';
@@ -10,14 +11,15 @@ import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { HealthSummary } from './duty-health.ts';
-import { findLockout } from './lockout.ts';
+import { findLockout, findUnproven } from './lockout.ts';
 import type { NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
 import type { PendingRequest } from './pending-request.ts';
 import { describeQuarantine } from './rejoin.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './signing-status.ts';
-import { endWithPeriod } from '../format.ts';
+import { adviseUnfenceable } from './way-out.ts';
+import { endWithPeriod, formatDuration } from '../format.ts';
 
 /** What is wrong with a validator, worst first, and what to do about each finding. */
 
@@ -111,7 +113,8 @@ const chooseCommand = (
   last: Attempt | undefined,
   outlook: Outlook | null,
 ): string => {
-  if (last?.end && parseEndCode(last.end) === 'DryRun') return last.end.next;
+  const code = last?.end && parseEndCode(last.end);
+  if (last?.end && (code === 'DryRun' || code === 'TableReplaced')) return last.end.next;
   const isRetried = last && outlook?.isAutomatic && !endsForOperator.includes(getEndReason(last));
   return isRetried ? `baton explain ${last.execution}` : `baton failover ${validator}`;
 };
@@ -148,11 +151,14 @@ const describeStall = (
     last && `Tried ${last.execution}: ${last.end?.what ?? 'It stopped before its end.'}`,
     unfinished && `Term ${unfinished.term} is unfinished (${unfinished.claim}).`,
   ].filter(Boolean);
+  const wayOut = adviseUnfenceable(snapshot);
   const next = [
     outlook?.message ?? 'No failover is running.',
     couldMove.answer === 'no' && watermarkAdvice === undefined && couldMove.reason,
+    wayOut?.text,
   ].filter(Boolean);
-  const command = watermarkAdvice ?? couldMove.next ?? chooseCommand(validator, last, outlook);
+  const command =
+    watermarkAdvice ?? wayOut?.command ?? couldMove.next ?? chooseCommand(validator, last, outlook);
   const isOnlyUnsettled =
     outlook?.isAutomatic && health === 'healthy' && lease?.phase === 'RELEASED';
   const level = snapshot.pause || isOnlyUnsettled ? warn : act;
@@ -207,7 +213,11 @@ const getMainFinding = (
     const text = 'A drain or a return to its preferred node is moving it.';
     return note('failing over', text, `baton explain ${running}`);
   }
-  if (running) return warn('failing over', 'A failover is running.', `baton explain ${running}`);
+  if (running) {
+    const wayOut = adviseUnfenceable(snapshot);
+    const text = ['A failover is running.', wayOut?.text].filter(Boolean).join(' ');
+    return warn('failing over', text, wayOut?.command ?? `baton explain ${running}`);
+  }
   // Its first signature after it has returned to the set settles the term.
   if (health === 'inactive' && lease?.phase === 'RELEASED') return null;
   const isUnfinished = lease && lease.phase !== 'HELD';
@@ -260,19 +270,25 @@ const listNodeFindings = (
     const { text, command } = describeQuarantine(snapshot, node.id);
     return isMoving ? [] : [warn('short of a standby', text, command)];
   }
-  if (node.holder && (isMoving || lease?.phase !== 'HELD' || evaluation.health === 'failing')) {
-    return [];
-  }
-
   const unit = `baton-guard@${validator}.service`;
+  if (node.holder && (isMoving || lease?.phase !== 'HELD')) return [];
+  if (node.holder && evaluation.health === 'failing') {
+    if (node.guard !== 'silent' || evaluation.couldMove.answer !== 'no') return [];
+    const text = `The guard of ${name} is silent, and no other node can take over. A late fence may have masked it. On ${name}:`;
+    const command = `sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`;
+    return [warn('missing a guard', text, command)];
+  }
   if (node.guard === 'silent' || node.guard === 'never reported') {
-    return [
-      warn(
-        'missing a guard',
-        `The guard of ${name} is silent. On ${name}:`,
-        `sudo systemctl restart ${unit}`,
-      ),
-    ];
+    const unproven = findUnproven(snapshot, node);
+    if (unproven?.lastResort) {
+      const { text, command } = unproven.lastResort;
+      return [warn('missing a guard', `${unproven.text} ${text}`, command)];
+    }
+    const waitMs = getTakeoverWait(snapshot.reports[node.id])?.remainingMs;
+    const text = waitMs
+      ? `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Only if it stays silent, on ${name}:`
+      : `The guard of ${name} is silent. On ${name}:`;
+    return [warn('missing a guard', text, `sudo systemctl restart ${unit}`)];
   }
   if (!current) return [];
   if (lease && !node.holder) return listStandbyFindings(snapshot, evaluation, { ...node, current });
@@ -340,6 +356,11 @@ export const listFindings = (
   } else if (!snapshot.readErrors.unreachable && !snapshot.restored) {
     const others = nodes.filter(({ holder }) => !holder || main?.concern !== 'kept down');
     all.push(...others.flatMap((node) => listNodeFindings(snapshot, evaluation, node)));
+  }
+  // Only Assess checks which table each guard uses.
+  const lastEnd = snapshot.attempts[0]?.end;
+  if (main?.concern === 'kept down' && lastEnd?.code === 'TableReplaced') {
+    all.push(warn('in a restored table', lastEnd.what, lastEnd.next));
   }
   if (frozen && !all.some(({ command }) => command === 'baton breaker')) {
     all.push(warn('barred from failing over', frozen.sentence, 'baton breaker'));

@@ -94,7 +94,7 @@ const findRefusal = (snapshot: ValidatorSnapshot, { name, current }: NodeView): 
   return { ...refusal, lastResort: { text: `Remove that cause. Then, on ${name}:`, command } };
 };
 
-const findUnproven = (
+export const findUnproven = (
   { validator, reports }: ValidatorSnapshot,
   { id, name, guard }: NodeView,
 ): Obstacle | null => {

@@ -1,3 +1,4 @@
+import { getLimitEndMs } from '../failover/limits/validator-limits.ts';
 import { planRetry, type RetryPlan } from '../failover/retry.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
@@ -68,10 +69,14 @@ export const getOutlook = (
     return stopped('the watermark keeps the holder from signing');
   }
   if (config.policy.mode === 'watch') return stopped('the mode is watch');
+  const tryMs = plan.state === 'retry' ? Math.max(plan.atMs, atMs) : atMs;
+  if (config.policy.approvers.length > 0 && getLimitEndMs({ ...snapshot, config }, atMs) > tryMs) {
+    return describePlan(plan, atMs, ', and after the recent failovers it needs an approval');
+  }
   const condition =
     health === 'halted'
       ? ', if the holder is still down and the chain waits for it'
       : ', unless an hourly limit is reached';
-  const isDue = plan.state !== 'retry' || plan.atMs <= atMs;
+  const isDue = tryMs === atMs;
   return describePlan(plan, atMs, isDue || health === 'halted' ? condition : '');
 };

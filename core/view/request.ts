@@ -27,6 +27,15 @@ const describeCause = (config: ValidatorConfig, plan: Plan): string => {
   }
 };
 
+const canCutPower = (config: ValidatorConfig, plan: Plan, node: NodeId): boolean =>
+  plan.accepts.includes('powered-off') &&
+  config.nodes.some((entry) => entry.id === node && getPowerConfig(entry) !== null);
+
+const describeWayBack = (config: ValidatorConfig, plan: Plan): string => {
+  const how = canCutPower(config, plan, plan.candidate) ? ', by a power cut if need be,' : '';
+  return `If ${nodeName(config, plan.candidate)} fails to take over, Baton stops it${how} and returns to ${nodeName(config, plan.holder)}.`;
+};
+
 const describeEffect = (config: ValidatorConfig, plan: Plan): string => {
   const { validator } = plan;
   const holder = nodeName(config, plan.holder);
@@ -40,7 +49,13 @@ const describeEffect = (config: ValidatorConfig, plan: Plan): string => {
   const move = needsProof(plan)
     ? `Baton stops ${holder}, then lets ${candidate} sign for ${validator}.`
     : `Baton lets ${candidate} sign for ${validator}, because ${holder} has stopped.`;
-  return plan.lastResort ? `${move} The machine of ${candidate} is being drained.` : move;
+  return [
+    move,
+    plan.lastResort && `The machine of ${candidate} is being drained.`,
+    plan.wayBack && describeWayBack(config, plan),
+  ]
+    .filter(Boolean)
+    .join(' ');
 };
 
 /** The count comes first, so that a shortened line still shows how many validators stop. */
@@ -50,10 +65,7 @@ export const describeNeighbours = (neighbours: readonly string[]): string =>
     : `That also stops ${pluralize(neighbours.length, 'other validator')}: ${neighbours.join(', ')}.`;
 
 const describePowerCut = (config: ValidatorConfig, plan: Plan): string => {
-  const node = config.nodes.find(({ id }) => id === plan.holder);
-  const isPossible =
-    needsProof(plan) && plan.accepts.includes('powered-off') && node && getPowerConfig(node);
-  if (!isPossible) return noPowerCut;
+  if (!needsProof(plan) || !canCutPower(config, plan, plan.holder)) return noPowerCut;
   const machine = nodeLabel(config, plan.holder);
   const hasGentlerFence = plan.accepts.includes('relinquished') || plan.accepts.includes('stopped');
   const cut = hasGentlerFence
@@ -71,7 +83,9 @@ export const describePlanRequest = (
   cause: describeCause(config, plan),
   effect: describeEffect(config, plan),
   powerCut: describePowerCut(config, plan),
-  risk: plan.lower ? describeLoweringRisk(plan.lower) : (missed ?? undefined),
+  risk: plan.lower
+    ? describeLoweringRisk(plan.lower)
+    : (missed ?? plan.overrides?.map(({ message }) => message).join(' ')),
 });
 
 /** The fence has begun, and only a power cut that stops other validators can complete it. */

@@ -116,27 +116,35 @@ const readPasses = (events: readonly HistoryEvent[], nowMs?: number): Pass[] => 
     .flatMap(
       ({ output, sentence }) => tryParseJson(assessed, output)?.nodes ?? parsePlanNodes(sentence),
     );
-  return steps
-    .filter(({ state }) => taskStates.includes(state) || waitStates.includes(state))
-    .map(({ output, threw, ...step }): Pass => {
-      // A Wait state passes on the output of the state before it.
-      if (waitStates.includes(step.state)) {
-        return { ...step, sentence: '', passes: 1, failed: false, isPoll: false };
-      }
-      const { state, decision, answer } = tryParseJson(outcome, output) ?? {};
-      return {
-        ...step,
-        sentence: replaceIdsWithNames({ config: { nodes } }, step.sentence),
-        passes: 1,
-        failed:
-          threw ||
-          state === 'exhausted' ||
-          state === 'quarantined' ||
-          decision === 'refused' ||
-          answer === 'denied',
-        isPoll: state === 'pending' && !threw,
-      };
-    });
+  const shown = steps.filter(
+    ({ state }) => taskStates.includes(state) || waitStates.includes(state),
+  );
+  const hasWoken = (index: number): boolean =>
+    tryParseJson(outcome, shown[index]?.output)?.state === 'woken';
+  return (
+    shown
+      // A switchover visits CheckRelease and TakeTerm twice. Only a failure makes that worth showing.
+      .filter(({ threw }, index) => threw || !(hasWoken(index) || hasWoken(index - 1)))
+      .map(({ output, threw, ...step }): Pass => {
+        // A Wait state passes on the output of the state before it.
+        if (waitStates.includes(step.state)) {
+          return { ...step, sentence: '', passes: 1, failed: false, isPoll: false };
+        }
+        const { state, decision, answer } = tryParseJson(outcome, output) ?? {};
+        return {
+          ...step,
+          sentence: replaceIdsWithNames({ config: { nodes } }, step.sentence),
+          passes: 1,
+          failed:
+            threw ||
+            state === 'exhausted' ||
+            state === 'quarantined' ||
+            decision === 'refused' ||
+            answer === 'denied',
+          isPoll: state === 'pending' && !threw,
+        };
+      })
+  );
 };
 
 interface StepOptions {

@@ -46,6 +46,12 @@ export const isSameReport = (a: ReportRef | undefined, b: ReportRef | undefined)
 /** The time for the read that shows the wake-up signal, and for the report in response. */
 const responseMarginMs = 300;
 
+/**
+ * If the chain shows the failure before the guard's time to respond is over, the execution starts
+ * this much earlier. Its first step then overlaps the wait, and goes no further until that has ended.
+ */
+export const earlyStartMs = 1_000;
+
 export const isResponseOverdue = (
   sinceCallMs: number,
   { pollMs }: Pick<Timing, 'pollMs'>,

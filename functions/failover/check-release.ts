@@ -9,6 +9,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { checkRelease as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
+import { waitForNextBlock } from './quiet-time.ts';
 
 /** A failover waits for this check, so a hanging KMS must not hold it for long. */
 const kmsTimeoutMs = durationMs(4_000);
@@ -18,11 +19,10 @@ const kmsTimeoutMs = durationMs(4_000);
  * function ReleaseKey, so it tests the role that will release, and no other role needs KMS rights.
  * TakeTerm decides what a failure means for the move.
  */
-export const checkRelease: Task<typeof contract, 'clock' | 'records' | 'lease' | 'keys'> = async (
-  { check: plan },
-  deps,
-  signal,
-) => {
+export const checkRelease: Task<
+  typeof contract,
+  'clock' | 'records' | 'lease' | 'keys' | 'chains'
+> = async ({ check: plan, isFinal }, deps, signal) => {
   const [{ config }, lease, vault, report] = await Promise.all([
     requireConfig(deps, plan.validator, signal),
     deps.lease.read(plan.validator, signal),
@@ -48,6 +48,7 @@ export const checkRelease: Task<typeof contract, 'clock' | 'records' | 'lease' |
       fix: `baton doctor ${config.id}`,
     });
   }
+  if (isFinal) await waitForNextBlock(deps, config, signal);
   await deps.keys.checkRelease(
     {
       vault,
@@ -59,5 +60,6 @@ export const checkRelease: Task<typeof contract, 'clock' | 'records' | 'lease' |
     },
     AbortSignal.any([signal, deps.clock.timeout(kmsTimeoutMs)]),
   );
-  return { sentence: `KMS would release the key to ${candidate.name}.` };
+  const repeat = scope === 'planned' && !isFinal;
+  return { ...(repeat && { repeat }), sentence: `KMS would release the key to ${candidate.name}.` };
 };

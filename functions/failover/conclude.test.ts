@@ -106,7 +106,7 @@ test('says when Baton tries again, and marks a retry that ends like the try befo
   expect(first).toEqual({
     sentence: wording('amber', formatUtc(world.clock.epochMs() + 2_000)),
     who: wording('amber'),
-    next: 'baton explain one',
+    next: 'baton apply validators.yaml',
   });
   const execution = run('hub-1.t2.again-1');
   expect(await end(world, 'Unfenceable', { cause, execution })).toMatchObject({ repeated: true });

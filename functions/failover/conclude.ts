@@ -17,6 +17,7 @@ import { measureDowntimeMs } from '../../core/view/downtime.ts';
 import { getOutlook } from '../../core/view/outlook.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
+import { adviseUnfenceable } from '../../core/view/way-out.ts';
 import { replaceIdsWithNames } from '../../core/format.ts';
 import { describeStateFailure } from '../../core/view/format.ts';
 import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
@@ -67,7 +68,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
     : '';
   const summary = truncateText(
     replaceIdsWithNames(snapshot, `${input.what} ${toOneLine(failureReason)}`.trim()),
-    1_500,
+    1_300,
   );
   const end = {
     name: input.end,
@@ -125,7 +126,9 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   const advice = urgent && parseCommand(urgent)[0] === 'baton' ? urgent : end.next;
   const outlook = finalSnapshot.running.length > 0 ? null : getOutlook(finalSnapshot, status);
   return {
-    sentence: [summary, outage, outlook?.message].filter(Boolean).join(' '),
+    sentence: [summary, outage, outlook?.message, adviseUnfenceable(finalSnapshot)?.text]
+      .filter(Boolean)
+      .join(' '),
     who: signer,
     next: isGenericAdvice ? advice : end.next,
     ...paging,

@@ -15,6 +15,7 @@ import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import type { FenceDeps, Pass } from './proof-search.ts';
 import { seekProof } from './seek-proof.ts';
+import { isAttestationDue } from './signs-of-life.ts';
 import { createStepHandler } from './throwaway.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
@@ -39,6 +40,8 @@ const latePollMs = durationMs(1_000);
  */
 const earlyPollMs = 50;
 const earlyMs = 500;
+/** A machine that has lost its power already may be shown as off this soon after the order. */
+const quickCutMs = 1_200;
 /** How long past the deadline the workflow may try to request the approval of a cut. */
 const maxRequestMs = 30_000;
 
@@ -53,7 +56,8 @@ const getPollMs = (
   if (state.pass.stopping === true && state.waitedMs >= fenceDeadlineMs) return latePollMs;
   const mayRelinquish =
     state.report !== undefined && !isSameReport(state.report, state.pass.silence);
-  return mayRelinquish && state.waitedMs < earlyMs
+  const isJustCut = state.waitedMs - (state.pass.progress.cutMs ?? -Infinity) < quickCutMs;
+  return isJustCut || (mayRelinquish && state.waitedMs < earlyMs)
     ? Math.min(earlyPollMs, fencePollMs)
     : fencePollMs;
 };
@@ -174,7 +178,8 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
   if (obstacle?.kind === 'approval-needed' && waitedMs() < deadlineMs + maxRequestMs) {
     return { ...pending, neighbours: obstacle.neighbours };
   }
-  if (waitedMs() < deadlineMs) return pending;
+  const latest = { ...search, lease, report: lastReport, waitedMs: waitedMs() };
+  if (latest.waitedMs < deadlineMs && !(await isAttestationDue(latest))) return pending;
   const isSpared = obstacle?.kind === 'holder-signs';
   const isReporting =
     firstReport !== undefined &&
@@ -186,7 +191,7 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
     attestSeconds: Math.ceil(config.policy.approvalMs / 1_000),
     holderAlive: isReporting || isSpared,
     ...progress(),
-    sentence: `No accepted proof within ${Math.round(deadlineMs / 1_000)} s. ${reason}`,
+    sentence: `No accepted proof within ${Math.round(Math.min(deadlineMs, latest.waitedMs) / 1_000)} s. ${reason}`,
   };
 };
 

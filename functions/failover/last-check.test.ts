@@ -223,7 +223,7 @@ describe('the dry run of the release', () => {
     call(world, checkRelease, { check: makePlan(world, switchover) });
   test('releases nothing', async () => {
     const world = makeWorld();
-    expect(await check(world)).toEqual({ sentence: wording('birch') });
+    expect(await check(world)).toEqual({ repeat: true, sentence: wording('birch') });
     expect(world.released).toEqual([]);
   });
   test.each<[string, Change]>([

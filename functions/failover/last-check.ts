@@ -2,7 +2,7 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { isStopObstacle, reportsUnitDead } from '../../core/compat/legacy-text.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Plan } from '../../core/failover/plan.ts';
+import { hasOverride, type Plan } from '../../core/failover/plan.ts';
 import {
   checkProofPossible,
   checkReleaseFailure,
@@ -205,6 +205,7 @@ const checkApprovedFailover = async (
     { ...move, silent, obstacle },
     signal,
   );
+  if (hasOverride(plan, 'vantages') && verdict.head !== null) return;
   // A guard that reports its node down can hand over the last duty, which needs no estimate.
   if (head === null && !isHolderDown({ before: undefined, now: reports[plan.holder] })) {
     throw refuseWithoutHead(config);

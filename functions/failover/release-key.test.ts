@@ -207,6 +207,21 @@ describe('release-key', () => {
     await expect(call(world, releaseKey, input)).rejects.toMatchObject({ name: code });
     expect(world.lease).toEqual(before);
   });
+  test.each<[string, object, object]>([
+    ['an approval', {}, { watermark: { height: 107 } }],
+    ['an approval that did not say so', { fewVantages: false }, { name: 'WatermarkUnknown' }],
+    ['the approval of another term', { term: t(1) }, { name: 'WatermarkUnknown' }],
+    ['that of another configuration', { config: 'other' }, { name: 'WatermarkUnknown' }],
+  ])('a minority of the vantages, with %s', async (_, change, expected) => {
+    const world = fenced();
+    world.heads.push(null);
+    const config = (await world.records.readConfig(v))?.hash ?? '';
+    const approved = { ...driven, config, wayBack: false, probationMs: 0, fewVantages: true };
+    await world.records.writeApprovedTerm(v, { ...approved, ...change });
+    expect(await call(world, releaseKey, input).catch((error: unknown) => error)).toMatchObject(
+      expected,
+    );
+  });
   test('after a lost response it returns the existing release', async () => {
     const world = fenced();
     world.loseReply = true;

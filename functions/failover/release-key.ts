@@ -2,6 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { explainNotReady, moveKinds } from '../../core/failover/readiness/standby.ts';
 import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
+import { mayUseFewVantages } from '../../core/safety/approved-term.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';
@@ -57,7 +58,7 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
       sentence: `${lease.holder} already has the key for term ${lease.term}.`,
     };
   }
-  const [{ config }, vault, report, quarantined] = await Promise.all([
+  const [{ config, hash: configHash }, vault, report, quarantined] = await Promise.all([
     requireConfig(deps, input.validator, signal),
     deps.records.readVault(input.validator, signal),
     deps.records.readReport(input.validator, input.candidate, signal),
@@ -99,9 +100,12 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
     });
   }
 
+  const approved =
+    head === null ? await deps.records.readApprovedTerm(config.id, signal) : undefined;
+  const mayUseFew = mayUseFewVantages({ approved, lease, configHash });
   const watermark = await requireStartingWatermark(
     deps,
-    { config, lease, head, candidate: report },
+    { config, lease, head, candidate: report, mayUseFew },
     signal,
   );
   const { kind, term } = evidence;

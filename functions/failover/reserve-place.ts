@@ -2,7 +2,7 @@ import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { reservationMs } from '../../core/failover/placement/capacity.ts';
 import { findUnavailability, hasPlace } from '../../core/failover/placement/placement.ts';
-import type { Plan } from '../../core/failover/plan.ts';
+import { hasOverride, type Plan } from '../../core/failover/plan.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createLoadReader, readExcludedFor } from '../queries/placement.ts';
@@ -29,7 +29,7 @@ export const reservePlace = async (
   const needsPlace = lease.phase === plan.phase && !hasPlace(lease, candidate);
   for (let tries = 1; tries <= maxTries; tries += 1) {
     const [drains, loads] = await Promise.all([
-      readExcludedFor(deps, plan.kind, signal),
+      hasOverride(plan, 'drain') ? {} : readExcludedFor(deps, plan.kind, signal),
       createLoadReader(deps, signal)(config, needsPlace ? [candidate] : []),
     ]);
     const unavailable = findUnavailability({ config, drains, loads }, lease, candidate, {

@@ -1,6 +1,12 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { getPowerConfig, isProviderPower } from '../../core/config/power.ts';
 import { hasSameHeartbeat, trackHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
-import type { AgentLife, CutInput, GuardLife } from '../../core/failover/fencing/power-cut.ts';
+import {
+  decidePowerCut,
+  type AgentLife,
+  type CutInput,
+  type GuardLife,
+} from '../../core/failover/fencing/power-cut.ts';
 import { getTakeoverWait } from '../../core/guard/takeover-wait.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -93,4 +99,30 @@ export const readSignsOfLife = async (search: ProofSearch): Promise<CutInput> =>
     isHolderSilent: isHolderSilent(search),
     keepsSigning: isSigning,
   };
+};
+
+const canProvePowerOff = async ({ deps, config, lease, signal }: ProofSearch): Promise<boolean> => {
+  const node = config.nodes.find(({ id }) => id === lease.holder);
+  const power = node && getPowerConfig(node);
+  if (!power || !acceptsEvidence(config.policy, 'powered-off')) return false;
+  if (!isProviderPower(power)) return true;
+  return deps.records.servers
+    .isConfirmed(lease.holder, power, signal)
+    .catch(logAndReturn('Reading the confirmation of the switch', true));
+};
+
+/**
+ * True if the machine is lost, only an attestation can prove that, and an operator has already been
+ * called. Otherwise the fence waits for its deadline, so that a reboot pages nobody.
+ */
+export const isAttestationDue = async (search: ProofSearch): Promise<boolean> => {
+  const { config, plan, attestation, waitedMs } = search;
+  const { policy, timing } = config;
+  const hasOperator =
+    plan !== undefined &&
+    (plan.approval.required || plan.cause.kind === 'operator' || plan.resumes !== undefined);
+  if (!acceptsEvidence(policy, 'attested') || attestation || !hasOperator) return false;
+  if (waitedMs < timing.powerOffAfterMs || !isHolderSilent(search)) return false;
+  if (acceptsEvidence(policy, 'lapsed') || (await canProvePowerOff(search))) return false;
+  return decidePowerCut(await readSignsOfLife(search)).action === 'cut';
 };

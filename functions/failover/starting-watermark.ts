@@ -13,6 +13,7 @@ import {
   maxWatermark,
   estimateWatermark,
   getPromisedSource,
+  getWideMargin,
   validateLastDuty,
   type NodeHeights,
   type Watermark,
@@ -79,8 +80,7 @@ const verifyAgainstChain = async (
 
 /**
  * Checks the last duty that the proof names when only a minority of the vantages responds. The
- * candidate's node is the second view of the chain. Without a record, nothing is estimated from so
- * few views.
+ * candidate's node is the second view of the chain.
  */
 const verifyWithFewVantages = async (
   { chains }: Pick<Deps, 'chains'>,
@@ -98,6 +98,20 @@ const verifyWithFewVantages = async (
   if (heads.length === 0 || !validateLastDuty({ lastDuty, before, signedAbove })) return undefined;
   const margin = config.policy.watermarkMargin;
   return boundLastDuty({ lastDuty, duty, head: Math.max(...heads), margin, nodes }) ?? undefined;
+};
+
+/** The highest head among the vantages that respond, however few. */
+export const findAnyHead = async (
+  { chains }: Pick<Deps, 'chains'>,
+  config: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<number | null> => {
+  const above = Number.MAX_SAFE_INTEGER - 1;
+  const results = await Promise.all(
+    config.vantages.map(({ name }) => chains.findSignature(config, name, above, signal)),
+  );
+  const heads = results.flatMap(({ head }) => head ?? []);
+  return heads.length === 0 ? null : Math.max(...heads);
 };
 
 const isPlausible = (claimed: ClaimedWatermark): boolean =>
@@ -149,6 +163,8 @@ export const requireStartingWatermark = async (
     readonly lease: Lease;
     readonly head: number | null;
     readonly candidate: NodeReport | undefined;
+    /** Approvers accept an estimate from a minority of the vantages. */
+    readonly mayUseFew?: boolean;
   },
   signal: AbortSignal,
 ): Promise<Watermark> => {
@@ -183,17 +199,19 @@ export const requireStartingWatermark = async (
   // The node's record may be too low but never too high, so it is a lower bound.
   const lowerBound = maxWatermark(before, lastDuty ?? null);
   const hasPromised = getPromisedSource(fencedReport, lease) !== undefined;
+  const usesFew = canUseFew && options.mayUseFew === true && verified === undefined;
+  const seenHead = usesFew ? await findAnyHead(deps, config, signal) : head;
   const startingWatermark = computeStartingWatermark({
     promised: hasPromised ? await readPromisedSource(deps, lease, signal) : undefined,
     before: lowerBound,
     duty,
     evidence,
-    head,
-    margin: policy.watermarkMargin,
+    head: seenHead,
+    margin: usesFew ? getWideMargin(policy.watermarkMargin, policy.maxLag) : policy.watermarkMargin,
     nodes,
   });
   if (startingWatermark !== null) return startingWatermark;
-  throw new BatonError('WatermarkUnknown', explainMissingWatermark(head, nodes), {
+  throw new BatonError('WatermarkUnknown', explainMissingWatermark(seenHead, nodes), {
     field: 'vantages',
     fix: `Make sure that the vantages show the newest height, then: baton failover ${config.id}`,
   });

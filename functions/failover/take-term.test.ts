@@ -12,6 +12,7 @@ import {
   fencing,
   makeLease,
   makeApproval,
+  proof,
   robin,
   run,
   t,
@@ -308,3 +309,22 @@ test('request-approval stores one record per token and notifies approvers withou
   });
   expect(JSON.stringify([first, world.notices])).not.toContain('very-secret');
 });
+
+test.each([
+  [true, { state: 'taken' }],
+  [false, { name: 'ApprovalInvalid' }],
+])(
+  'a plan that claims to be the way back, which the table records: %s',
+  async (wayBack, result) => {
+    const world = new FakeWorld();
+    const evidence = proof({ node: birch, atMs: world.clock.epochMs() });
+    const { validator, term, claim } = (world.lease = makeLease({ term: t(2), evidence }));
+    const asked = (await planned(world)).plan;
+    const plan = { ...asked, approval: { ...asked.approval, required: false }, undoes: claim };
+    const approved = { term, claim, config: plan.config, probationMs: 60_000, fewVantages: false };
+    await world.records.writeApprovedTerm(validator, { ...approved, wayBack });
+    const taking = call(world, takeTerm, { plan, planHash: hashJson(plan), approvalId: null });
+    expect(await taking.catch((error: unknown) => error)).toMatchObject(result);
+    expect(await world.records.readApprovedTerm(validator)).toMatchObject({ term });
+  },
+);

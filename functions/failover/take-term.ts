@@ -4,14 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import { mayFenceWhileFrozen } from '../../core/failover/limits/breaker.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import {
-  checkApproval,
-  getPrincipalName,
-  isSelfApproval,
-  type ApprovalRecord,
-  type DisplayRecord,
-} from '../../core/safety/approval.ts';
-import { checkBatchApproval } from '../../core/safety/batch-approval.ts';
+import { getPrincipalName, isSelfApproval } from '../../core/safety/approval.ts';
 import { attemptId, type AttemptId } from '../../core/safety/ids.ts';
 import {
   takeOver,
@@ -20,7 +13,7 @@ import {
   type LeaseWrite,
 } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
-import { isAlreadyApproved, mayKeepTerm } from '../../core/safety/resumption.ts';
+import { mayKeepTerm } from '../../core/safety/resumption.ts';
 import type { TableCheck } from '../../core/safety/table-identity.ts';
 import { replaceIdsWithNames } from '../../core/format.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
@@ -31,11 +24,16 @@ import { takeTerm as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { refuseUnlisted, requireListed } from './batch-approval.ts';
 import { runLastCheck, wakeGuards, type LastCheckNeed } from './last-check.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 import { recordFault } from './record-fault.ts';
 import { reservePlace } from './reserve-place.ts';
+import {
+  finishesApprovedMove,
+  recordApprovedTerm,
+  requireApproval,
+  takesWayBack,
+} from './term-approval.ts';
 import { createStepHandler } from './throwaway.ts';
 
 const describeNextSteps = ({ holder, candidate, lower, resumes }: Plan): string => {
@@ -106,72 +104,6 @@ const requireNotHeld = async (
 };
 
 /**
- * True if the plan finishes the move that the stored lease records, or gives the holder its key
- * back. Neither needs a second approval.
- * @throws BatonError StaleTerm if the lease has changed since Assess.
- */
-const finishesApprovedMove = (
-  plan: Plan,
-  lease: Lease | undefined,
-  attempt: AttemptId,
-): boolean => {
-  if (!plan.resumes || !lease) return false;
-  const isAsAssessed =
-    lease.term === plan.term && lease.phase === plan.phase && lease.claim === plan.resumes.claim;
-  if (!isAsAssessed && lease.attempt !== attempt) {
-    throw new BatonError(
-      'StaleTerm',
-      `term ${plan.term} of ${plan.resumes.claim} is over: term ${lease.term} belongs to ${lease.claim}`,
-      { fix: `baton status ${plan.validator}` },
-    );
-  }
-  return isAlreadyApproved(lease, plan.candidate);
-};
-
-/**
- * Returns the record that approves the plan: its own, or that of its list of moves. Undefined if
- * none is needed.
- * @throws BatonError ApprovalInvalid.
- */
-const requireApproval = async (
-  deps: Pick<Deps, 'records' | 'approvals' | 'clock' | 'settings' | 'singleOperator'>,
-  move: {
-    readonly config: ValidatorConfig;
-    readonly plan: Plan;
-    readonly planHash: string;
-    readonly record: ApprovalRecord | undefined;
-    readonly lease: Lease | undefined;
-    readonly isApproved: boolean;
-  },
-  signal: AbortSignal,
-): Promise<DisplayRecord | undefined> => {
-  const { config, plan, planHash, record, lease, isApproved } = move;
-  const { singleOperator } = deps;
-  const policyAsks = deps.settings.approvalRequired || config.policy.mode !== 'auto';
-  const isRequired = plan.approval.required || (policyAsks && !isApproved);
-  // The write is conditional on the plan's term and phase, but not on its holder.
-  const holder = lease?.term === plan.term ? lease.holder : plan.holder;
-  const listed = await requireListed(deps, { ...plan, holder }, signal);
-  // An earlier release's RequestApproval asks for the one move only, and that is all it approves.
-  const wasAskedAlone = record !== undefined && record.batch === undefined;
-  if (listed && !wasAskedAlone) {
-    const stored = { ...listed, record: record ?? listed.record };
-    const policy = isRequired ? config.policy : null;
-    const verdict = checkBatchApproval(stored, { policy, singleOperator });
-    if (!verdict.ok) throw refuseUnlisted(plan, verdict.reason);
-    return stored.record;
-  }
-  if (!isRequired && !listed) return record;
-  const verdict = checkApproval({ record, plan, planHash, singleOperator });
-  if (!verdict.ok) {
-    throw new BatonError('ApprovalInvalid', `the plan is not approved: ${verdict.reason}`, {
-      fix: `baton failover ${plan.validator}`,
-    });
-  }
-  return record;
-};
-
-/**
  * The write is conditional on the plan's term and phase, not on what the item contains now.
  * @throws BatonError PlanChanged.
  */
@@ -198,7 +130,8 @@ const buildWrite = (
 export const takeTerm: Task<
   typeof contract,
   'approvals' | 'settings' | 'singleOperator' | LastCheckNeed
-> = async ({ plan, planHash, approvalId, quiet: waiting, releaseFailure }, deps, signal) => {
+> = async (input, deps, signal) => {
+  const { plan, planHash, approvalId, quiet: waiting, releaseFailure } = input;
   if (deps.settings.dryRun) {
     throw new BatonError('DryRun', `dry run: the term of ${plan.validator} is not taken`, {
       fix: 'Deploy the stack with DryRun=false.',
@@ -208,9 +141,12 @@ export const takeTerm: Task<
 
   // Wait first, so that the checks below use fresh data. In a failover, Watch has already woken the
   // guards.
-  let silent: readonly string[] = [];
-  if (plan.kind === 'switchover') {
+  let silent: readonly string[] = input.silent ?? [];
+  if (plan.kind === 'switchover' && !input.silent) {
     silent = await wakeGuards(deps, { config, plan }, signal);
+    if (input.silent === null) {
+      return { state: 'woken', silent: [...silent], sentence: 'Woke the guards.' };
+    }
     await waitForNextBlock(deps, config, signal);
   }
 
@@ -219,11 +155,15 @@ export const takeTerm: Task<
     deps.lease.read(plan.validator, signal),
   ]);
   const attempt = attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`);
-  const isApproved = finishesApprovedMove(plan, lease, attempt);
-  // A list may end between the write and a retry of this task. The retry can write nothing new, and
+  const isApproved =
+    finishesApprovedMove(plan, lease, attempt) ||
+    (await takesWayBack(deps, { plan, lease }, signal));
+  // A list or a way back may end between the write and a retry of this task. The retry can write nothing new, and
   // must not abandon the term.
   const isRepeated =
-    plan.batch !== undefined && lease?.attempt === attempt && lease.term > plan.term;
+    (plan.batch ?? plan.undoes) !== undefined &&
+    lease?.attempt === attempt &&
+    lease.term > plan.term;
   const approval = isRepeated
     ? record
     : await requireApproval(deps, { config, plan, planHash, record, lease, isApproved }, signal);
@@ -256,6 +196,7 @@ export const takeTerm: Task<
     deps.lease.mustWrite(write, signal),
     recordFault(deps, { config, plan, lease, reports }, signal),
   ]);
+  await recordApprovedTerm(deps, { config, plan, term }, signal);
 
   const nextSteps = replaceIdsWithNames(
     { config },

@@ -3,6 +3,7 @@ import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
 import { getVerifyLimitMs } from '../../core/failover/assess/unsettled.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import {
@@ -18,6 +19,8 @@ import { verify as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { HolderMonitor } from './holder-monitor.ts';
+import { findAnyHead } from './starting-watermark.ts';
 import { createStepHandler } from './throwaway.ts';
 
 const passMs = durationMs(3_000);
@@ -33,19 +36,6 @@ const searchAll = (
   signal: AbortSignal,
 ): Promise<SignatureSearch[]> =>
   Promise.all(config.vantages.map(({ name }) => chains.findSignature(config, name, above, signal)));
-
-/** The chain's head. A minority of the vantages will do, because no watermark is based on it. */
-const findBaseline = async (
-  deps: Pick<Deps, 'chains'>,
-  config: ValidatorConfig,
-  signal: AbortSignal,
-): Promise<number | null> => {
-  const agreed = await deps.chains.getHead(config, signal);
-  if (agreed !== null) return agreed;
-  const results = await searchAll(deps, config, Number.MAX_SAFE_INTEGER - 1, signal);
-  const heads = results.flatMap(({ head }) => head ?? []);
-  return heads.length === 0 ? null : Math.max(...heads);
-};
 
 /** Stands in for the vantages that are away: the holder's guard is a second, independent source. */
 const reportsSigning = async (
@@ -111,8 +101,15 @@ export const verify: Task<
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   let { baseline } = input;
   let hasMissedDuties = false;
+  let failure: string | undefined;
+  const monitor = new HolderMonitor(deps, config, lease);
+  const isOver = (): boolean =>
+    failure !== undefined ||
+    (!monitor.isSuspect && elapsedMs(startedMs, clock.monotonicMs()) >= passMs);
   for (let poll = 0; poll < maxPolls; poll += 1) {
-    baseline ??= await findBaseline(deps, config, signal);
+    // A minority of the vantages will do, because no watermark is based on it.
+    baseline ??=
+      (await deps.chains.getHead(config, signal)) ?? (await findAnyHead(deps, config, signal));
     const above = getThreshold(baseline);
     const results = above === null ? [] : await searchAll(deps, config, above, signal);
     const confirmations = results.filter(({ signed }) => signed).length;
@@ -136,14 +133,13 @@ export const verify: Task<
     hasMissedDuties = results.some(
       ({ head, signed, isEarly }) => head !== null && !signed && !isEarly,
     );
-    const leftMs = passMs - elapsedMs(startedMs, clock.monotonicMs());
-    if (leftMs <= 0) break;
     // The first duty may be many minutes away, so one search in each pass is enough.
-    if (results.some(({ isEarly }) => isEarly)) {
-      await clock.sleep(durationMs(leftMs), signal);
-      break;
-    }
-    await clock.sleep(pollMs, signal);
+    const isEarly = results.some((result) => result.isEarly);
+    do {
+      failure = await monitor.findFailure(signal);
+      if (!isOver()) await clock.sleep(pollMs, signal);
+    } while (isEarly && !isOver());
+    if (isOver()) break;
   }
   const isOverdue =
     waitedMs() >=
@@ -153,12 +149,14 @@ export const verify: Task<
     above === null
       ? 'Too few vantages show the chain.'
       : `No signature above ${above} yet, after ${Math.round(waitedMs() / 1_000)} s.`;
-  const block = isOverdue ? await explainWatermarkBlock(deps, { config, lease }, signal) : null;
+  const block =
+    isOverdue || failure ? await explainWatermarkBlock(deps, { config, lease }, signal) : null;
   return {
     state: isOverdue ? 'exhausted' : 'pending',
     pass: input.pass + 1,
     waitedMs: waitedMs(),
     baseline,
+    ...(failure && !block && { failure: endWithPeriod(failure) }),
     next: block?.next ?? null,
     sentence: block ? `${progress} ${block.message}` : progress,
   };

@@ -17,6 +17,7 @@ import { buildExecutionUrl } from './slack-update.ts';
 /** When a failover ends, updates its Slack messages and posts the result in their thread. */
 
 const executionInput = z.looseObject({ validator: validatorId });
+const earlyInput = z.object({ suspect: z.object({}) });
 
 /**
  * Taken from the execution's input, or from the prefix of its name if the input was too large for
@@ -48,6 +49,10 @@ export const announceEnd = async (
   }
   const execution = await deps.workflow.describe(name, signal);
   const events = await deps.workflow.history(name, signal);
+  const wasEarly = tryParseJson(earlyInput, detail.input ?? undefined) !== undefined;
+  if (wasEarly && events.some(({ state }) => state === 'Cancelled')) {
+    return { posted: 0, edited, sentence: `${name} was started early, and was not needed.` };
+  }
   const message = buildEndMessage({
     validator: getValidator(detail),
     execution: { name, link: buildExecutionUrl(deps.stateMachine, name) },

@@ -5,6 +5,7 @@ import { maxDescriptionLength } from '../../core/failover/limits/breaker.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Decision, Observed, StartAction } from '../../core/reconcile/decide.ts';
 import type { WithdrawAction } from '../../core/reconcile/withdrawal.ts';
+import type { ReportRef } from '../../core/watch/holder-health.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
@@ -65,11 +66,12 @@ interface Round {
   readonly observed: Observed;
   readonly decision: Decision;
   readonly vantage: string;
+  readonly suspect?: ReportRef | undefined;
 }
 
 const startExecution = async (
   deps: Pick<Deps, WatchDeps>,
-  { observed, decision, vantage }: Round,
+  { observed, decision, vantage, suspect }: Round,
   action: StartAction,
   signal: AbortSignal,
 ): Promise<Partial<Outcome>> => {
@@ -88,7 +90,11 @@ const startExecution = async (
     await deps.limits.releaseSlot(chainLabel(config.chain), release, signal);
   }
   const incident = await findOrOpenIncident(deps, { observed, vantage }, signal);
-  const result = await startAutomaticFailover(deps, { config, name, cause, incident }, signal);
+  const result = await startAutomaticFailover(
+    deps,
+    { config, name, cause, incident, suspect },
+    signal,
+  );
   if (result === 'started') return { requested: name, started: name };
   if (result === 'before') return { requested: name };
   return result === 'later' ? {} : { held: result };
@@ -101,12 +107,12 @@ const startExecution = async (
 const withdrawRequest = async (
   { approvals, taskCanceller }: Pick<Deps, 'approvals' | 'taskCanceller'>,
   { config }: Observed,
-  { execution, purpose }: WithdrawAction,
+  { execution, purpose, cause }: WithdrawAction,
   signal: AbortSignal,
 ): Promise<void> => {
   const open = await approvals.findOpen(config.id, signal);
   if (open?.execution === execution && open.purpose === purpose && open.state === 'pending') {
-    await taskCanceller.sendWithdrawn(open.token, signal);
+    await taskCanceller.sendWithdrawn(open.token, signal, cause);
   }
 };
 

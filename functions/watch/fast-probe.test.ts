@@ -65,6 +65,24 @@ test.each<[string, (world: FakeWorld) => void, number]>([
   },
 );
 
+test.each([
+  ['stays silent', false, ['failing']],
+  ['responds just in time', true, []],
+])('in mode auto the execution starts early, and the guard %s', async (_, responds, verdicts) => {
+  const { world, afterMs, states } = await failing((world) => {
+    world.config = makeConfig({ policy: { mode: 'auto' } });
+    if (!responds) return;
+    void world.clock.sleep(durationMs(3_000)).then(() => {
+      reports({})(world);
+      world.observe = () => 'signing';
+    });
+  });
+  expect(afterMs).toBe(2_450);
+  expect(world.inputs).toMatchObject([{ suspect: { node: amber } }]);
+  expect(states.filter((state) => state === 'failing')).toEqual(verdicts);
+  expect(world.notices).toEqual([]);
+});
+
 test('a dead holder is failing before the commit without its signature is final', async () => {
   const { afterMs, states } = await failing((world) => {
     reports({ distress: formatDistress(unitDead) })(world);

@@ -2,7 +2,15 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { getHolderHealth, toReportRef, type HolderHealth } from '../../core/watch/holder-health.ts';
+import {
+  earlyStartMs,
+  getHolderHealth,
+  isResponseOverdue,
+  isSameReport,
+  toReportRef,
+  type HolderHealth,
+} from '../../core/watch/holder-health.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, computeVerdict } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { AgentPing } from './agent-ping.ts';
@@ -73,13 +81,24 @@ const describeHolder = (holderState: HolderHealth, { distress }: NodeReport): st
     ? "The holder's guard did not respond when Baton checked."
     : `The holder's guard reported ${distress === null ? 'that it is not signing.' : `a fault: ${distress}`}`;
 
+interface FastProbeOptions {
+  readonly validator: ValidatorId;
+  readonly vantage: string;
+  /** Called at most once, with a verdict that counts only if the holder's guard stays silent. */
+  readonly startEarly?: (verdict: ProbeVerdict) => void;
+}
+
+/** With an approval or a short wait, it would save nothing worth a cancelled execution. */
+const mayStartEarly = ({ policy, timing }: ValidatorConfig, vantage: string): boolean =>
+  vantage === homeVantage && policy.mode === 'auto' && timing.pollMs > 2 * earlyStartMs;
+
 /**
  * Returns a failing verdict, or null if the holder is healthy or the chain shows no failure in
  * time.
  */
 export const runFastProbe = async (
   deps: FastProbeDeps,
-  { validator, vantage }: { readonly validator: ValidatorId; readonly vantage: string },
+  { validator, vantage, startEarly }: FastProbeOptions,
   signal: AbortSignal,
 ): Promise<ProbeVerdict | null> => {
   const { clock, records } = deps;
@@ -103,6 +122,7 @@ export const runFastProbe = async (
   });
   const ping = new AgentPing(deps, { config, node: lease.holder, vantage });
   let isSilenceRecorded = false;
+  let isEarlyStartOpen = mayStartEarly(config, vantage);
   let lastChecked: FastProbeLoop['last'] = null;
   try {
     for (;;) {
@@ -118,11 +138,20 @@ export const runFastProbe = async (
         await records.journal.recordSilence(note, vantage, signal);
         isSilenceRecorded = true;
       }
-      if (holderState === 'unknown' || loop.last === null) continue;
+      if (loop.last === null) continue;
       const { last } = loop;
       const { state, sentence } = computeVerdict(last.samples, config.policy.verdict, 'suspect');
-      const holderMessage = describeHolder(holderState, report);
       const result = { ...last, uncounted: [] };
+      if (holderState === 'unknown') {
+        const isNear = isResponseOverdue(sinceCallMs + earlyStartMs, config.timing);
+        if (isEarlyStartOpen && isNear && state === 'failing' && isSameReport(report, before)) {
+          isEarlyStartOpen = false;
+          const verdict = { state, sentence: `${sentence} ${describeHolder('silent', report)}` };
+          startEarly?.({ ...result, verdict, suspect: toReportRef(report) });
+        }
+        continue;
+      }
+      const holderMessage = describeHolder(holderState, report);
       if (state === 'failing') {
         return { ...result, verdict: { state, sentence: `${sentence} ${holderMessage}` } };
       }

@@ -14,6 +14,7 @@ import { getSlotName, type Incident } from '../../core/failover/incident.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import type { ReportRef } from '../../core/watch/holder-health.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
@@ -86,14 +87,18 @@ export const startAutomaticFailover = async (
     readonly name: ExecutionName;
     readonly cause: Cause;
     readonly incident?: Incident | undefined;
+    readonly suspect?: ReportRef | undefined;
   },
   signal: AbortSignal,
 ): Promise<'started' | 'before' | 'later' | HoldReason> => {
-  const { config, name, cause, incident } = request;
+  const { config, name, cause, incident, suspect } = request;
   const { limits } = deps;
   const start = async () =>
     (await deps.workflow.start(
-      { name, input: { validator: config.id, kind: 'failover', cause } },
+      {
+        name,
+        input: { validator: config.id, kind: 'failover', cause, ...(suspect && { suspect }) },
+      },
       signal,
     ))
       ? 'started'

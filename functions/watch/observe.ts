@@ -13,6 +13,7 @@ import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { ProbeVerdict } from './probe-history.ts';
+import { hasFewVantages } from './probe-vantages.ts';
 import {
   checkExecutions,
   nothingStored,
@@ -20,7 +21,7 @@ import {
   readStored,
   type Stored,
 } from './read-stored.ts';
-import { describeDownHolder, readHolderStatus } from './standstill.ts';
+import { describeDownHolder, trackHolder } from './standstill.ts';
 import type { WatchDeps, WatchState } from './watch-state.ts';
 
 /** The first step of a round: probes the chain and reads what the decision needs from the table. */
@@ -136,6 +137,19 @@ const readAsNeeded = async (
   return lease && isUnfinished(lease) ? readAll() : { ...nothingStored, lease, paused };
 };
 
+/** Too few vantages respond to confirm the misses that they show, so only approvers can decide. */
+const mayAskAboutMisses = (
+  { policy }: ValidatorConfig,
+  { verdict, result, samples }: ProbeVerdict,
+): boolean =>
+  verdict.state === 'unobservable' &&
+  policy.mode !== 'watch' &&
+  policy.approvers.length > 0 &&
+  hasFewVantages(result) &&
+  samples
+    .slice(-policy.verdict.window)
+    .some(({ observations }) => Object.values(observations).includes('failing'));
+
 /** What was observed, and what the next round must remember of it. */
 export interface Observation extends Pick<
   WatchState,
@@ -162,7 +176,8 @@ export const observe = async (
   // An active-active validator (`custody: gate`) has no lease and nothing to move.
   const hasLease = config.custody === 'release';
   const isMissingDuties = hasLease && (state === 'suspect' || state === 'failing');
-  const mayBeDown = hasLease && (state === 'failing' || state === 'halted');
+  const isUnconfirmed = mayAskAboutMisses(config, probe);
+  const mayBeDown = hasLease && (state === 'failing' || state === 'halted' || isUnconfirmed);
   // In parallel, because the validator is down while we wait.
   const [wokenMs, stored, sharedEpisode] = await Promise.all([
     isMissingDuties
@@ -175,8 +190,8 @@ export const observe = async (
   const { waitsFor } = probe.result;
   const mayWaitForHolder = state === 'halted' && waitsFor !== 'network' && waitsFor !== 'others';
   const holder =
-    mayWaitForHolder && lease
-      ? await readHolderStatus(deps, { lease, before: before.holder }, signal)
+    (mayWaitForHolder || isUnconfirmed || state === 'failing') && lease
+      ? trackHolder(reports[lease.holder], before.holder, deps.clock.monotonicMs())
       : null;
   const nowMs = deps.clock.epochMs();
   const isRecorded = attempts.some(({ execution }) => execution === before.requested);
@@ -191,13 +206,14 @@ export const observe = async (
     verdict: state,
     details: [
       probe.verdict.sentence,
-      ...(holder?.down === true ? [describeDownHolder(holder)] : []),
+      ...(holder?.down === true && state !== 'failing' ? [describeDownHolder(holder)] : []),
       ...probe.result.messages,
     ].join(' '),
     samples: probe.samples,
     head: probe.result.head,
     obstacle: lease && isMidMove(lease) ? null : findObstacle(probe.result, before.outage?.record),
     holderDown: holder?.down === true,
+    hasFewVantages: hasFewVantages(probe.result),
     requested,
     executions,
     episode: sharedEpisode,

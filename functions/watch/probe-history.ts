@@ -1,3 +1,4 @@
+import type { ReportRef } from '../../core/watch/holder-health.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
@@ -41,6 +42,8 @@ export interface LatestProbe extends ProbeHistory {
 
 /** The outcome of a regular or fast probe. */
 export interface ProbeVerdict extends LatestProbe {
+  /** Set if the verdict counts only if this report of the holder does not change. */
+  readonly suspect?: ReportRef;
   readonly verdict: Verdict;
 }
 

@@ -178,7 +178,14 @@ export interface FreshVerdict {
   readonly head: number | null;
   readonly waitsFor: WaitsFor;
   readonly upgradeHeight: number | null;
+  readonly hasFewVantages: boolean;
+  /** Some vantage has shown a missed duty, even if too few did for a verdict. */
+  readonly hasMisses: boolean;
 }
+
+/** True if no majority follows the chain, as a starting watermark usually needs. */
+export const hasFewVantages = ({ responsive }: Pick<ProbeRound, 'responsive'>): boolean =>
+  Object.values(responsive).filter(Boolean).length * 2 <= Object.keys(responsive).length;
 
 /** A validator that signed up to an upgrade height has missed nothing, even if its node is dead. */
 const isAtUpgrade = async (
@@ -229,6 +236,8 @@ export const probeUntilVerdict = async (
     head: null,
     waitsFor: null,
     upgradeHeight: null,
+    hasFewVantages: true,
+    hasMisses: false,
   };
   const intervalMs = durationMs(Math.min(maxProbeIntervalMs, Math.ceil(config.timing.probeMs / 2)));
   const maxProbes = Math.ceil(maxVerdictMs / intervalMs);
@@ -249,12 +258,19 @@ export const probeUntilVerdict = async (
       { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 },
       'suspect',
     );
+    const isMissed =
+      state === 'failing' ||
+      (state === 'unobservable' &&
+        hasFewVantages(result) &&
+        Object.values(result.sample.observations).includes('failing'));
     latest = {
       state,
       lastMissed: result.lastMissed ?? latest.lastMissed,
       head: result.head,
       waitsFor: result.waitsFor,
       upgradeHeight: result.upgradeHeight,
+      hasFewVantages: hasFewVantages(result),
+      hasMisses: latest.hasMisses || isMissed,
     };
     if (
       probe === 0 &&
@@ -274,7 +290,9 @@ export const probeUntilVerdict = async (
       return { ...latest, state: 'halted' };
     }
     const stale = (requireNewBlock || halted) && state === 'healthy' && isHeadUnchanged;
-    if (state === 'failing') missedHeads.add(result.head);
+    if (isMissed) missedHeads.add(result.head);
+    // The other vantages have had several blocks in which to respond.
+    if (latest.hasFewVantages && missedHeads.size >= config.policy.verdict.failing) return latest;
     const isTooFew = state === 'failing' && missedHeads.size < minMisses;
     // The first probe alone may show signatures from before the failure.
     if (probe > 0 && state !== 'unobservable' && !stale && !isTooFew) return latest;

@@ -74,7 +74,9 @@ export const readStored = async (
   // Only a retry depends on the machines, and a first failover must not wait for these reads.
   const last = attempts.find((attempt) => !hasYielded(attempt));
   const awaitsCandidate =
-    (lease && isMidMove(lease)) || (last && getEndReason(last) === 'CandidateNotReady');
+    (lease && isMidMove(lease)) ||
+    last?.move?.askedFor !== undefined ||
+    (last && getEndReason(last) === 'CandidateNotReady');
   const { drains, loads } = awaitsCandidate
     ? await readValidatorState(
         deps,

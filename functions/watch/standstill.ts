@@ -6,11 +6,10 @@ import { isHolderDown, type WaitsFor } from '../../core/watch/halted-chain.ts';
 import { getWakeTimeoutMs, type Reports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { FreshVerdict } from './probe-vantages.ts';
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
- * Tracks the holder while the whole chain is halted, because on most chains the vantages cannot
- * show which validator the chain is waiting for.
+ * What the holder's guard adds where the vantages leave a doubt, such as which validator a halted
+ * chain is waiting for.
  */
 export interface HolderStatus {
   readonly report: NodeReport | undefined;
@@ -22,16 +21,12 @@ export interface HolderStatus {
 /** Longer than the interval between two reports of a holder's guard. */
 const silentMs = durationMs(15_000);
 
-export const readHolderStatus = async (
-  { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  { lease, before }: { readonly lease: Lease; readonly before: HolderStatus | null },
-  signal: AbortSignal,
-): Promise<HolderStatus> => {
-  const nowMs = clock.monotonicMs();
-  // An unreadable report is no evidence either way.
-  const report = await records
-    .readReport(lease.validator, lease.holder, signal)
-    .catch(logAndReturn(`Reading the holder's report for ${lease.validator}`, undefined));
+/** A missing or unreadable report is no evidence either way. */
+export const trackHolder = (
+  report: NodeReport | undefined,
+  before: HolderStatus | null,
+  nowMs: MonotonicMs,
+): HolderStatus => {
   const isSame =
     before?.report !== undefined &&
     before.report.node === report?.node &&

@@ -191,14 +191,17 @@ export class FleetWatcher {
     if (state.state === 'failing' || state.paused || this.#signal.aborted) return;
     if (this.#fastProbes.size >= maxFastProbes) return;
     const { vantage, stillOwnsShard } = this.#options;
-    const run = async (): Promise<void> => {
-      const result = await runFastProbe(this.#deps, { validator, vantage }, this.#signal);
+    const report = async (result: ProbeVerdict | null): Promise<void> => {
       if (!result || !(await stillOwnsShard())) return;
       while (this.#busy.has(validator)) await this.#busy.get(validator);
       if (this.#states.has(validator) && !this.#signal.aborted) this.#startProbe(validator, result);
     };
-    const done = run()
-      .catch((error: unknown) => this.#logUnlessStopped(`The fast probe of ${validator}`, error))
+    const onError = (error: unknown): void =>
+      this.#logUnlessStopped(`The fast probe of ${validator}`, error);
+    const startEarly = (result: ProbeVerdict): void => void report(result).catch(onError);
+    const done = runFastProbe(this.#deps, { validator, vantage, startEarly }, this.#signal)
+      .then(report)
+      .catch(onError)
       .finally(() => this.#fastProbes.delete(validator));
     this.#fastProbes.set(validator, done);
   }

@@ -1,6 +1,7 @@
 import type { WatchRecord } from '../../adapters/aws/stores/watch-records.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/index.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { elapsedMs } from '../../core/safety/time.ts';
 import { decide, type Observed } from '../../core/reconcile/decide.ts';
@@ -59,6 +60,22 @@ const toRecord = ({
   return unsettled ? { samples: [], state: 'healthy', episode, paged } : null;
 };
 
+/** Starts the first execution of an outage, and records no verdict, because that is not certain yet. */
+const startEarly = async (
+  deps: Pick<Deps, WatchDeps>,
+  options: { config: ValidatorConfig; vantage: string; before: WatchState; probe: ProbeVerdict },
+  signal: AbortSignal,
+): Promise<{ after: WatchState; started: ExecutionName | null }> => {
+  const { vantage, before, probe } = options;
+  const episode = before.episode || deps.randomHex(4);
+  const { observed } = await observe(deps, { ...options, episode }, signal);
+  const decision = decide(observed);
+  if (decision.reason !== 'Failover') return { after: before, started: null };
+  const round = { observed, decision, vantage, suspect: probe.suspect, outageWrite: null };
+  const { started, requested } = await act(deps, round, signal);
+  return { after: { ...before, episode, requested, unsettled: true }, started };
+};
+
 /** @param options.source the round to probe in, or the result of a fast probe. */
 export const watchValidator = async (
   deps: Pick<Deps, WatchDeps>,
@@ -84,6 +101,7 @@ export const watchValidator = async (
   const probe = isFastProbe
     ? source
     : await probeAndEvaluate(deps, { config, before, round: source }, signal);
+  if (probe.suspect) return startEarly(deps, { config, vantage, before, probe }, signal);
   const { verdict, samples, result, probedMs, uncounted } = probe;
   if (!isFastProbe) deps.metrics.add('ProbeMs', elapsedMs(probedMs, deps.clock.monotonicMs()));
   const headsKey = `${validator} ${vantage}`;

@@ -13,6 +13,9 @@ export const byHand = {
 };
 
 /** By default Watch requests a failover, and every precondition holds. */
+/** Nobody could approve an exception, so every obstacle refuses. */
+export const noApprovers = { config: makeConfig({ policy: { mode: 'auto', approvers: [] } }) };
+
 export const makeAssessInput = (options: Partial<AssessInput> = {}): AssessInput => ({
   config: makeConfig(),
   configHash: 'c'.repeat(64),

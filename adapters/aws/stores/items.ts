@@ -46,6 +46,8 @@ export const itemKeys = {
   neighbours: (validator: string) => `config#${validator}#neighbours`,
   /** The votes that earlier terms recorded. */
   signed: (validator: string) => `signed#${validator}`,
+  /** Under `signed#`, which only roles that can change the lease may write. */
+  approvedTerm: (validator: string) => `signed#${validator}#approved`,
   /** No validator has the empty id, and custodians of every release may write under `config#`. */
   keyClaim: (hash: string) => `config##key#${hash}`,
   /** Under `config#`, which every role that predicts a move may read. */

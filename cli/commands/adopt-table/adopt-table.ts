@@ -293,6 +293,17 @@ const buildStatus = (
   };
 };
 
+/** A fence from after the backup may have masked the guard, and this table does not know of it. */
+const adviseMissing = ({ validator, nodes }: AdoptionStatus, file: string): string[] => {
+  const name = findMissing(nodes);
+  if (name === undefined) return [];
+  const unit = `baton-guard@${validator}.service`;
+  return [
+    `    on ${name}: sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`,
+    `    only if it can never start again: baton adopt-table ${file} --without ${name}`,
+  ];
+};
+
 const formatStatus = ({ config }: ValidatorInTable, { nodes, next }: AdoptionStatus): string[] => [
   `${config.id}:`,
   ...nodes.map(({ place, without }, index) => {
@@ -383,7 +394,10 @@ export const adoptTable = async (
   const exit = waiting.length > 0 ? { exitCode: exitCodes.refused } : {};
   const lines = [
     tableLine,
-    ...entries.flatMap((entry, index) => formatStatus(entry, statuses[index] as AdoptionStatus)),
+    ...entries.flatMap((entry, index) => {
+      const status = statuses[index] as AdoptionStatus;
+      return [...formatStatus(entry, status), ...adviseMissing(status, file)];
+    }),
     ...others,
   ];
   const json = { table: table.id, restored: table.restored !== null, validators: statuses };

@@ -93,7 +93,11 @@ export const explain = async (
     described.status === 'RUNNING'
       ? 'The execution is still running.'
       : `The execution ended${at}: ${described.status}${error}.`;
-  const ending = { ...findEnding(described, events), ...(downMs !== null && { downMs }) };
+  const found = findEnding(described, events);
+  // A page sends its reader here, and the journal has the step after that.
+  const next =
+    found.next === `baton explain ${execution}` ? (stored.attempt?.end?.next ?? null) : found.next;
+  const ending = { ...found, next, ...(downMs !== null && { downMs }) };
   return {
     lines: [
       execution,

@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Assessment } from '../../../core/failover/assess/assess.ts';
 import type { Precondition } from '../../../core/failover/assess/check-result.ts';
-import { listCountedFailovers } from '../../../core/failover/assess/preconditions.ts';
+import { getLimits } from '../../../core/failover/limits/validator-limits.ts';
 import { getReadiness, moveKinds } from '../../../core/failover/readiness/standby.ts';
 import { nodeLabel, type Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -119,12 +119,12 @@ export const explainPolicy = async (
   name: string,
 ): Promise<CommandResult<typeof explainJson>> => {
   const state = await observeNamedValidator(context, name);
-  const { config, lease, verdict, paused, history, nowMs } = state;
+  const { config, lease, verdict, paused, nowMs } = state;
   const risk = describeRisk(config);
   const nodes = describeNodes(state);
   const outcomes = scenarios.map((scenario) => describeOutcome(state, scenario));
   const failover = predictFailover(state, uncheckedFences);
-  const recent = listCountedFailovers(history, nowMs).length;
+  const recent = getLimits(state, nowMs).failoversMs.length;
   return {
     lines: [
       `${config.id}`,

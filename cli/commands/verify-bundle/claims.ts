@@ -222,7 +222,10 @@ const checkApproval = (
   if (!recorded) return broken(claim, 'The key was released and there is no plan.');
   const listed = checkListApproval(records, recorded.plan);
   if (listed) return listed;
-  const { approval, resumes } = recorded.plan;
+  const { approval, resumes, undoes } = recorded.plan;
+  if (undoes && !approval.required) {
+    return holds(claim, `It took the way back that the approved plan of ${undoes} names.`);
+  }
   if (resumes && !approval.required) {
     return holds(
       claim,

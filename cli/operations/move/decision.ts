@@ -1,5 +1,7 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { pluralize } from '../../../core/format.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { acceptAttestations } from '../../../core/view/way-out.ts';
 import { BatonError } from '../../../core/errors.ts';
 import {
   getDecisionCommands,
@@ -46,19 +48,24 @@ export interface DecisionOptions {
 const maxTries = 12;
 const retryMs = durationMs(10_000);
 
-const nothingPending = (validator: ValidatorId, purpose: string): BatonError =>
-  new BatonError('ApprovalUnknown', `${validator} has no pending ${purpose}`, {
-    fix: `baton status ${validator}`,
-  });
+const nothingPending = ({ id, policy }: ValidatorConfig, purpose: string): BatonError =>
+  purpose === 'attestation' && !policy.evidence.includes('attested')
+    ? new BatonError('ApprovalUnknown', `the policy of ${id} accepts no attestation`, {
+        field: 'policy.evidence',
+        fix: `If its holder is lost, ${acceptAttestations}. Then: baton apply validators.yaml`,
+      })
+    : new BatonError('ApprovalUnknown', `${id} has no pending ${purpose}`, {
+        fix: `baton status ${id}`,
+      });
 
 /** The plan that the decision applies to: the one given with `--plan`, or else the pending one. */
 const resolvePlanHash = (
-  validator: ValidatorId,
+  config: ValidatorConfig,
   record: WaitingRecord | undefined,
   { answer, purpose, plan }: DecisionOptions,
 ): string => {
   if (plan !== undefined && planPrefixPattern.test(plan)) return plan;
-  if (record?.purpose !== purpose) throw nothingPending(validator, purpose);
+  if (record?.purpose !== purpose) throw nothingPending(config, purpose);
   if (plan === undefined) return record.planHash;
   const digits = record.planHash.slice(0, planPrefixLength);
   throw new BatonError(
@@ -66,7 +73,7 @@ const resolvePlanHash = (
     `plan ${plan.slice(0, 64)} is not the pending plan, which is ${digits}`,
     {
       field: '--plan',
-      fix: `Read the pending plan (baton status ${validator}), then type: baton ${answer} ${validator} --plan ${digits}`,
+      fix: `Read the pending plan (baton status ${config.id}), then type: baton ${answer} ${config.id} --plan ${digits}`,
     },
   );
 };
@@ -202,7 +209,7 @@ export const showPlan = async (
   const { config } = await requireConfig(context, parseValidator(name));
   const record = await context.approvals.waiting(config.id);
   if (record?.purpose !== 'approval' || !isPending(record, context.clock.epochMs())) {
-    throw nothingPending(config.id, 'approval');
+    throw nothingPending(config, 'approval');
   }
   const batch = await readPendingBatch(context, record);
   const { validator, state, decisions, quorum, execution, planHash } = record;
@@ -244,9 +251,9 @@ export const submitDecision = async (
     givenStatement === undefined;
   const hasDigits = options.plan !== undefined && planPrefixPattern.test(options.plan);
   const record = hasDigits && !needsPrompt ? undefined : await context.approvals.waiting(config.id);
-  const plan = resolvePlanHash(config.id, record, options);
+  const plan = resolvePlanHash(config, record, options);
   if (needsPrompt && (record?.purpose !== 'attestation' || record.state !== 'pending')) {
-    throw nothingPending(config.id, 'attestation');
+    throw nothingPending(config, 'attestation');
   }
   if (needsPrompt && record && !isPending(record, context.clock.epochMs())) {
     const reason = isWithdrawn(record)

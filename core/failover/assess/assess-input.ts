@@ -1,3 +1,4 @@
+import type { ApprovedTerm } from '../../safety/approved-term.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../safety/ids.ts';
 import type { RecordedVote } from '../../safety/recorded-votes.ts';
 import type { EpochMs } from '../../safety/time.ts';
@@ -19,6 +20,9 @@ export interface AssessInput extends ValidatorState {
   readonly configHash: string;
   /** The verdict of this assessment's own, fresh probes. */
   readonly verdict: VerdictState;
+  /** Set if no majority of the vantages responds to a failover. `silent` then covers the holder. */
+  readonly view?: 'none' | 'few' | 'few-show-misses' | undefined;
+  readonly approved?: ApprovedTerm | undefined;
   /** Without it, a last duty is not compared with the head. */
   readonly duty?: DutyNumbering;
   /** Whose duty a halted chain waits for. Absent or null if unknown. */

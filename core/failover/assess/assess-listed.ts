@@ -3,6 +3,7 @@ import { checkBatchApproval, checkListed, type StoredBatch } from '../../safety/
 import { replaceIdsWithNames } from '../../format.ts';
 import { assessRequest, type Assessment } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
+import type { Override } from '../plan.ts';
 import { isLead, type Batch } from '../requests/batch.ts';
 import { refuse, toResult, waiveIf, type Precondition } from './check-result.ts';
 
@@ -79,6 +80,10 @@ const assessMove = (input: AssessInput, state: BatchState): Assessment | string 
   const listed = checkListed(state, plan, nowMs);
   if (!listed.ok) return listed.reason;
   if (assessment.decision === 'refused') return assessment;
+  // The request for a list names no override. A limit only demands that somebody decides.
+  const isOnList = ({ kind }: Override): boolean =>
+    kind === 'limit' && config.policy.mode === 'approve';
+  if (assessment.plan.overrides?.every(isOnList) === false) return 'it needs its own approval';
   // A validator that is down, and needs no approval, does not wait for that of the others.
   if (!isPlanned && !assessment.approvalRequired) return assessment;
   const policy = assessment.approvalRequired ? config.policy : null;

@@ -16,7 +16,7 @@ import {
 import { hashJson } from '../../canonical.ts';
 import type { NodeReport } from '../../safety/report.ts';
 import { epochMs } from '../../safety/time.ts';
-import { byHand, byWatch, makeAssessInput } from '../../../test/support/assess.ts';
+import { byHand, byWatch, makeAssessInput, noApprovers } from '../../../test/support/assess.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
@@ -110,20 +110,13 @@ describe('refusals', () => {
     ],
     [
       'a failover just under the cool-down ago, counted from the latest',
-      () => ({ history: ago(599, 86_400) }),
+      () => ({ ...noApprovers, history: ago(599, 86_400) }),
       refused('CoolDown', wording('599 s', '600 s'), 'baton failover hub-1'),
     ],
     [
       'as many failovers within a day as are allowed',
-      () => ({ history: ago(700, 5_000, 86_399) }),
+      () => ({ ...noApprovers, history: ago(700, 5_000, 86_399) }),
       refused('CircuitBreaker', wording(), 'baton failover hub-1'),
-    ],
-    [
-      'a drill just under the cool-down ago',
-      () => ({
-        history: [{ execution: 'hub-1.t1.drill-back-20260304', atMs: 100_000_000 - 599_000 }],
-      }),
-      refused('CoolDown', wording('599 s', '600 s'), 'baton failover hub-1'),
     ],
     ...(['suspect', 'failing', 'unobservable'] as const).map(
       (verdict): [string, () => Partial<AssessInput>, AssessmentFields] => [
@@ -291,9 +284,10 @@ test('the complete plan', () => {
       candidate: amber,
       accepts: ['relinquished', 'stopped', 'powered-off'],
       approval: { required: true, quorum: 1, approvers: ['role/approver'] },
+      wayBack: true,
       config: 'c'.repeat(64),
     },
-    planHash: '5c2574d260b2d1e61fc2235cdb10e45c279363cfa55b245a2d225ad99a7d494d',
+    planHash: 'c48176bd1666bb73196d3e6994c73457005b68590fee9a228718b08fd70c80f0',
     approvalRequired: true,
     approvalSeconds: 2,
     quarantineSeconds: 3,

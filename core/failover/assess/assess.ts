@@ -5,9 +5,16 @@ import type { Lease } from '../../safety/lease.ts';
 import { isAlreadyApproved } from '../../safety/resumption.ts';
 import { computeNextTerm } from '../../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
-import { chooseCandidate, checkLowering, findOwnKeyRefusal } from './candidate.ts';
+import { chooseCandidate, checkLowering, findOwnKeyRefusal, isWayBack } from './candidate.ts';
+import { checkVantages } from './check-vantages.ts';
 import { needsOwnFence } from './holder-term.ts';
-import { isUnproven, planRestart, planResumption, type Restart } from './interrupted.ts';
+import {
+  isInterrupted,
+  isUnproven,
+  planRestart,
+  planResumption,
+  type Restart,
+} from './interrupted.ts';
 import { describeLoweringRisk } from '../lower-floor.ts';
 import { describeSharing } from '../fencing/neighbours.ts';
 import { needsProof, type Plan, type NamedNode } from '../plan.ts';
@@ -77,6 +84,7 @@ const describePlan = (
     resumes,
     fencesHolder,
     lastResort,
+    overrides = [],
   }: Plan,
   { config, lease, reports, here }: AssessInput,
 ): string => {
@@ -85,8 +93,9 @@ const describePlan = (
   const draining = lastResort
     ? ` The machine of ${nodeName(config, candidate)} is being drained, so it is the last resort.`
     : '';
+  const risks = overrides.map(({ message }) => ` ${message}`).join('');
   // A hypothetical request has no reason.
-  const reason = `${sharing}${draining}${cause.reason === '' ? '' : ` Reason: ${cause.reason}`}`;
+  const reason = `${sharing}${draining}${risks}${cause.reason === '' ? '' : ` Reason: ${cause.reason}`}`;
   if (lower) {
     return `Plan: let ${label(holder)} sign for ${validator} from a lower starting watermark in a new term. ${describeLoweringRisk(lower)}${reason}`;
   }
@@ -136,6 +145,26 @@ const assessSettlement = (input: AssessInput, lease: Lease): Assessment => {
   };
 };
 
+const doesPolicyAsk = (input: AssessInput, lease: Lease): boolean => {
+  const { config, request } = input;
+  // Stopping a holder that is only restarting would turn minutes of downtime into hours.
+  const isCostly =
+    input.standbyNeedsOperator === true &&
+    request.kind === 'failover' &&
+    request.cause.kind !== 'operator' &&
+    !isInterrupted(input, lease);
+  // Lowering the starting watermark takes two operators under every policy.
+  return (
+    input.approvalAlways || config.policy.mode !== 'auto' || request.lowerFloor === true || isCostly
+  );
+};
+
+/** Whether the move would need an approval even if it had no override. */
+export const needsApproval = (input: AssessInput, lease: Lease, to: NodeId | null): boolean => {
+  const isResumed = to !== null && isInterrupted(input, lease) && isAlreadyApproved(lease, to);
+  return doesPolicyAsk(input, lease) && !isResumed && !isWayBack(input, lease, to);
+};
+
 /** Returns the plan for approvers and TakeTerm, or the reason why there is none. */
 export const assessRequest = (input: AssessInput): Assessment => {
   const { config, lease, request } = input;
@@ -166,28 +195,20 @@ export const assessRequest = (input: AssessInput): Assessment => {
         }
       : null;
   const resumes = planResumption(input, lease);
-  const isApproved =
-    resumes !== undefined && candidate !== null && isAlreadyApproved(lease, candidate);
-  // Stopping a holder that is only restarting would turn minutes of downtime into hours.
-  const isCostly =
-    input.standbyNeedsOperator === true &&
-    request.kind === 'failover' &&
-    request.cause.kind !== 'operator' &&
-    !resumes;
-  // Lowering the starting watermark takes two operators under every policy.
-  const policyAsks =
-    input.approvalAlways ||
-    config.policy.mode !== 'auto' ||
-    request.lowerFloor === true ||
-    isCostly;
-  const approvalRequired = policyAsks && !isApproved;
-  const results = [
+  const checks = [
     ...checkRequest(input, lease),
     ...chosen,
+    ...checkVantages(input, lease, candidate),
+  ];
+  const overrides = checks.flatMap(({ override }) => override ?? []);
+  const approvalRequired = overrides.length > 0 || needsApproval(input, lease, candidate);
+  const isCovered = !approvalRequired && doesPolicyAsk(input, lease);
+  const results = [
+    ...checks,
     checkDryRun(input, dryRun),
     waiveIf(
-      policyAsks && isApproved ? `the move of term ${lease.term} was approved` : null,
-      checkApprovalNeed(input, policyAsks),
+      isCovered ? `the move of term ${lease.term} was approved` : null,
+      checkApprovalNeed(input, approvalRequired || isCovered),
     ),
   ];
   const refusal = findFirstRefusal(results);
@@ -207,7 +228,8 @@ export const assessRequest = (input: AssessInput): Assessment => {
     ...(fencesHolder && { fencesHolder }),
   });
   const lastResort =
-    candidate !== lease.holder && input.drains?.[candidate as NodeId] !== undefined;
+    candidate !== lease.holder && input.drains?.[candidate as NodeId] === 'draining';
+  const wayBack = approvalRequired && candidate !== lease.holder && !request.onward;
   const plan: Plan = {
     validator: config.id,
     kind: request.kind,
@@ -228,6 +250,9 @@ export const assessRequest = (input: AssessInput): Assessment => {
     ...(resumes && { resumes }),
     ...(fencesHolder && { fencesHolder }),
     ...(lastResort && { lastResort }),
+    ...(overrides.length > 0 && { overrides }),
+    ...(wayBack && { wayBack }),
+    ...(isCovered && !resumes && { undoes: lease.claim }),
     ...(mayCutPower && neighbours.length > 0 ? { neighbours: [...neighbours] } : {}),
     config: input.configHash,
   };

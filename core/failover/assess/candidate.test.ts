@@ -160,7 +160,7 @@ test.each([
 });
 
 test('a refusal advises on the first machine that is unavailable', () => {
-  const { results } = choose({ silent: [birch], drains: { [cedar]: 'drained' } });
+  const { results } = choose({ silent: [birch, cedar], drains: { [cedar]: 'drained' } });
   expect(results.at(-1)?.refusal).toEqual({
     code: 'CandidateNotReady',
     sentence: wording('birch', 'cedar'),

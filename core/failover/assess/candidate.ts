@@ -1,5 +1,6 @@
 import { nodeName } from '../../config/config.ts';
 import { findReleaseObstacle } from '../readiness/own-key.ts';
+import { findWayBack } from '../../safety/approved-term.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { isAlreadyApproved, isMidMove } from '../../safety/resumption.ts';
@@ -15,6 +16,7 @@ import {
 } from '../lower-floor.ts';
 import { compareNodes } from '../placement/placement.ts';
 import {
+  askInstead,
   truncateField,
   toResult,
   refuse,
@@ -54,9 +56,12 @@ const checkOwnKeys = (input: AssessInput, lease: Lease): Choice | null => {
   return refusal && noCandidate('candidate', 'a node has its own key', 'a hand-over', refusal);
 };
 
+export const isWayBack = (input: AssessInput, lease: Lease, node: NodeId | null): boolean =>
+  node === findWayBack({ ...input, lease }, input.request, input.nowMs);
+
 /**
- * Best first. A move that was interrupted goes to its candidate or back to the holder, because
- * neither needs another approval. Placement orders the nodes within a tier.
+ * Best first. A node that needs no further approval comes before the others. Placement orders the
+ * nodes within a tier.
  */
 const tiers = [
   'approved-candidate',
@@ -69,7 +74,7 @@ const tiers = [
 ] as const;
 
 const getTier = (input: AssessInput, lease: Lease, node: NodeId): (typeof tiers)[number] => {
-  const isApproved = isAlreadyApproved(lease, node);
+  const isApproved = isAlreadyApproved(lease, node) || isWayBack(input, lease, node);
   if (node === lease.holder) return isApproved ? 'approved-holder' : 'holder';
   const isDraining = input.drains?.[node] !== undefined;
   if (isApproved) return isDraining ? 'approved-draining' : 'approved-candidate';
@@ -101,10 +106,7 @@ const getMoveKind = ({ request, verdict }: AssessInput, lease: Lease): MoveKind 
   };
 };
 
-/**
- * Chooses the node that takes over, and lists the preconditions of every node that was considered.
- */
-export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
+const chooseAvailable = (input: AssessInput, lease: Lease): Choice => {
   const { config, request } = input;
   const { to, onward } = request;
   const statusCommand = `baton status ${config.id}`;
@@ -198,6 +200,33 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
     best ? null : refusal,
   );
   return { results: [...standbyResults, chosen], candidate: best?.node ?? null };
+};
+
+/**
+ * Somebody may be about to reboot a drained machine, so only approvers can offer it. An operator who
+ * requests the failover can undo the drain instead.
+ */
+const chooseDrained = (input: AssessInput, lease: Lease, refusal: Refusal): Choice | null => {
+  const { config, request } = input;
+  if (request.cause.kind === 'operator' && !request.onward) return null;
+  if (config.policy.approvers.length === 0 || !getMoveKind(input, lease).isDown) return null;
+  const { results, candidate } = chooseAvailable({ ...input, drains: {} }, lease);
+  if (candidate === null) return null;
+  const message = `The machine of ${nodeName(config, candidate)} is drained. Make sure that its maintenance is over.`;
+  const drained = toResult('drain', 'its machine is drained', 'not drained', refusal);
+  return {
+    results: [...results, askInstead(config, drained, { kind: 'drain', message })],
+    candidate,
+  };
+};
+
+/**
+ * Chooses the node that takes over, and lists the preconditions of every node that was considered.
+ */
+export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
+  const choice = chooseAvailable(input, lease);
+  const refusal = choice.results.at(-1)?.refusal;
+  return (refusal && chooseDrained(input, lease, refusal)) ?? choice;
 };
 
 /**

@@ -1,6 +1,8 @@
 import * as z from 'zod';
+import type { ValidatorConfig } from '../../config/config.ts';
 import { nodeId } from '../../safety/ids.ts';
 import { toOneLine } from '../../safety/text.ts';
+import type { Override } from '../plan.ts';
 import type { RefusalCode } from './assess-input.ts';
 
 /** A precondition records what was observed, what was required, and whether the request passed. */
@@ -37,6 +39,8 @@ export interface Refusal {
 export interface PreconditionResult {
   readonly precondition: Precondition;
   readonly refusal: Refusal | null;
+  /** Set if it passes only with an approval. */
+  readonly override?: Override;
 }
 
 export const truncateField = (text: string): string => text.slice(0, maxTextLength);
@@ -60,17 +64,24 @@ export const toResult = (
   },
   refusal,
 });
-export const waiveIf = (
-  reason: string | null,
-  { precondition, refusal }: PreconditionResult,
-): PreconditionResult =>
+export const waiveIf = (reason: string | null, result: PreconditionResult): PreconditionResult =>
   reason === null
-    ? { precondition, refusal }
+    ? result
     : {
         precondition: {
-          ...precondition,
-          required: `${precondition.required} (waived: ${reason})`,
+          ...result.precondition,
+          required: `${result.precondition.required} (waived: ${reason})`,
           verdict: 'waived',
         },
         refusal: null,
       };
+
+/** Leaves a failed precondition to the validator's approvers. Without any, it still refuses. */
+export const askInstead = (
+  { policy }: ValidatorConfig,
+  result: PreconditionResult,
+  override: Override,
+): PreconditionResult =>
+  result.refusal && policy.approvers.length > 0
+    ? { precondition: { ...result.precondition, verdict: 'asks' }, refusal: null, override }
+    : result;

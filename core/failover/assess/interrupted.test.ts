@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { byHand, byWatch, makeAssessInput } from '../../../test/support/assess.ts';
+import { byHand, byWatch, makeAssessInput, noApprovers } from '../../../test/support/assess.ts';
 import {
   amber,
   at,
@@ -242,27 +242,37 @@ describe('a term that is still RELEASED', () => {
     ['but after it', { lease: releasedAt(99_880_000) }, 'amber, new term, asks'],
     [
       'only after the cool-down if its execution has tried what it could',
-      { lease: releasedAt(99_880_000), attempts: [makeAttempt('one', 'NotSigning')] },
+      {
+        ...noApprovers,
+        lease: releasedAt(99_880_000),
+        attempts: [makeAttempt('one', 'NotSigning')],
+      },
       'CoolDown',
     ],
     [
       'within the daily limit',
       {
+        ...noApprovers,
         lease: releasedAt(90_000_000),
         history: [80_000_000, 70_000_000].map((atMs) => ({ execution: `x${atMs}`, atMs })),
       },
       'CircuitBreaker',
     ],
-    ['twice in a row', { lease, attempts: gaveUp([2, 2]) }, 'amber, new term, asks'],
+    ['twice in a row', { ...noApprovers, lease, attempts: gaveUp([2, 2]) }, 'amber, new term'],
     [
       'but not three times, however long ago',
-      { lease, attempts: gaveUp([2, 3]) },
+      { ...noApprovers, lease, attempts: gaveUp([2, 3]) },
       'CircuitBreaker',
     ],
     [
       'until a move has settled',
-      { lease: releasedAt(9), attempts: gaveUp([2, 3]), history: [{ execution: 'x', atMs: 5 }] },
-      'amber, new term, asks',
+      {
+        ...noApprovers,
+        lease: releasedAt(9),
+        attempts: gaveUp([2, 3]),
+        history: [{ execution: 'x', atMs: 5 }],
+      },
+      'amber, new term',
     ],
   ])('%s', (_, overrides, expected) => {
     expect(summarize(overrides)).toBe(expected);

@@ -15,7 +15,7 @@ import {
   withOneNode,
 } from '../../../test/support/core.ts';
 import { epochMs } from '../../safety/time.ts';
-import { byHand, byWatch, makeAssessInput } from '../../../test/support/assess.ts';
+import { byHand, byWatch, makeAssessInput, noApprovers } from '../../../test/support/assess.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
@@ -108,7 +108,7 @@ describe('the request', () => {
     ['verdict', { request: { ...byWatch, kind: 'switchover' } }, 'waived'],
     ['cool-down', { lease: fencing() }, 'waived', '600 s'],
     ['cool-down', { lease: fencing({ phase: 'FENCED' }) }, 'waived', '600 s'],
-    ['cool-down', { history: [{ execution: 'x', atMs: 99_940_000 }] }, 'closed', '60 s', '600 s'],
+    ['cool-down', { history: [{ execution: 'x', atMs: 99_940_000 }] }, 'asks', '60 s', '600 s'],
     [
       'circuit-breaker',
       { lease: fencing({ phase: 'RELEASED', evidence: proof() }), request: byHand },
@@ -117,7 +117,7 @@ describe('the request', () => {
     [
       'cool-down',
       { history: [1, 2].map((s) => ({ execution: `x${s}`, atMs: 99_900_000 - s * 1_000 })) },
-      'closed',
+      'asks',
       '101 s',
       '1200 s',
     ],
@@ -125,7 +125,7 @@ describe('the request', () => {
     [
       'circuit-breaker',
       { history: [1, 2, 3].map((atMs) => ({ execution: 'x', atMs: 90_000_000 + atMs })) },
-      'closed',
+      'asks',
     ],
     ['dry-run', { dryRun: true }, 'closed'],
     ['dry-run', { dryRun: true, silent: [birch] }, 'open'],
@@ -419,7 +419,7 @@ describe('single preconditions of a request', () => {
     [
       'circuit-breaker',
       'CircuitBreaker',
-      { ...unsigned, ...settledAt(999) },
+      { ...noApprovers, ...unsigned, ...settledAt(999) },
       wording(),
       'baton failover hub-1',
     ],
@@ -477,7 +477,11 @@ describe('single preconditions of a request', () => {
       { ...watching, lease: releasedAgo(0), verdict: 'healthy' },
     ],
     ['verdict', 'the key does not move', { lease: releasedAgo(0), verdict: 'healthy' }],
-    ['cool-down', 'the same failover continues', { lease: releasedAgo(120_000) }],
+    [
+      'cool-down',
+      'the same failover continues',
+      { lease: releasedAgo(0), request: { ...byWatch, onward } },
+    ],
   ])('%s is waived because %s (%#)', (gate, _, options) => {
     expect(check(gate, options)?.precondition).toMatchObject({
       verdict: 'waived',

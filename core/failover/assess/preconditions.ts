@@ -1,9 +1,10 @@
 import { getPrincipalName } from '../../safety/approval.ts';
 import { endClaim, type Lease } from '../../safety/lease.ts';
-import { dayMs, formatUtc, type EpochMs } from '../../safety/time.ts';
+import { formatUtc } from '../../safety/time.ts';
 import type { AssessInput } from './assess-input.ts';
 import { mayFenceWhileFrozen } from '../limits/breaker.ts';
-import { isDrill } from '../execution-names.ts';
+import { checkLimits } from './check-limits.ts';
+import { isLostInPartialView } from './check-vantages.ts';
 import { isInterrupted } from './interrupted.ts';
 import {
   toResult,
@@ -13,26 +14,10 @@ import {
   type Precondition,
   type Refusal,
 } from './check-result.ts';
-import { isOnwardMoveDue, listUnsettledMoves, maxEpochWaitMs, needsSettling } from './unsettled.ts';
-import { pluralize, endWithPeriod } from '../../format.ts';
+import { needsSettling } from './unsettled.ts';
+import { endWithPeriod } from '../../format.ts';
 
 /** The preconditions that Assess checks for a request. */
-
-const listLastDay = <T extends { readonly atMs: number }>(
-  history: readonly T[],
-  nowMs: EpochMs,
-): readonly T[] => history.filter(({ atMs }) => nowMs - atMs < dayMs);
-
-/**
- * The failovers that count towards `maxPerDay`. A drill shows that the validator can be moved, not
- * that it flaps, so it must not block a real failover.
- */
-export const listCountedFailovers = <
-  T extends { readonly execution: string; readonly atMs: number },
->(
-  history: readonly T[],
-  nowMs: EpochMs,
-): readonly T[] => listLastDay(history, nowMs).filter(({ execution }) => !isDrill(execution));
 
 const describeClaim = ({ term, phase, claim }: Lease, running: boolean): string =>
   phase === 'HELD'
@@ -86,36 +71,6 @@ const checkDrillQuiet = (
   return waiveIf(request.cause.kind === 'drill' && !request.onward ? null : 'no drill', quiet);
 };
 
-/**
- * The cool-down doubles with each failover within a day: moving faster does not fix a validator
- * that keeps failing.
- */
-export const coolDownAfter = (coolDownMs: number, failovers: number): number =>
-  Math.min(dayMs, coolDownMs * 2 ** Math.max(0, failovers - 1));
-
-/**
- * After this many failovers in a row without a signature, the nodes are not the cause. The daily
- * limit alone would move a jailed validator every day.
- */
-const maxUnsettledInARow = 3;
-
-/**
- * Ethereum keys are enrolled only after they have missed attestations, and the chain shows those
- * misses until the first holder has had a duty.
- */
-const refuseIfJustEnrolled = (
-  { config, duty, nowMs }: AssessInput,
-  lease: Lease,
-): Refusal | null => {
-  const agoMs = nowMs - (lease.evidence?.atMs ?? -Infinity);
-  if (duty?.kind !== 'eip3076' || lease.term !== 1 || agoMs >= maxEpochWaitMs) return null;
-  return refuse(
-    'CoolDown',
-    `It was enrolled ${Math.round(agoMs / 1_000)} s ago. A first attestation can take ${maxEpochWaitMs / 60_000} minutes, and Baton does not move the validator before then.`,
-    `baton status ${config.id}`,
-  );
-};
-
 /** Verify has already waited for the duties of a holder that its execution moves on from. */
 const refuseIfAwaitingDuty = ({ config, awaitsDuty, request }: AssessInput): Refusal | null =>
   awaitsDuty === true && !request.onward
@@ -130,18 +85,8 @@ const refuseIfAwaitingDuty = ({ config, awaitsDuty, request }: AssessInput): Ref
 export const explainNoDuties = (validator: string): string =>
   `${validator} is jailed or outside the active set, so another node could not sign either`;
 
-const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionResult[] => {
-  const { config, verdict, history, nowMs } = input;
-  const unsettled = listUnsettledMoves(input, lease);
-  const moves = [...history, ...unsettled];
-  const recent = listCountedFailovers(moves, nowMs);
-  // The cool-down counts drills too, because a verdict right after any move may still reflect the
-  // handover.
-  const moved = listLastDay(moves, nowMs);
-  const agoMs = nowMs - Math.max(-Infinity, ...moved.map(({ atMs }) => atMs));
-  const coolDownMs = coolDownAfter(config.timing.coolDownMs, recent.length);
-  const { maxPerDay } = config.policy;
-  const ago = `${Math.round(agoMs / 1_000)} s ago`;
+const checkVerdict = (input: AssessInput, lease: Lease): PreconditionResult => {
+  const { config, verdict } = input;
   const unobservable = refuse(
     'Unobservable',
     verdict === 'inactive'
@@ -154,41 +99,11 @@ const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionRe
     'A new probe found a signature, so no failover is needed.',
     `baton status ${config.id}`,
   );
-  const coolingDown = refuse(
-    'CoolDown',
-    `The last failover was ${ago}; the cool-down lasts ${coolDownMs / 1_000} s.`,
-    `baton failover ${config.id}`,
-  );
-  const inARow = unsettled.filter(({ atMs }) => history.every((move) => move.atMs < atMs)).length;
-  const isFutile = inARow >= maxUnsettledInARow;
-  const unsigned = `${inARow} in a row without a signature`;
-  const seen = `${recent.length} within a day${inARow === 0 ? '' : `; ${unsigned}`}`;
-  const breakerReason = isFutile
-    ? `${inARow} failovers in a row did not restore signing`
-    : `${pluralize(recent.length, 'failover')} within a day`;
-  const tooOften = refuse(
-    'CircuitBreaker',
-    `${breakerReason}, so Baton starts no more by itself. An operator must find the cause first.`,
-    `baton failover ${config.id}`,
-  );
-  const isUnconfirmed = verdict === 'unobservable' || verdict === 'inactive';
+  const isUnconfirmed =
+    (verdict === 'unobservable' && !isLostInPartialView(input, lease)) || verdict === 'inactive';
   const recovered =
     verdict === 'healthy' || verdict === 'suspect' ? alive : refuseIfAwaitingDuty(input);
-  return [
-    toResult('verdict', verdict, 'failing', isUnconfirmed ? unobservable : recovered),
-    toResult(
-      'circuit-breaker',
-      seen,
-      `fewer than ${maxPerDay}; fewer than ${maxUnsettledInARow} in a row without a signature`,
-      isFutile || recent.length >= maxPerDay ? tooOften : null,
-    ),
-    toResult(
-      'cool-down',
-      moved.length === 0 ? 'none within a day' : ago,
-      `${coolDownMs / 1_000} s between two`,
-      agoMs < coolDownMs ? coolingDown : refuseIfJustEnrolled(input, lease),
-    ),
-  ];
+  return toResult('verdict', verdict, 'failing', isUnconfirmed ? unobservable : recovered);
 };
 
 const alreadyBegun = 'a failover has already begun';
@@ -291,9 +206,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
     : null;
   // Whoever the original requester was, a new holder is fenced only if the chain shows it failing.
   const findWaiverFor = ({ gate: name }: Precondition): string | null => {
-    const goesOn = 'the same failover continues';
-    if (input.request.onward) return name === 'verdict' ? null : goesOn;
-    if (name === 'cool-down' && isOnwardMoveDue(input, lease)) return goesOn;
+    if (input.request.onward) return name === 'verdict' ? null : 'the same failover continues';
     return findWaiver(input, lease);
   };
   return [
@@ -332,7 +245,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
     // The holder has stopped signing, and must be replaced or reinstated before the chain resumes.
     waiveIf(resumes ? alreadyBegun : null, checkChain(input)),
     checkDrillQuiet(input, lease),
-    ...checkAutomaticTrigger(input, lease).map((result) =>
+    ...[checkVerdict(input, lease), ...checkLimits(input, lease)].map((result) =>
       waiveIf(findWaiverFor(result.precondition), result),
     ),
   ];

@@ -3,11 +3,11 @@ import { byWatch, makeAssessInput } from '../../../test/support/assess.ts';
 import { amber, birch, fencing, makeConfig, proof, run, t } from '../../../test/support/core.ts';
 import { epochMs } from '../../safety/time.ts';
 import type { AssessInput } from './assess-input.ts';
+import { getLimitEndMs } from '../limits/validator-limits.ts';
 import type { Attempt } from '../attempts.ts';
 import {
   findUnsettledMove,
   getVerifyLimitMs,
-  isOnwardMoveDue,
   listUnsettledMoves,
   needsSettling,
   planSettlement,
@@ -73,10 +73,9 @@ test.each<[string, Partial<AssessInput>, boolean]>([
     true,
   ],
   ['its execution ran out of nodes', { attempts: [ended('one', 'NotSigning')] }, false],
-  ['the holder was only reinstated', { lease: reinstated }, false],
 ])('whether the next execution moves onward if %s', (_, change, isDue) => {
   const input = makeAssessInput({ nowMs: epochMs(121_000), ...change });
-  expect(isOnwardMoveDue(input, change.lease ?? released)).toBe(isDue);
+  expect(getLimitEndMs({ ...input, lease: released }, input.nowMs) <= input.nowMs).toBe(isDue);
 });
 
 const requesting = (change: Partial<AssessInput['request']>) => ({

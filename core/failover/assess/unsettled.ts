@@ -35,23 +35,6 @@ export const maxEpochWaitMs = 30 * 60_000;
 export const getVerifyLimitMs = ({ timing }: ValidatorConfig, duty?: DutyNumbering): number =>
   Math.max(timing.verifyDeadlineMs, duty?.kind === 'eip3076' ? maxEpochWaitMs : 0);
 
-/**
- * True if the execution ended before it could try another node, and the holder has had as long as
- * Verify would have given it. The next execution then does what that one would have done.
- */
-export const isOnwardMoveDue = (
-  { config, duty, nowMs, attempts }: AssessInput,
-  lease: Lease,
-): boolean => {
-  const move = findUnsettledMove(lease);
-  const end = attempts.find(({ execution }) => execution === lease.claim)?.end;
-  return (
-    move !== undefined &&
-    end?.name !== 'NotSigning' &&
-    nowMs - move.atMs >= getVerifyLimitMs(config, duty)
-  );
-};
-
 /** What Verify, Settle and Rejoin need to finish a term on behalf of the execution that owns it. */
 export interface Settlement {
   readonly term: Term;

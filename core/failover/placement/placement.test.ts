@@ -122,7 +122,12 @@ describe('the order of candidates', () => {
     test.each<[string, Nodes, Partial<AssessInput>, string]>([
       ['any other node before one that is draining', preferBirch, draining, 'cedar'],
       ['a draining one as the last resort', three, { ...draining, silent: [cedar] }, 'birch'],
-      ['never a drained one', three, { ...drained, silent: [cedar] }, refused],
+      [
+        'a drained one after all others',
+        preferBirch,
+        { drains: { ...drained.drains, [cedar]: 'draining' } },
+        'cedar',
+      ],
       ['no switchover to a draining one', two, { ...draining, request: switchover }, refused],
       ['nor with --to', three, { ...draining, request: { ...switchover, to: birch } }, refused],
       [
@@ -174,7 +179,7 @@ describe('the order of candidates', () => {
     });
 
     test('a refusal names the next command', () => {
-      expect(assess(two, drained)).toMatchObject({
+      expect(assess(two, { ...drained, request: switchover })).toMatchObject({
         sentence: wording('birch'),
         next: 'baton drain birch --undo',
       });

@@ -715,6 +715,7 @@ describe('the definition', () => {
         'Reinstate',
       ],
       ["{% $states.input.state = 'taken' %}", 'Fence'],
+      ["{% $states.input.state = 'woken' %}", 'CheckRelease'],
     ]);
     const fenced = definition.States['Fenced'];
     expect(

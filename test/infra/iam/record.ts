@@ -417,6 +417,16 @@ const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void
 export const record = async (seeds: number): Promise<Recorder> => {
   const recorder = new Recorder(stacksForCalls());
   for (const scenario of scenarios) await simulate({ seed: 1, scenario, onCall: recorder.onCall });
+  // The chain refutes this attestation.
+  await runWithoutRepair(
+    {
+      seed: 1,
+      scenario: getScenario('unreachable'),
+      switches: { falseAttestation: true },
+      onCall: recorder.onCall,
+    },
+    60_000,
+  );
   await recordReconciliation(recorder.onCall);
   for (let seed = 1; seed <= seeds; seed += 1) {
     await simulate({ ...swarmOptions(seed), onCall: recorder.onCall });

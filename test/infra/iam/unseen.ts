@@ -88,7 +88,6 @@ export const unseen: Readonly<Record<string, string>> = {
   'SlackRole ReadItems dynamodb:GetItem config#*': attesting,
   'SlackRole ReadItems dynamodb:GetItem looks#*': attesting,
   'SlackRole CountAnswer dynamodb:PutItem looks#*': attesting,
-  'AssessRole ReadItems dynamodb:GetItem signed#*': heldByFloor,
   'AssessRole ReadImportedVote ': heldByFloor,
   'VerifyRole ReadItems dynamodb:GetItem signed#*': heldByFloor,
   'VerifyRole ReadImportedVote ': heldByFloor,

@@ -54,11 +54,11 @@ describe('explain policy', () => {
     alive([amber, birch]);
     await records().addHistory(hub, { execution: 'one', atMs: now - 60_000 });
     expect(await baton('explain', 'policy', 'hub-1')).toBe(0);
-    expect(outcomes()).toEqual(['CoolDown', true, true]);
+    expect(outcomes()).toEqual([true, true, true]);
     expect(printedJson).toMatchObject({ failoversWithinADay: 1, verdict: 'healthy' });
     alive([amber]);
     await baton('explain', 'policy', 'hub-1');
-    expect(outcomes()).toEqual(['CoolDown', 'CandidateNotReady', 'CandidateNotReady']);
+    expect(outcomes()).toEqual(['CandidateNotReady', 'CandidateNotReady', 'CandidateNotReady']);
     expect(printedJson).toMatchObject({
       nodes: [
         { name: 'amber', notReady: null },

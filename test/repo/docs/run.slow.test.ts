@@ -173,6 +173,8 @@ const isInteractive = (args: readonly string[]): boolean =>
 const runnable = new Map(
   commands
     .filter((args) => !args.includes('--self-test'))
+    // This needs a hosting provider. test/safety/sim/tests/rented.test.ts has one.
+    .filter((args) => !args.includes('--cut-power'))
     // This format needs an Ethereum validator. ethereum-guide.rig.test.ts has one.
     .filter((args) => !args.includes('eip3076'))
     .filter(

@@ -20,7 +20,7 @@ import {
 } from '../../../core/approvals/decision.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { parseAttestedNode } from '../../../core/compat/legacy-text.ts';
-import type { ApprovalRecord } from '../../../core/safety/approval.ts';
+import type { ApprovalRecord, WaitingRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';
 import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -164,7 +164,12 @@ export class Operators {
       keys: new Keys({ client: clients.kms, keyId }),
       kmsKeys: {} as Context['kmsKeys'],
       // Scenarios also start executions under names and causes that no request may have.
-      workflow: new Workflow({ client: starter.sfn, stateMachine }),
+      workflow: Object.assign(new Workflow({ client: clients.sfn, stateMachine }), {
+        start: ((...args) =>
+          new Workflow({ client: starter.sfn, stateMachine }).start(
+            ...args,
+          )) satisfies Workflow['start'],
+      }),
       clock: proc.clock,
       output: { progress: () => undefined } as unknown as Context['output'],
       whoAmI: async () => by,
@@ -195,7 +200,7 @@ export class Operators {
   onPendingRequest(record: ApprovalRecord): void {
     const { random, scenario, healing, repairing, scheduler } = this.#world;
     if (record.purpose === 'attestation') {
-      if (repairing || (scenario.attests && !healing)) this.#attest(record);
+      if (repairing || (scenario.attests && !healing)) this.attest(record);
       return;
     }
     for (const kind of healing ? (['honest'] as const) : scenario.answerers) {
@@ -214,7 +219,7 @@ export class Operators {
   }
 
   async #decide(
-    record: ApprovalRecord,
+    record: WaitingRecord,
     kind: ApproverKind,
     decision: 'approve' | 'deny',
     statement?: string,
@@ -258,7 +263,8 @@ export class Operators {
     }
   }
 
-  #attest(record: ApprovalRecord): void {
+  /** Cuts the machine's power, and then states that. */
+  attest(record: WaitingRecord): void {
     const { random, scheduler, switches } = this.#world;
     const machine = record.node === undefined ? undefined : this.#world.machines.get(record.node);
     if (!machine) return;

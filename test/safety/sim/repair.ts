@@ -1,3 +1,4 @@
+import { requireAdviceWorks } from './advice.ts';
 import { clearBreaker } from './breaker.ts';
 import { isRecovered } from './checks/liveness.ts';
 import { jo, robin } from './operators.ts';
@@ -68,6 +69,22 @@ const operate = (world: World): void => {
     world.scheduler.after(operatorPollMs, 'operator', poll);
   };
   poll();
+};
+
+/** @returns how many validators sign again because an operator followed Baton's advice. */
+export const followAdvice = async (world: World, folder: string): Promise<number> => {
+  const { scheduler, checker, operators, lambda } = world;
+  const log = (message: string): void => world.log(message);
+  const run = { scheduler, checker, afterEach: () => world.afterEvent(), log };
+  let advised = 0;
+  for (const entry of world.validators) {
+    const onApplied = (config: SimValidator['config']): void => {
+      entry.config = config;
+    };
+    const desk = { operators, lambda, folder, inspect: () => entry.inspect(), onApplied };
+    if (await requireAdviceWorks(run, desk)) advised += 1;
+  }
+  return advised;
 };
 
 /** Repairs every machine and follows the runbook. Every validator must then recover. */

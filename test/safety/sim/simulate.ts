@@ -2,7 +2,8 @@ import { homeVantage } from '../../../core/watch/shard.ts';
 import { amber } from '../../support/core.ts';
 import { formatPlannedFault } from './faults/faults.ts';
 import { checkLiveness, type Liveness } from './checks/liveness.ts';
-import { repair } from './repair.ts';
+import { inSandbox } from './operator/sandbox.ts';
+import { followAdvice, repair } from './repair.ts';
 import { startRogue } from './faults/rogue.ts';
 import type { OutageKind, ServiceName } from './faults/service-outages.ts';
 import { World, type WorldOptions } from './world.ts';
@@ -84,7 +85,10 @@ const requireRecovery = async (world: World): Promise<Liveness[]> => {
     afterEach: () => checker.afterEvent(),
     log: (message) => world.log(message),
   });
-  if (checker.violations.length === 0 && results[0]?.result !== 'recovered') await repair(world);
+  if (checker.violations.length > 0 || results[0]?.result === 'recovered') return results;
+  const advised = await inSandbox(world.random, (folder) => followAdvice(world, folder));
+  if (advised > 0) return results.map((result) => ({ ...result, wasAdvised: true }));
+  await repair(world);
   return results;
 };
 

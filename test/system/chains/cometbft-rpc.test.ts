@@ -124,10 +124,10 @@ test.each(cases)('%s: two missed blocks in ten start nothing', async (_, blockMs
   expect(await detectAtMs()).toBeNull();
 });
 
-test('one vantage detects nothing while the other is unobservable', async () => {
+test('one vantage and a silent guard start no execution sooner than the guard is overdue', async () => {
   expect(
     await (await startChain(12_000, [{}, { lags: [200] }], () => false)).foundAtMs(),
-  ).toBeNull();
+  ).toBeGreaterThanOrEqual(15_000);
 });
 
 test.each(['ByzantineValidators', 'byzantine_validators'])(

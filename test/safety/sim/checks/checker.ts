@@ -55,6 +55,9 @@ export class InvariantChecker {
   /** Each term that was taken, with the node that it fences. */
   readonly #fencingTerms = new Set<string>();
   /** When the current term was taken. */
+  /** The lease that the last approved move wrote. */
+  #approvedMove: Lease | undefined;
+  #fencedMs = 0;
   #takenMs = 0;
   signatures = 0;
   doubleSignatures = 0;
@@ -259,8 +262,17 @@ export class InvariantChecker {
     if (policy.mode === 'auto') return;
     const isMidMove = ['FENCING', 'FENCED'].includes(previous.phase) && previous.claim !== endClaim;
     if (isMidMove && [previous.candidate, previous.holder].includes(after.candidate)) return;
+    const approved = this.#approvedMove;
+    const isSoon =
+      this.#options.scheduler.nowMs - this.#fencedMs < 2 * config.timing.verifyDeadlineMs;
+    const isWayBack =
+      approved?.term === previous.term &&
+      approved.holder === after.candidate &&
+      (approved.claim === after.claim || isSoon);
     // An execution that moves on to another node requests approval again.
     const used = approvals.findApproval(previous, after, hashJson(config));
+    if (isWayBack && (!used || this.#usedApprovals.has(used.id))) return;
+    this.#approvedMove = after;
     if (!used || approvals.countApprovers(used) < policy.quorum) {
       this.violate(`term ${after.term} was taken by ${after.claim} without approval`);
       return;
@@ -274,6 +286,7 @@ export class InvariantChecker {
 
   /** The proof must be true of the simulated machine. */
   #onFenced(before: Lease, after: Lease): void {
+    this.#fencedMs = this.#options.scheduler.nowMs;
     const { evidence } = after;
     if (!evidence || evidence.term !== after.term || evidence.node !== before.holder) {
       this.violate(`FENCED without evidence of term ${after.term} for ${before.holder}`);

@@ -13,7 +13,7 @@ import { readWriterId } from '../cloud/documents.ts';
 import type { SimEc2 } from '../cloud/ec2.ts';
 import { publicKey as enrolledKey } from '../enrolment.ts';
 import type { Machine } from '../node/machine.ts';
-import { countFreePlaces, isDeclaredSafe } from '../machines/checker.ts';
+import { countFreePlaces } from '../machines/checker.ts';
 import type { Execution } from '../cloud/step-functions.ts';
 import type { Table } from '../cloud/table.ts';
 
@@ -38,7 +38,7 @@ export interface Deployment {
   readonly publicKey: string;
   /** When its key last signed. */
   readonly lastSignedMs: number;
-  /** An operator gave the holder's guard the file for a new key before the move, so it has none. */
+  /** An operator changed the key in this term, and only a move brings a node the new one. */
   readonly isHolderRekeyed?: boolean;
 }
 
@@ -75,8 +75,6 @@ const isDenied = (deployment: Deployment): boolean => {
 /** A slot of an execution that never took a term is a leak, so it does not count. */
 const isLimitReached = (deployment: Deployment): boolean => {
   const { config, executions } = deployment;
-  const moves = executions.filter(({ entered }) => entered.has('Settle'));
-  if (moves.length >= config.policy.maxPerDay) return true;
   const hourly = readItem<Starts>(deployment, `breaker#starts#${chainLabel(config.chain)}`);
   if (!hourly) return false;
   const used = hourly.started.filter(
@@ -138,10 +136,9 @@ const isHealthy = (deployment: Deployment, machine: Machine): boolean => {
   return evidence.includes('stopped') || (powerOn && canPowerOff(deployment, machine));
 };
 
-/** Operators have declared the machine off limits, or allowed it no further key. */
+/** Operators have allowed the machine no further key. */
 const isClosed = ({ table, lease }: Deployment, machine: Machine): boolean =>
-  machine.id !== lease.holder &&
-  (isDeclaredSafe(table, machine.id) || countFreePlaces(table, machine) <= 0);
+  machine.id !== lease.holder && countFreePlaces(table, machine) <= 0;
 
 const hasHealthyNode = (deployment: Deployment): boolean =>
   deployment.config.nodes.some(({ id }) => {
@@ -173,6 +170,17 @@ const canProveFence = (deployment: Deployment): boolean => {
 const hasWrongKey = (deployment: Deployment): boolean =>
   readItem<{ publicKey: string }>(deployment, itemKeys.vault(deployment.config.id))?.publicKey !==
   deployment.publicKey;
+
+/** A node that works, whatever keeps Baton from giving it the key. */
+export const hasUsableNode = (deployment: Deployment): boolean =>
+  !hasWrongKey(deployment) &&
+  // Nothing helps a validator whose chain waits for another.
+  (deployment.chain.awaitedDuty === null || deployment.publicKey === enrolledKey) &&
+  deployment.config.nodes.some(({ id }) => {
+    const machine = deployment.machines.get(id);
+    const isRekeyed = id === deployment.lease.holder && deployment.isHolderRekeyed === true;
+    return machine && !isRekeyed && isRunning(machine) && (machine.nodeUp || machine.nodeMasked);
+  });
 
 const rules = {
   tableRestored: isTableRestored,

@@ -9,7 +9,7 @@ import type { Scheduler } from '../scheduler.ts';
 
 export type Liveness =
   | { readonly result: 'recovered'; readonly afterMs: number }
-  | { readonly result: Exemption | 'stuck' };
+  | { readonly result: Exemption | 'stuck'; readonly wasAdvised?: boolean };
 
 export interface LivenessRun {
   readonly scheduler: Scheduler;
@@ -47,10 +47,9 @@ export const isRecovered = (deployment: Deployment): boolean => {
   return [0, 1, 2].some((age) => chain.getSigner(chain.head - age, publicKey) === holder.name);
 };
 
-const describeStuck = ({ config, lease, machines, executions }: Deployment): string => {
+export const describeState = ({ config, lease, machines, executions }: Deployment): string => {
   const last = executions.at(-1);
   return [
-    `no recovery: ${maxRecoveryMs / 60_000} minutes after the faults ended, ${config.id} still needs an operator`,
     `Term ${lease.term} is ${lease.phase} with holder ${machines.get(lease.holder)?.name ?? lease.holder}`,
     ...config.nodes.flatMap(({ id }) => machines.get(id)?.describe() ?? []),
     `Last execution: ${last ? last.error || last.status : 'none'}`,
@@ -91,7 +90,11 @@ export const checkLiveness = async (run: LivenessRun): Promise<Liveness[]> => {
       if (!deployment || !liveness) continue;
       results.push(liveness);
       run.log(`Liveness of ${name}: ${liveness.result}.`);
-      if (liveness.result === 'stuck') checker.violate(describeStuck(deployment));
+      if (liveness.result === 'stuck') {
+        checker.violate(
+          `no recovery: ${maxRecoveryMs / 60_000} minutes after the faults ended, ${deployment.config.id} still needs an operator. ${describeState(deployment)}`,
+        );
+      }
     }
   }
   return results;

@@ -12,14 +12,15 @@ export const denied = ({ actor }: { actor: string }, action: string): ServiceErr
 /**
  * Operators may only read, except to pause, end a quarantine, start or end a freeze, lift a limit,
  * and adopt a restored table. Of a pending request they may read only named fields, never the task
- * token.
+ * token. A custodian may also write the configuration.
  */
-export const isAllowedForOperator = (action: string, input: Input): boolean => {
+export const isAllowedForOperator = (action: string, input: Input, arn: string): boolean => {
   const { pk: { S: pk = '' } = {} } = (input['Key'] ?? input['Item'] ?? {}) as {
     pk?: { S?: string };
   };
   const names = Object.values((input['ExpressionAttributeNames'] ?? {}) as Record<string, string>);
   const isWholeItem = input['ProjectionExpression'] === undefined;
+  if (arn.includes('/custodian/') && /^(config#|fleet$)/.test(pk)) return true;
   if (action === 'PutItem') {
     const items = ['breaker#clearance', 'breaker#suspicions', 'table'];
     return items.includes(pk) || /^(pause|quarantine|breaker#lifted)#/.test(pk);

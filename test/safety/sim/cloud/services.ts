@@ -8,7 +8,7 @@ import type { World } from '../world.ts';
 /** A world's AWS services. They enforce permissions, and show the checkers what was called. */
 export const createServices = (world: World, kms: LocalKms, ssm: SimSsm): Services => ({
   dynamo: (action, input, caller) => {
-    if (caller.actor === 'person' && !isAllowedForOperator(action, input))
+    if (caller.actor === 'person' && !isAllowedForOperator(action, input, caller.arn))
       throw denied(caller, action);
     return world.table.handle(action, input, caller.actor, world.getWritableKeys(caller.arn));
   },

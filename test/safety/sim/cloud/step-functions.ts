@@ -22,6 +22,7 @@ export interface Execution {
   readonly startMs: number;
   status: 'RUNNING' | RunResult['status'];
   error: string;
+  cause?: string;
   endedMs: number;
   at: Checkpoint | null;
   /** The states that it has entered. */
@@ -67,6 +68,9 @@ export class SimStates {
         return this.#start(getText(input, 'name'), getText(input, 'input'));
       case 'DescribeExecution':
         return this.#describe(getText(input, 'executionArn').split(':').at(-1) ?? '', staleMs);
+      // No history is kept, so `baton explain` shows only how an execution ended.
+      case 'GetExecutionHistory':
+        return { events: [] };
       case 'ListExecutions':
         return this.#list(staleMs);
       case 'SendTaskSuccess':
@@ -117,6 +121,7 @@ export class SimStates {
     return {
       status: execution.endedMs > viewMs ? 'RUNNING' : execution.status,
       error: execution.error,
+      cause: execution.cause,
     };
   }
 
@@ -183,6 +188,7 @@ export class SimStates {
       execution.endedMs = scheduler.nowMs;
       if (result.status !== 'SUCCEEDED') {
         execution.error = result.error;
+        execution.cause = result.cause;
         execution.at = result.at;
       }
       this.#options.onEnd(execution, result);

@@ -27,10 +27,19 @@ export const countFreePlaces = (table: Table, machine: Machine): number => {
   return capacity - listLeases(table, machine).filter(({ holder }) => holder === machine.id).length;
 };
 
+/** Approvers were told that the machine is drained, and have let a key go there. */
+const isDrainOverridden = ({ items }: Table, { name }: Machine): boolean =>
+  [...items].some(
+    ([pk, item]) =>
+      pk.startsWith(itemKeys.approval('')) &&
+      item['state']?.S === 'approved' &&
+      item['sentence']?.S?.includes(`${name} is drained`),
+  );
+
 const findViolation = (table: Table, machine: Machine): string | null => {
   const { id, name, host } = machine;
   if (countFreePlaces(table, machine) < 0) return `${name} holds more keys than its capacity`;
-  if (!isDeclaredSafe(table, id)) return null;
+  if (!isDeclaredSafe(table, id) || isDrainOverridden(table, machine)) return null;
   const lease = listLeases(table, machine).find(
     ({ holder, candidate, phase }) => holder === id || (phase !== 'HELD' && candidate === id),
   );

@@ -49,7 +49,11 @@ const scaleChances = (
     ]),
   );
 
-const simulate = async (options: MachineRunOptions, random: Prng): Promise<Outcome> => {
+const simulate = async (
+  options: MachineRunOptions,
+  random: Prng,
+  folder: string,
+): Promise<Outcome> => {
   const { seed, isCalm = false } = options;
   const scenario = selectScenario(options);
   const size = random.pick(fleetSizes);
@@ -69,7 +73,7 @@ const simulate = async (options: MachineRunOptions, random: Prng): Promise<Outco
         stage.powerOrders += 1;
     },
   });
-  stage = new Stage(world, random, isCalm);
+  stage = new Stage(world, random, isCalm, folder);
   world.writeListeners.push(
     createMachineChecker(world.table, [...world.hosts.values()], (description) => {
       world.checker.violate(description);
@@ -85,5 +89,5 @@ const simulate = async (options: MachineRunOptions, random: Prng): Promise<Outco
 
 export const runMachines = (options: MachineRunOptions): Promise<Outcome> => {
   const random = new Prng(options.seed + planStream * 2 ** 32);
-  return inSandbox(random, () => simulate(options, random));
+  return inSandbox(random, (folder) => simulate(options, random, folder));
 };

@@ -84,7 +84,7 @@ const rebootSource = async (stage: Stage): Promise<void> => {
   }
   stage.expectIfCalm('pages during the reboot', stage.countPages(fromMs), 0);
   stage.expectIfCalm('executions during the reboot', world.states.executions.size, executions);
-  // Not even a validator that is down may move there. The machines' checker would see it.
+  // Even a validator that is down moves there only with an approval that names the drain.
   const node = world.validators[0].machines.get(world.lease().holder);
   if (node) injectHostFault(node, 'killNode', 40_000);
   await stage.wait(45_000);

@@ -3,7 +3,7 @@ import { getMachineId, listHolders, requireFleetRecovery } from '../fleet.ts';
 import type { Liveness } from '../checks/liveness.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Prng } from '../prng.ts';
-import { repair } from '../repair.ts';
+import { followAdvice, repair } from '../repair.ts';
 import { advance } from '../unattended.ts';
 import type { Published } from '../cloud/topic.ts';
 import type { World } from '../world.ts';
@@ -30,8 +30,10 @@ export class Stage {
   readonly liveness: Liveness[] = [];
   /** The StopInstances calls that met a running machine. */
   powerOrders = 0;
+  readonly #folder: string;
 
-  constructor(world: World, random: Prng, isCalm: boolean) {
+  constructor(world: World, random: Prng, isCalm: boolean, folder: string) {
+    this.#folder = folder;
     this.world = world;
     this.random = random;
     this.isCalm = isCalm;
@@ -103,6 +105,7 @@ export class Stage {
     this.liveness.push(...results);
     if (world.violations.length > 0 || results.every(({ result }) => result === 'recovered'))
       return;
+    await followAdvice(world, this.#folder);
     await repair(world);
   }
 

@@ -5,6 +5,7 @@ import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import { inspectLaunch, watchClient } from '../../../../guard/reporting/client-watch.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
 import { dirname } from 'node:path';
+import { OwnVote } from '../../../../chains/cometbft/own-vote.ts';
 import { Keys } from '../../../../adapters/aws/kms/keys.ts';
 import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
 import { TableCheck } from '../../../../adapters/aws/stores/table.ts';
@@ -409,6 +410,11 @@ export class GuardRun {
     }
     return new CometbftDriver({
       ...node,
+      ownVote: new OwnVote({
+        stateDir: dirname(watermarkFile),
+        state: node.state,
+        disk: this.#machine.disk.asDisk(),
+      }),
       config: { ...config, chain: parseNode(config.chain) },
       clock: this.proc.clock,
       maySign,

@@ -79,7 +79,9 @@ const add = (tally: Tally, outcome: Outcome, replay: string, onFailure: OnFailur
   tally.faults += outcome.struck.length;
   for (const end of outcome.ends) tally.ends[end] = (tally.ends[end] ?? 0) + 1;
   for (const check of outcome.liveness) {
-    tally.liveness[check.result] = (tally.liveness[check.result] ?? 0) + 1;
+    const name =
+      'wasAdvised' in check && check.wasAdvised ? `${check.result}, advised` : check.result;
+    tally.liveness[name] = (tally.liveness[name] ?? 0) + 1;
     if (check.result === 'recovered') {
       tally.maxRecoveryMs = Math.max(tally.maxRecoveryMs, check.afterMs);
     }

@@ -16,7 +16,8 @@ import type { World } from '../world.ts';
 /** One validator of a world: its nodes, its signatures and the checker of its invariants. */
 export class SimValidator {
   readonly id: ValidatorId;
-  readonly config: ValidatorConfig;
+  /** An operator may apply another. */
+  config: ValidatorConfig;
   readonly key: TestKey;
   /** By node id. */
   readonly machines = new Map<string, Machine>();

@@ -1,5 +1,6 @@
 import { endClaim } from '../../../../core/safety/lease.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
+import { requireAdviceWorks } from '../advice.ts';
 import type { Deployment } from '../checks/exemptions.ts';
 import { checkLiveness, type Liveness } from '../checks/liveness.ts';
 import type { Shared, Stack } from './stack.ts';
@@ -23,16 +24,30 @@ const listDeployments = ({ chain }: Shared, stack: Stack): Deployment[] =>
     return [{ name, config, lease, ...facts, ...signer }];
   });
 
-export const requireRecovery = (shared: Shared, stacks: readonly Stack[]): Promise<Liveness[]> => {
+export const requireRecovery = async (
+  shared: Shared,
+  stacks: readonly Stack[],
+  folder: string,
+): Promise<Liveness[]> => {
   const { scheduler, checker, machines, log } = shared;
   for (const stack of stacks) {
     if (listDeployments(shared, stack).length > 0) stack.startWatch(homeVantage);
   }
-  return checkLiveness({
+  const run = {
     scheduler,
     checker,
     inspect: () => stacks.flatMap((stack) => listDeployments(shared, stack)),
     afterEach: () => checker.checkSigners(machines),
     log,
-  });
+  };
+  const results = await checkLiveness(run);
+  for (const stack of stacks) {
+    for (const first of listDeployments(shared, stack)) {
+      const inspect = (): Deployment =>
+        listDeployments(shared, stack).find(({ name }) => name === first.name) ?? first;
+      const { operators, lambda } = stack;
+      await requireAdviceWorks(run, { operators, lambda, folder, inspect });
+    }
+  }
+  return results;
 };

@@ -180,7 +180,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   log('The faults end.');
   faults.enabled = false;
   for (const machine of machines) machine.endFaults();
-  const liveness = await requireRecovery(shared, stacks);
+  const liveness = await requireRecovery(shared, stacks, folder);
   if (leaves && checker.violations.length === 0 && liveness[0]?.result !== 'recovered') {
     checker.violate('the validator does not sign under Baton again');
   }

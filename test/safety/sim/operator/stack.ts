@@ -200,6 +200,11 @@ export class Stack {
   #installLater(config: ValidatorConfig): void {
     const { scheduler, random } = this.#shared;
     for (const node of config.nodes) {
+      const installed = this.#installed.get(node.id)?.config;
+      // The holder has the old key for the rest of its term, whenever its guard gets the file.
+      if (installed && watchedKey(installed) !== watchedKey(config)) {
+        this.rekeyedIn.set(node.id, this.lease(config.id)?.releasedTerm);
+      }
       const isLate = this.#installed.has(node.id) && random.chance(0.6);
       scheduler.after(random.between(0, isLate ? 90_000 : 3_000), 'install', () => {
         this.#install(this.config(config.id) ?? config, node);

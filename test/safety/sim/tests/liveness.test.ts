@@ -58,9 +58,13 @@ test.each<[string, Scenario]>([
     lost({ mode: 'approve', answerers: ['denier'] }, (world) => world.startWatch('home', 0)),
   ],
 ])(
-  'a run is exempt as %s, and recovers after an operator has stepped in',
+  'a run is exempt as %s, and recovers by advice alone if a node works',
   async (name, scenario) => {
-    expect(await run(scenario)).toEqual({ violations: [], results: [name], repaired: true });
+    expect(await run(scenario)).toEqual({
+      violations: [],
+      results: [name],
+      repaired: name === 'noHealthyNode',
+    });
   },
 );
 

@@ -52,7 +52,18 @@ test('a denied request is not repeated', async () => {
 
 describe('a new holder that does not sign', () => {
   test.each([
-    ['the next node', failsAsHolder(3, [birch]), 'Done', { holder: cedar, term: 3, phase: 'HELD' }],
+    [
+      'the next node',
+      failsAsHolder(3, [birch], { mode: 'auto' }),
+      'Done',
+      { holder: cedar, term: 3, phase: 'HELD' },
+    ],
+    [
+      'the node that the approval covers',
+      failsAsHolder(3, [birch]),
+      'WentBack',
+      { holder: amber, term: 3, phase: 'HELD' },
+    ],
     [
       'the first holder',
       failsAsHolder(2, [birch]),
@@ -63,7 +74,7 @@ describe('a new holder that does not sign', () => {
       'each node once',
       failsAsHolder(3, [birch, cedar, amber]),
       'NotSigning',
-      { holder: amber, term: 4, phase: 'RELEASED' },
+      { holder: cedar, term: 4, phase: 'RELEASED' },
     ],
   ])('hands the key to %s', async (_, scenario, name, lease) => {
     const world = await runWithoutRepair({ seed: 1, scenario }, 240_000);
@@ -72,7 +83,7 @@ describe('a new holder that does not sign', () => {
       {
         end: {
           name,
-          what: expect.stringMatching(/^birch got the key but was not seen signing/) as string,
+          what: expect.stringMatching(/^birch got the key, but its guard reports/) as string,
         },
       },
     ]);

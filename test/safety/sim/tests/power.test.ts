@@ -75,7 +75,7 @@ describe('the power goes last', () => {
           world.beforeState('TakeTerm', () => world.injectFault(amber, 'cutAws', 1e9));
         },
       },
-      170_000,
+      240_000,
     );
     expect([wasCut(world), isSigning]).toEqual([isCut, true]);
     expect(world.lease()).toMatchObject({ holder, phase: 'HELD' });

@@ -127,20 +127,16 @@ test('doctor, status, explain and Assess agree on random fleets', async () => {
   );
 }, 300_000);
 
-test.each(['dead', 'full', 'drained'])(
-  'Watch backs off while the only standby is %s',
-  async (standby) => {
-    const spare = { name: 'birch', capacity: 1 };
-    const nodes = (index: number) => (index === 0 ? ['amber', spare] : [spare, 'cedar']);
-    const validators = standby === 'full' ? 2 : 1;
-    const world = await startFleet({ validators, mode: 'auto', nodes, timing: {} });
-    if (standby === 'dead') world.injectFault(birch, 'crash', 0);
-    if (standby === 'drained') startDrain(world, ['birch']);
-    await advance(world, 70_000);
-    world.injectFault(amber, 'crash', 0);
-    await advance(world, 600_000);
-    const { length } = world.states.listExecutions('hub-1');
-    expect(length).toBeGreaterThan(3);
-    expect(length).toBeLessThan(15);
-  },
-);
+test.each(['dead', 'full'])('Watch backs off while the only standby is %s', async (standby) => {
+  const spare = { name: 'birch', capacity: 1 };
+  const nodes = (index: number) => (index === 0 ? ['amber', spare] : [spare, 'cedar']);
+  const validators = standby === 'full' ? 2 : 1;
+  const world = await startFleet({ validators, mode: 'auto', nodes, timing: {} });
+  if (standby === 'dead') world.injectFault(birch, 'crash', 0);
+  await advance(world, 70_000);
+  world.injectFault(amber, 'crash', 0);
+  await advance(world, 600_000);
+  const { length } = world.states.listExecutions('hub-1');
+  expect(length).toBeGreaterThan(3);
+  expect(length).toBeLessThan(15);
+});

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { coolDownAfter } from './preconditions.ts';
+import { coolDownAfter } from './validator-limits.ts';
 
 test('the cool-down doubles with each failover within a day, up to a day', () => {
   expect([0, 1, 2, 3, 4, 20, 100].map((count) => coolDownAfter(600_000, count))).toEqual([

@@ -1,0 +1,32 @@
+import { parseDistressCode, reportsCrashLoop, reportsNodeFault } from '../compat/legacy-text.ts';
+import type { Lease } from '../safety/lease.ts';
+import type { NodeReport } from '../safety/report.ts';
+
+/** Tells a new holder that has failed from one that only needs time. It proves nothing. */
+
+/** A guard reports these while it waits for the chain, an operator or its client. */
+const waitCodes: readonly (string | null)[] = [
+  null,
+  'ClientUnreachable',
+  'FloorHolds',
+  'HealthUnknown',
+  'NodeKeptDown',
+  'SetKeysNeeded',
+];
+
+/**
+ * @param client.startsWithTerm the activation may start the client, which is then down for a while.
+ * Any other client was ready as a standby.
+ */
+export const reportsFailedTerm = (
+  report: NodeReport | undefined,
+  { term }: Pick<Lease, 'term'>,
+  client: { readonly startsWithTerm: boolean },
+): boolean => {
+  if (!report || report.floor < term || !reportsNodeFault(report)) return false;
+  const code = parseDistressCode(report);
+  if (code === 'ValidatorDown' || code === 'Starting') {
+    return !client.startsWithTerm || reportsCrashLoop(report);
+  }
+  return code === 'SignerStopped' || (!report.signing && !waitCodes.includes(code));
+};

@@ -1,0 +1,42 @@
+import { nodeName, type ValidatorConfig } from '../config/config.ts';
+import { predictFailover } from '../failover/assess/predict.ts';
+import { uncheckedFences } from '../failover/fencing/proof-outlook.ts';
+import { listCurrentAttempts } from '../failover/retry.ts';
+import type { Lease } from '../safety/lease.ts';
+import { getOngoingOutage } from '../watch/outage.ts';
+import { toPredictionState } from './could-move.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+
+/** The way out when the holder is lost, and the policy accepts no proof that it could still give. */
+
+export const acceptAttestations =
+  'add attested to policy.evidence, with policy.assumptions.attested and policy.approvers';
+
+const isUnfenceable = (
+  snapshot: ValidatorSnapshot,
+  config: ValidatorConfig,
+  lease: Lease,
+): boolean => {
+  const outage = getOngoingOutage(snapshot.outage) ?? null;
+  if (lease.phase !== 'FENCING') {
+    if (outage?.state !== 'failing') return false;
+    const state = toPredictionState(snapshot, config, 'failing');
+    return predictFailover(state, uncheckedFences).code === 'EvidenceImpossible';
+  }
+  const attempts = listCurrentAttempts({ ...snapshot, lease, outage });
+  const isBack = snapshot.reports[lease.holder]?.relinquished?.term === lease.term;
+  return !isBack && attempts.some(({ end }) => end?.name === 'Unfenceable');
+};
+
+export const adviseUnfenceable = (
+  snapshot: ValidatorSnapshot,
+): { readonly text: string; readonly command: string } | null => {
+  const { config, lease } = snapshot;
+  if (!lease || !config || config.policy.evidence.includes('attested')) return null;
+  if (!isUnfenceable(snapshot, config, lease)) return null;
+  const holder = nodeName(config, lease.holder);
+  return {
+    text: `If ${holder} does not come back, ${acceptAttestations}. Baton then asks an approver to make sure that ${holder} cannot sign, and to state how.`,
+    command: 'baton apply validators.yaml',
+  };
+};

@@ -1,0 +1,50 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { getChainFacts } from '../../chains/registry.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hasSameHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
+import { reportsFailedTerm } from '../../core/failover/new-holder.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
+import type { Deps } from '../middleware/deps.ts';
+
+/** Three of the guard's reports, and more than a restart of the guard or of a quick client takes. */
+const confirmMs = 7_000;
+
+/** Follows the new holder's reports during one pass of Verify. */
+export class HolderMonitor {
+  readonly #deps: Pick<Deps, 'clock' | 'records'>;
+  readonly #config: ValidatorConfig;
+  readonly #lease: Lease;
+  #first: { readonly report: NodeReport; readonly atMs: MonotonicMs } | undefined;
+  /** Every read so far has shown a silent or failed holder, so the pass should go on. */
+  isSuspect = true;
+
+  constructor(deps: Pick<Deps, 'clock' | 'records'>, config: ValidatorConfig, lease: Lease) {
+    this.#deps = deps;
+    this.#config = config;
+    this.#lease = lease;
+  }
+
+  /** @returns how the holder has failed, once that has lasted. An unreadable report shows nothing. */
+  async findFailure(signal: AbortSignal): Promise<string | undefined> {
+    if (!this.isSuspect) return undefined;
+    const { clock, records } = this.#deps;
+    const report = await records
+      .readReport(this.#lease.validator, this.#lease.holder, signal)
+      .catch(logAndReturn("Reading the holder's report", undefined));
+    if (!report) {
+      this.isSuspect = false;
+      return undefined;
+    }
+    this.#first ??= { report, atMs: clock.monotonicMs() };
+    const hasFailed = reportsFailedTerm(report, this.#lease, getChainFacts(this.#config));
+    // A holder that was reinstated without a proof may be signing without the table.
+    const isSilent =
+      this.#lease.evidence !== undefined && hasSameHeartbeat(report, this.#first.report);
+    this.isSuspect = hasFailed || isSilent;
+    const hasLasted = elapsedMs(this.#first.atMs, clock.monotonicMs()) >= confirmMs;
+    if (!this.isSuspect || !hasLasted) return undefined;
+    return hasFailed ? `its guard reports: ${report.distress}` : 'its guard is silent';
+  }
+}

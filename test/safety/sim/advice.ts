@@ -1,0 +1,70 @@
+import { BatonError } from '../../../core/errors.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { runStep, type Desk, type Step } from './advice-commands.ts';
+import { hasUsableNode } from './checks/exemptions.ts';
+import { describeState, isRecovered, type LivenessRun } from './checks/liveness.ts';
+
+/**
+ * An operator who knows only `baton status`, and does what Baton prints as the next step. They repair
+ * no machine, and state only what is true. Wherever a node works, the validator must sign again.
+ */
+
+const maxAdviceMs = 600_000;
+const pollMs = durationMs(12_000);
+const pollsPerMinute = 5;
+
+const listSteps = (lines: readonly string[]): Step[] =>
+  lines.flatMap((line, index) => {
+    const commands = /^\s*(?:next|then|on [\w-]+|only if [\w ]+):\s+(.+)$/i.exec(line)?.[1];
+    const text = lines.slice(Math.max(0, index - 2), index + 1).join(' ');
+    return commands?.split(' && ').map((command) => ({ command, text })) ?? [];
+  });
+
+/** Follows every step that `baton status` leads to, each once. */
+const followSteps = async (
+  desk: Desk,
+  log: LivenessRun['log'],
+  { mayUseNodes }: { mayUseNodes: boolean },
+): Promise<void> => {
+  const steps: Step[] = [{ command: `baton status ${desk.inspect().config.id}`, text: '' }];
+  const done = new Set<string>();
+  for (const step of steps) {
+    const isOnNode = !step.command.startsWith('baton ');
+    const key = isOnNode ? JSON.stringify(step) : step.command;
+    if (done.has(key) || (isOnNode && !mayUseNodes)) continue;
+    done.add(key);
+    const lines = await runStep(desk, step).catch((error: unknown) => {
+      if (!(error instanceof BatonError)) throw error;
+      return [error.message, `next: ${error.fix}`];
+    });
+    log([`$ ${step.command}`, ...lines].join('\n'));
+    steps.push(...listSteps(lines));
+  }
+};
+
+/** @returns false if the validator signs already, or has no node that could. */
+export const requireAdviceWorks = async (
+  { scheduler, checker, afterEach, log }: Omit<LivenessRun, 'inspect'>,
+  desk: Desk,
+): Promise<boolean> => {
+  const isOver = (): boolean => checker.violations.length > 0 || isRecovered(desk.inspect());
+  if (isOver() || !hasUsableNode(desk.inspect())) return false;
+  const operator = desk.operators.newProcess();
+  const work = async (): Promise<never> => {
+    for (let poll = 0; ; poll += 1) {
+      const isNewMinute = poll % pollsPerMinute === 0;
+      if (isNewMinute) void desk.lambda.invoke('Survey', {}, undefined);
+      // A machine gets a minute to show the effect of a command.
+      await followSteps(desk, log, { mayUseNodes: isNewMinute });
+      await operator.clock.sleep(pollMs);
+    }
+  };
+  work().catch((error: unknown) => checker.violate(`a command crashed: ${String(error)}`));
+  const endMs = scheduler.nowMs + maxAdviceMs;
+  for (let atMs = scheduler.nowMs; atMs < endMs && !isOver(); atMs += 1_000) {
+    await scheduler.run(atMs, () => checker.violations.length > 0, afterEach);
+  }
+  operator.kill();
+  if (!isOver()) checker.violate(`the advice is a dead end: ${describeState(desk.inspect())}`);
+  return true;
+};
