@@ -15,6 +15,7 @@ import { isVoteLost, neededModel, countStepsToBlock, type NeededScope } from './
 import { providerBreaks, providerModel, type ProviderBreak } from './provider.ts';
 import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';
+import { wayBackModel, type WayBackScope } from './way-back.ts';
 
 /**
  * What the explorer checks: the scopes of `npm run explore`, smaller ones for the tests, and the
@@ -141,6 +142,12 @@ const list = (name: string, about: string, scope: BatchScope): Scope => ({
   name,
   about,
   model: () => erase(batchModel(name, scope)),
+  maxStates: defaultMaxStates,
+});
+const wayBack = (name: string, about: string, broken: WayBackScope['broken']): Scope => ({
+  name,
+  about,
+  model: () => erase(wayBackModel(name, { terms: 4, broken })),
   maxStates: defaultMaxStates,
 });
 const listApproval = list(
@@ -309,6 +316,10 @@ export const scopes: readonly Scope[] = [
     { chain: 'systemd' },
   ),
   watermark('watermark-three-nodes', 'the same with three nodes', { nodes: 3 }),
+  watermark('few-vantages', 'the same with an estimate from one vantage and the standby', {
+    few: { lag: 2, maxLag: 1 },
+  }),
+  wayBack('way-back', 'an approval covers one return to the previous holder, and no more', null),
   {
     name: 'retire',
     about: 'an operator ends the lease beside a running execution: nobody signs after that',
@@ -502,6 +513,14 @@ export const controls: readonly Control[] = [
     model: () => erase(watermarkModel('vantage-lag', { ...baseWatermark, lag: 2 })),
     maxStates: defaultMaxStates,
   },
+  watermark('few-vantages-narrow', 'an estimate from one vantage has only the usual margin', {
+    few: { lag: 2, maxLag: 1, isNarrow: true },
+  }),
+  watermark('few-vantages-lag', 'the one vantage and the standby both lag beyond the wide margin', {
+    few: { lag: 3, maxLag: 1 },
+  }),
+  wayBack('way-back-stale', 'the record of an approval counts in a later term', 'stale'),
+  wayBack('way-back-repeated', 'a way back has a way back of its own', 'repeated'),
   {
     name: 'no-floor',
     about: 'a new term begins without a starting watermark',

@@ -11,6 +11,7 @@ import {
 import {
   compareWatermarks,
   getHeight,
+  getWideMargin,
   computeStartingWatermark,
   maxWatermark,
   checkDuty,
@@ -39,6 +40,11 @@ export interface WatermarkScope {
    */
   readonly lag: number;
   readonly margin: number;
+  /**
+   * Set if approvers accept an estimate from one vantage and the candidate's height. One of the two
+   * lags by at most `lag`, and the other by any amount.
+   */
+  readonly few?: { readonly lag: number; readonly maxLag: number; readonly isNarrow?: true };
   /**
    * The rule to break.
    * - `floor`: a new term has no starting watermark.
@@ -89,19 +95,33 @@ const applyChecked = (world: World, write: LeaseWrite): { lease: Lease; wrong: s
   };
 };
 
+const listPartialViews = ({ head }: World, { few, margin }: WatermarkScope) => {
+  if (!few) return [];
+  const lags = Array.from({ length: few.lag + few.maxLag + 2 }, (_, lag) => lag);
+  return lags.flatMap((vantageLag) =>
+    lags
+      .filter((nodeLag) => Math.min(vantageLag, nodeLag) <= few.lag)
+      .map((nodeLag) => ({
+        head: head - vantageLag,
+        nodes: { heights: [head - nodeLag], maxLag: few.maxLag },
+        margin: few.isNarrow ? margin : getWideMargin(margin, few.maxLag),
+      })),
+  );
+};
+
 /** The possible starting watermarks of a new term: one for each head that the vantages may show. */
 const listStartingWatermarks = (world: World, scope: WatermarkScope): (Watermark | null)[] => {
   if (scope.broken === 'floor') return [null];
   // Null means that too few vantages responded.
   const heads = [...Array.from({ length: scope.lag + 1 }, (_, lag) => world.head - lag), null];
   const before = world.lease.watermark ?? null;
-  const candidates = heads.map((head) =>
+  const views = heads.map((head) => ({ head, margin: scope.margin }));
+  const candidates = [...views, ...listPartialViews(world, scope)].map((view) =>
     computeStartingWatermark({
       before,
       duty: { kind: scope.chain === 'cometbft' ? 'consensus' : 'slot' },
       evidence: world.lease.evidence ?? {},
-      head,
-      margin: scope.margin,
+      ...view,
     }),
   );
   return candidates.filter(
