@@ -18,6 +18,7 @@ const { values } = parseArgs({
     record: { type: 'string', default: '' },
     pid: { type: 'string', default: '' },
     socket: { type: 'string' },
+    home: { type: 'string' },
     chain: { type: 'string', default: '' },
     rpc: { type: 'string', default: '0' },
   },

@@ -1,3 +1,4 @@
+import { startDrain, type Command } from '../../test/safety/sim/machines/commands.ts';
 import { Neighbour } from '../../test/safety/sim/neighbour.ts';
 import { hubKey } from '../../test/support/core.ts';
 import { machineLost } from './machine-faults.ts';
@@ -6,7 +7,7 @@ import type { Stage, UptimeEvent } from './stage.ts';
 
 /** Incidents with several stages, and faults of the chain or of the configuration. */
 
-/** An approval, the move and the cool-down after it are all over by then. */
+/** An approval, the move and any cool-down are all over by then. */
 const laterMs = 18 * minuteMs;
 
 const loseHolder = (stage: Stage): void => machineLost.inject(stage, stage.machine('holder'));
@@ -19,7 +20,27 @@ const hideSignatures = (stage: Stage, lengthMs: number): void => {
   });
 };
 
+/** Drains the holder's machine `count` times, undoes each drain, and then loses the holder. */
+const loseAfterDrains = (stage: Stage, count: number): void => {
+  if (count === 0 || !stage.hasBaton) {
+    stage.after(3 * minuteMs, () => loseHolder(stage));
+    return;
+  }
+  const names = [stage.machine('holder').name];
+  const follow = (command: Command, next: () => void): void =>
+    stage.after(1_000, () => (command.isOver ? next() : follow(command, next)));
+  follow(startDrain(stage.world, names), () =>
+    follow(startDrain(stage.world, names, { undo: true }), () => loseAfterDrains(stage, count - 1)),
+  );
+};
+
 export const incidents: readonly UptimeEvent[] = [
+  ...[1, 2, 3].map((count): UptimeEvent => ({
+    id: `incident/lost-after-${count}-drains`,
+    title: 'The holder is lost after one, two or three drains',
+    faults: 1,
+    begin: (stage) => loseAfterDrains(stage, count),
+  })),
   {
     id: 'incident/lost-after-unverified-move',
     title: 'A vantage fails while a move is verified. Later, the new holder is lost',
@@ -118,8 +139,6 @@ export const incidents: readonly UptimeEvent[] = [
     id: 'incident/lost-with-dead-vantage',
     title: 'One vantage is down for 30 min, and the holder is lost',
     faults: 2,
-    reason:
-      "Baton does not guess a lost holder's last duty from one vantage, so it alerts and waits. A third vantage avoids this.",
     begin: (stage) => {
       stage.takeAway('vantage west', 30 * minuteMs);
       stage.after(minuteMs, () => loseHolder(stage));

@@ -31,10 +31,8 @@ const needsService =
   'The holder has given up the key, and no node gets it without DynamoDB, KMS, Lambda and Step Functions.';
 const needsVantages = "The release retries for some seconds to read the chain's head.";
 const needsNewHolder =
-  'The key has left the old holder, and returns only when the new one is fenced. Once the move has ended, that waits for the cool-down of 10 min.';
+  'The key has left the old holder, and returns only when the new one is fenced.';
 const passesCheck = 'A service that browns out can pass the check, and then fail the release.';
-const failsAfterCheck =
-  'KMS fails in the 5 s between its check and the term, when the holder gives up the key.';
 
 const explainOutage = (service: ServiceName): string | undefined => {
   if (service.startsWith('vantage')) return needsVantages;
@@ -81,8 +79,7 @@ const schedule = (stage: Stage, step: string, inject: () => void, move: () => vo
   }
 };
 
-const explainEarly = (step: string, id: string): Pick<UptimeEvent, 'reason' | 'isOccasional'> => {
-  if (step === 'TakeTerm' && id === 'kms-down') return { reason: failsAfterCheck };
+const explainEarly = (id: string): Pick<UptimeEvent, 'reason' | 'isOccasional'> => {
   if (id === `holder-${reset.id}`) return { reason: returnsAfterCut, isOccasional: true };
   return /^(kms|lambda)-brownout$/.test(id) ? { reason: passesCheck, isOccasional: true } : {};
 };
@@ -93,7 +90,7 @@ const toPlannedMove = (step: string, disturbance: Disturbance): UptimeEvent => {
     id: `planned/${step}/${disturbance.id}`,
     title: `Planned move, ${isEarly ? 'before' : 'after'} the term is taken: ${disturbance.title}`,
     faults: isEarly ? 1 : 2,
-    ...(isEarly ? explainEarly(step, disturbance.id) : { reason: disturbance.reason }),
+    ...(isEarly ? explainEarly(disturbance.id) : { reason: disturbance.reason }),
     quick: step === 'CheckRelease' && /^(kms-down|east-down|standby-lost)$/.test(disturbance.id),
     begin: (stage) => schedule(stage, step, disturbance.inject(stage), () => stage.requestMove()),
   };

@@ -37,6 +37,8 @@ import { signerArgv, untilSigns, type Bench } from '../world.ts';
 
 const unit = 'signer.service';
 const socket = '/run/signer/privval.sock';
+/** The guard reads from a node's home that it has no key of its own. */
+const home = '/srv/signer';
 const rpcPort = 26_657;
 
 const lapsed = 'The clocks of our nodes run within 5 %, and no machine is resumed from a snapshot.';
@@ -89,7 +91,8 @@ const setUpNode = async (
   options: { cloud: Cloud; publicKey: string; variant: Variant; chain: string },
 ): Promise<void> => {
   const asNode = ['--socket', socket, '--rpc', String(rpcPort), '--chain', options.chain];
-  const argv = [...signerArgv(node.name), ...asNode];
+  const argv = [...signerArgv(node.name), ...asNode, '--home', home];
+  node.write(`${home}/config/config.toml`, `priv_validator_laddr = "unix://${socket}"\n`);
   node.write(
     `/etc/systemd/system/${unit}`,
     `[Service]\nExecStart=${argv.join(' ')}\nRuntimeDirectory=signer\nRestart=always\nTimeoutStopSec=2\n[Install]\nWantedBy=multi-user.target\n`,
@@ -105,7 +108,7 @@ const setUpNode = async (
         socket: `unix://${socket}`,
         rpc: `http://127.0.0.1:${rpcPort}`,
       },
-      installer: `--socket ${socket}`,
+      installer: `--socket ${socket} --home ${home}`,
     },
     { cloud: options.cloud, unit, timing: options.variant.timing, onControlPlaneLoss: 'stop' },
   );
