@@ -84,6 +84,21 @@ test('an unconfirmed switch gets no order', async () => {
   expect([world.lease().phase, holder.orders]).toEqual(['FENCING', []]);
 });
 
+test('an unconfirmed switch does not delay the request for an attestation', async () => {
+  const { world } = await start('latitude', {
+    isConfirmed: false,
+    mode: 'approve',
+    policy: { evidence: ['relinquished', 'powered-off', 'attested'] },
+    timing: { fenceDeadlineMs: 120_000 },
+  });
+  Object.assign(world.scenario, { approveAfterMs: 0 });
+  world.injectFault(amber, 'crash', 0);
+  await advance(world, 80_000);
+  finish(world);
+  const purposes = [...world.approvals.records.values()].map(({ purpose }) => purpose);
+  expect(purposes).toEqual(['approval', 'attestation']);
+});
+
 test.each(['reports', 'signs'])(
   'a node that still %s overrules "off", even if it later goes silent',
   async (sign) => {
