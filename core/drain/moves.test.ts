@@ -1,16 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { isDrainMove } from '../failover/execution-names.ts';
 import { drainId, makeBatch, proposeMove } from '../../test/support/batch.ts';
 import { birch, fencing, makeConfig, makeLease, robin, run, t } from '../../test/support/core.ts';
 import { makeDrain } from '../../test/support/drain.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import type { Attempt } from '../failover/attempts.ts';
-import {
-  isDrainMove,
-  isReportedByDrain,
-  isSettledByMove,
-  listMoveProgress,
-  type MoveFacts,
-} from './moves.ts';
+import { isReportedByDrain, isSettledByMove, listMoveProgress, type MoveFacts } from './moves.ts';
 import type { Drain } from './record.ts';
 
 const execution = run(`hub-1.t1.drain-${drainId}`);

@@ -1,4 +1,5 @@
 import type { Attempt } from '../failover/attempts.ts';
+import { isDrainMove } from '../failover/execution-names.ts';
 import { getMoveExecution, type Batch, type BatchMove } from '../failover/requests/batch.ts';
 import { formatList } from '../format.ts';
 import type { ExecutionName } from '../safety/ids.ts';
@@ -52,10 +53,6 @@ export interface MoveProgress extends BatchMove, MoveOutcome {
   /** The proof against the node that it left was that its machine was off. */
   readonly wasPoweredOff?: boolean;
 }
-
-/** True for the execution of a move of a drain or a return. */
-export const isDrainMove = (execution: string): boolean =>
-  /\.t\d+\.(?:drain|return)-[a-f0-9]{12}$/.test(execution);
 
 /**
  * True for a move that was refused before it took a term. Its validator still signs, and the list's

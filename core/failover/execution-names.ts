@@ -67,5 +67,9 @@ export const isDrill = (execution: string, way?: DrillLeg): boolean => {
   return actualWay !== undefined && (way === undefined || way === actualWay);
 };
 
+/** True for the execution of a move of a drain or a return. */
+export const isDrainMove = (execution: string): boolean =>
+  /\.t\d+\.(?:drain|return)-[a-f0-9]{12}$/.test(execution);
+
 export const parseValidatorFromExecution = (execution: string): string =>
   execution.replace(/\.t\d+\..*$/, '');

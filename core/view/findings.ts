@@ -1,5 +1,5 @@
-import { isDrainMove } from '../drain/moves.ts';
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
+import { isDrainMove } from '../failover/execution-names.ts';
 import type { Pause } from '../failover/limits/pause.ts';
 import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';

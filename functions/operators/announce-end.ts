@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isDrainMove } from '../../core/drain/moves.ts';
+import { isDrainMove } from '../../core/failover/execution-names.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { isThrowaway } from '../../core/self-test/ids.ts';
