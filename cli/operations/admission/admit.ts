@@ -70,6 +70,18 @@ const isKeyRotated = async (
   sealed.publicKey !== staged.publicKey &&
   !(await isMatch(context, config, sealed));
 
+/** Another validator's key, staged by mistake, must not block an edit that may end an outage. */
+const warnIfInUse = async (context: Context, { query }: KeyPlan): Promise<boolean> => {
+  try {
+    await requireNoOtherOwner(context, await indexKeys(context), query);
+    return false;
+  } catch (error) {
+    if (!(error instanceof BatonError) || error.code !== 'KeyInUse') throw error;
+    context.output.progress(`! The replacement key stays unused. ${error.message}`);
+    return true;
+  }
+};
+
 /** @returns null if the change concerns no key. */
 const planChange = async (
   context: Context,
@@ -99,7 +111,9 @@ const planChange = async (
     staged !== undefined &&
     areSameKeys(before, keys) &&
     (await isKeyRotated(context, config, sealed, staged));
-  return { ...selected, ...planChangedKeys(config, { before, keys, reclaim, isRotated }) };
+  const plan = { ...selected, ...planChangedKeys(config, { before, keys, reclaim, isRotated }) };
+  const isUnrelatedEdit = change === 'none' && hashJson(config) !== hashJson(stored);
+  return isUnrelatedEdit && (await warnIfInUse(context, plan)) ? null : plan;
 };
 
 const hasMatchingKey = async (context: Context, config: ValidatorConfig): Promise<boolean> => {
