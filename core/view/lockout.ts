@@ -133,6 +133,8 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
   }
   if (!lease || !holder || lease.claim === endClaim) return null;
   if (isMidMove(lease)) {
+    // With no standby left, the move can end only on the holder.
+    if (unproven && nodes.every(({ guard }) => guard === 'silent')) return unproven;
     const text = `${lease.claim} left term ${lease.term} in ${lease.phase}, which keeps every gate closed.`;
     return { code: 'MidMove', text };
   }
