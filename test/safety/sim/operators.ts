@@ -253,6 +253,11 @@ export class Operators {
           await context.clock.sleep(durationMs(2_000));
           continue;
         }
+        if (name === 'ApprovalUnknown' && kind === 'honest' && tries === 0) {
+          // This approver sees a request when it is stored, which can be before Baton has opened it.
+          await context.clock.sleep(durationMs(15_000));
+          continue;
+        }
         if (name === 'ProbeFailed' && options.statement?.endsWith(chainNotSeenPhrase) === false) {
           // No vantage sees the chain, but the operator knows that the power is cut.
           options.statement = `${options.statement}; ${chainNotSeenPhrase}`;
