@@ -16,18 +16,24 @@ import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /**
  * What guard/install.sh rejects before it writes anything. test/system/rig/install.rig.test.ts
- * checks what it writes, on a real systemd.
+ * checks what it writes, on a real systemd. The validator's id is one that no machine has a state
+ * folder for, because the script would lock that first.
  */
 
 let dir = '';
 const good = {
   ...{
-    validator: 'hub-1',
+    validator: 'install-test',
     unit: 'gaiad.service',
     kind: 'cometbft',
     socket: '/run/gaiad/privval.sock',
   },
-  ...{ standby: 'yes', writes: '', keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' },
+  ...{
+    standby: 'yes',
+    writes: '',
+    keyDir: '/run/baton/install-test',
+    stateDir: '/var/lib/baton/install-test',
+  },
 };
 const guardFolder = join(import.meta.dirname, '..', '..', '..', 'guard');
 const writeProgram = (name: string, script: string): void => {
@@ -75,9 +81,9 @@ const install = (
   const argv = [
     join(dir, 'dist', 'install.sh'),
     '--validator',
-    'hub-1',
+    'install-test',
     '--config',
-    join(dir, 'hub-1.json'),
+    join(dir, 'install-test.json'),
     '--unit',
     'gaiad.service',
     ...more,
@@ -92,7 +98,7 @@ beforeEach(() => {
   mkdirSync(join(dir, 'dist'));
   copyFileSync(join(guardFolder, 'install.sh'), join(dir, 'dist', 'install.sh'));
   cpSync(join(guardFolder, 'systemd'), join(dir, 'dist', 'systemd'), { recursive: true });
-  writeFileSync(join(dir, 'hub-1.json'), '{}');
+  writeFileSync(join(dir, 'install-test.json'), '{}');
   writeProgram('id', 'echo 0');
   // The first command that writes is replaced by one that only records the attempt.
   writeProgram('install', `touch ${join(dir, 'writes')}; exit 7`);
@@ -110,17 +116,17 @@ test('a configuration for this validator is accepted', () => {
 });
 
 test.each<[string, Record<string, string>, string]>([
-  ['validator', { validator: 'hub-2' }, 'validator is hub-2: expected hub-1'],
+  ['validator', { validator: 'hub-2' }, 'validator is hub-2: expected install-test'],
   ['unit', { unit: 'x.service' }, 'unit is x.service: expected gaiad.service'],
   [
     'key folder that no fence would wipe',
     { keyDir: '/run/keys' },
-    'keyDir is /run/keys: expected /run/baton/hub-1',
+    'keyDir is /run/keys: expected /run/baton/install-test',
   ],
   [
     'state folder that no fence would read',
     { stateDir: '/srv/state' },
-    'stateDir is /srv/state: expected /var/lib/baton/hub-1',
+    'stateDir is /srv/state: expected /var/lib/baton/install-test',
   ],
   ['socket', { socket: '/run/x.sock' }, 'socket is /run/x.sock: expected /run/gaiad/privval.sock'],
 ])('another %s is rejected', (_, change, reason) => {
@@ -129,7 +135,7 @@ test.each<[string, Record<string, string>, string]>([
   expect([code, writes]).toEqual([2, false]);
   expect(output.split('\n').slice(0, 2)).toEqual([
     reason,
-    `install.sh: --config '${join(dir, 'hub-1.json')}' does not belong to this validator and unit`,
+    `install.sh: --config '${join(dir, 'install-test.json')}' does not belong to this validator and unit`,
   ]);
 });
 
