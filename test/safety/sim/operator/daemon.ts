@@ -1,12 +1,12 @@
-import { rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
 import { systemd } from '../../../../chains/systemd/index.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
 import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
-import { watermarkFile, type Daemon } from '../node/guard-run.ts';
+import type { Daemon } from '../node/guard-run.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Proc } from '../node/proc.ts';
 import { Docker } from './docker.ts';
@@ -48,6 +48,8 @@ export class SystemdDaemon implements Daemon {
     this.#machine = machine;
     this.#options = options;
     this.#keyDir = join(options.folder, 'run');
+    const stateDir = join(options.folder, 'state');
+    mkdirSync(stateDir, { recursive: true });
     const after = this.#after;
     const shutdownMs = random.pick([random.between(50, 400), random.between(1_000, 9_000), null]);
     const signer = new Signer({ keyDir: this.#keyDir, after, shutdownMs });
@@ -58,7 +60,7 @@ export class SystemdDaemon implements Daemon {
     this.#systemd = this.#newSystemd();
     this.guardFile = {
       unit: unitName,
-      paths: { keyDir: this.#keyDir, stateDir: dirname(watermarkFile) },
+      paths: { keyDir: this.#keyDir, stateDir },
       chain: {
         kind: 'systemd',
         healthCommand: ['health'],
