@@ -17,7 +17,9 @@ const withStub = (unit: string): string => unit.replace(/^ExecStart=.*$/m, 'Exec
 
 /** A node's units as the installer would leave them. */
 const install = (source: string, folder: string, dropIn: string): void => {
-  mkdirSync(join(folder, 'node.service.d'), { recursive: true });
+  const owner = dropIn.startsWith('guard-') ? 'baton-guard@hub-1' : 'node';
+  const dropInFolder = join(folder, `${owner}.service.d`);
+  mkdirSync(dropInFolder, { recursive: true });
   writeFileSync(join(folder, guardUnit), withStub(readFileSync(join(source, guardUnit), 'utf8')));
   writeFileSync(
     join(folder, 'node.service'),
@@ -25,8 +27,10 @@ const install = (source: string, folder: string, dropIn: string): void => {
   );
   const filled = readFileSync(join(source, dropIn), 'utf8')
     .replaceAll('@VALIDATOR@', 'hub-1')
+    .replaceAll('@UNIT@', 'node.service')
+    .replaceAll('@RELEASE@', '/opt/baton/hub-1/release')
     .replaceAll('@SOCKET@', '/run/node/privval.sock');
-  writeFileSync(join(folder, 'node.service.d', 'baton.conf'), filled);
+  writeFileSync(join(dropInFolder, 'baton.conf'), filled);
 };
 
 export const verifyUnit = (folder: string, unit: string): Finding[] => {
@@ -50,7 +54,7 @@ export const verifyUnit = (folder: string, unit: string): Finding[] => {
       ];
 };
 
-/** The unit files of a folder as systemd reads them, with each drop-in of a validator. */
+/** The unit files of a folder as systemd reads them, with each drop-in. */
 export const verifyUnits = (source: string, dropIns: readonly string[]): Finding[] =>
   dropIns.flatMap((dropIn) => {
     const folder = mkdtempSync(join(tmpdir(), 'units-'));
