@@ -35,7 +35,8 @@ const listEnds = (world: World) => listAttempts(world).map(({ end }) => end?.nam
 /** Waits for `terms` more terms, and returns the seconds without a signature until then. */
 const recover = async (world: World, terms = 1): Promise<number> => {
   const { scheduler, signatures, states } = world;
-  const [fromMs, term] = [scheduler.nowMs, world.lease().term + terms];
+  const fromMs = scheduler.nowMs;
+  const term = world.lease().term + terms;
   const isOver = (): boolean => !states.running && world.lease().term >= term;
   for (let second = 0; second < 400 && !isOver(); second += 1) await advance(world, 1_000);
   expect([world.violations, world.lease()]).toMatchObject([[], { term, phase: 'HELD' }]);
