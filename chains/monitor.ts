@@ -1,5 +1,6 @@
 import type { ChainConfig, MonitoredConfig } from '../core/config/config.ts';
 import type { ConditionType } from '../core/config/health.ts';
+import type { HealthReport } from '../core/health/checks.ts';
 import type { DutyKind, HealthMemory, HealthReading } from '../core/health/reading.ts';
 import type { HealthRecord } from '../core/health/record.ts';
 import type { Endpoint } from './round-cache.ts';
@@ -30,8 +31,8 @@ export interface FoundValidator {
 export interface ChainMonitor {
   /** The kind that the strip of recent duties shows. */
   readonly mainDuty: DutyKind;
-  /** @throws Error if this vantage is unusable. The caller then tries the next. */
-  readHealth(query: HealthQuery): Promise<HealthReading>;
+  /** @throws Error if no check can run on this vantage. */
+  readHealth(query: HealthQuery): Promise<HealthReport | HealthReading>;
   /**
    * Finds a validator by any name or address that its operator knows it by.
    * @returns null if the endpoint responds, but serves another kind of chain.

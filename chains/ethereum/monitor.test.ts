@@ -15,6 +15,7 @@ import {
 import { listKeys, toChainConfig } from '../../test/system/watch/ethereum-network.ts';
 import type { HttpRequest } from '../http.ts';
 import { RoundCache, type Endpoint } from '../round-cache.ts';
+import { readMonitor } from '../../test/support/health-reader.ts';
 import recorded from './fixtures/prysm-monitor.json' with { type: 'json' };
 import { ethereumMonitor } from './monitor.ts';
 
@@ -44,7 +45,7 @@ class Reader {
   async readAt(slot: number): Promise<HealthReading> {
     this.node.setSlot(slot);
     this.#slot = slot + 5;
-    const reading = await ethereumMonitor.readHealth({
+    const reading = await readMonitor(ethereumMonitor, {
       config: this.config,
       endpoint: open(this.node.request),
       memory: this.readings.at(-1)?.memory ?? {},
@@ -346,7 +347,7 @@ test('responses recorded from Prysm name the stopped key', async () => {
     chain: (await ethereumMonitor.findValidator(endpoint, recorded.query))?.chain,
   });
   const query = { config, endpoint, memory: {}, open: new Set<ConditionType>(), nowMs: 0 };
-  const { conditions, gauges, duties = [] } = await ethereumMonitor.readHealth(query);
+  const { conditions, gauges, duties = [] } = await readMonitor(ethereumMonitor, query);
   expect(gauges).toMatchObject({ activeKeys: 4, failingKeys: 1, syncCommitteeKeys: 4 });
   expect(conditions.MissingDuties?.message).toMatch(`Key ${recorded.stoppedKey} `);
   expect(conditions.MissingSyncDuties?.message).toMatch(`Key ${recorded.stoppedKey} `);

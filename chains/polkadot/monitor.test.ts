@@ -12,6 +12,7 @@ import {
 } from '../../test/system/chains/fakes/polkadot/relay-rpc.ts';
 import { getStash, ScriptedRelay } from '../../test/system/chains/fakes/polkadot/scripted-relay.ts';
 import { SharedCache } from '../round-cache.ts';
+import { readMonitor } from '../../test/support/health-reader.ts';
 import { polkadotMonitor } from './monitor.ts';
 import { activeEra, disabledValidators, queuedKeys } from './storage.ts';
 
@@ -38,7 +39,7 @@ beforeEach(() => {
 const read = async (minutes = 1): Promise<HealthReading> => {
   relay.finalized += 10;
   nowMs += 60_000;
-  const reading = await polkadotMonitor.readHealth({
+  const reading = await readMonitor(polkadotMonitor, {
     config: configure(own),
     endpoint: relay.open(),
     memory,
@@ -80,7 +81,7 @@ test('100 validators send the requests of one', async () => {
   const endpoint = relay.open(new SharedCache());
   await Promise.all(
     listStashes(0, 100).map((stash) =>
-      polkadotMonitor.readHealth({ config: configure(stash), endpoint, memory: {}, open, nowMs }),
+      readMonitor(polkadotMonitor, { config: configure(stash), endpoint, memory: {}, open, nowMs }),
     ),
   );
   expect(relay.requests).toHaveLength(alone);

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { conditionTypes } from '../../core/config/health.ts';
+import { checkNames } from '../../core/health/checks.ts';
 import { severities, validatorStatuses } from '../../core/health/reading.ts';
-import { healthLevels, type HealthSummary } from '../../core/view/duty-health.ts';
+import { checkResults, healthLevels, type HealthSummary } from '../../core/view/duty-health.ts';
 import { allVerdictStates } from '../../core/watch/verdict.ts';
 import { count, ms, text, validator } from '../io/json-fields.ts';
 
@@ -29,6 +30,14 @@ export const healthSummaryJson = z.object({
   status: z.enum(validatorStatuses).nullable(),
   summary: text.nullable(),
   readAtMs: ms.nullable(),
+  checks: z.array(
+    z.object({
+      name: z.enum(checkNames),
+      result: z.enum(checkResults),
+      reason: text.nullable(),
+      muted: z.boolean(),
+    }),
+  ),
   conditions: z.array(conditionJson),
   recent: text,
   duties: z.record(text, z.object({ done: count, missed: count })),

@@ -6,6 +6,7 @@ export const conditionTypes = [
   'NotSigning',
   'ChainHalted',
   'Unobservable',
+  'VantageDown',
   // From duty health.
   'HealthUnknown',
   'MissingDuties',
@@ -26,6 +27,7 @@ export const conditionTypes = [
   'LowTicket',
   'UpgradePlanned',
   'ChainDegraded',
+  'GovernanceVoteDue',
 ] as const;
 export type ConditionType = (typeof conditionTypes)[number];
 

@@ -91,10 +91,20 @@ export type Conditions = Readonly<Partial<Record<ConditionType, Condition | null
 /** What a chain's monitor keeps between readings. It is stored, so it must stay small. */
 export type HealthMemory = Readonly<Record<string, number | string>>;
 
+/** Empty for a check that ran. Its conditions then say whether it passed. */
+export interface CheckOutcome {
+  /** Why it does not apply: `the chain has no slashing module`. */
+  readonly skipped?: string;
+  /** Why it could not run. */
+  readonly unknown?: string;
+}
+
+/** The findings of all checks together. */
 export interface HealthReading {
   /** The vantage's head. A reading below the previous one comes from a lagging vantage. */
   readonly height: number;
-  readonly status: ValidatorStatus;
+  /** Null if no check could tell. */
+  readonly status: ValidatorStatus | null;
   /** A few words for a table's cell: `missed 12 of 10,000; rank 31 of 180`. */
   readonly summary: string;
   readonly conditions: Conditions;
@@ -103,6 +113,7 @@ export interface HealthReading {
   /** Duties that the probes do not report, oldest first. */
   readonly duties?: readonly DutyResult[];
   readonly memory: HealthMemory;
+  readonly checks?: Readonly<Record<string, CheckOutcome>>;
   /** When to read again, if not in a minute. */
   readonly nextInMs?: number;
 }

@@ -9,6 +9,7 @@ import {
   type DutyKind,
   type DutyResult,
   type HealthReading,
+  type ValidatorStatus,
 } from './reading.ts';
 
 /** What is known and stored about one validator's health, and how new observations change it. */
@@ -70,7 +71,7 @@ const shadowFailover = z.object({
 });
 export type ShadowFailover = z.infer<typeof shadowFailover>;
 
-export const healthRecord = z.object({
+const recordFields = z.object({
   probe: probeState.optional(),
   /** The latest ones, oldest first. */
   shadowFailovers: z.array(shadowFailover).optional(),
@@ -83,17 +84,47 @@ export const healthRecord = z.object({
       vantage: z.string(),
       height: z.number(),
       status: z.enum(validatorStatuses),
+      /** `status` is then an earlier one or a placeholder, which older releases require. */
+      statusUnknown: z.literal(true).optional(),
       summary: z.string(),
       gauges: z.record(z.string(), z.number()),
       memory: z.record(z.string(), z.union([z.number(), z.string()])),
     })
+    .optional(),
+  /** The outcome of each check in the last attempt to read. */
+  checks: z
+    .record(
+      z.string(),
+      z.object({ skipped: z.string().exactOptional(), unknown: z.string().exactOptional() }),
+    )
     .optional(),
   conditions: z.array(trackedCondition),
   /** One of `dutySymbols` for each recent duty, oldest first. */
   recent: z.string(),
   duties: z.partialRecord(z.enum(dutyKinds), dutyTotals),
 });
-export type HealthRecord = z.infer<typeof healthRecord>;
+export type HealthRecord = z.infer<typeof recordFields>;
+
+/** Older releases refuse a record with these in `conditions`, but ignore a field that is new. */
+const newerTypes: readonly ConditionType[] = ['VantageDown', 'GovernanceVoteDue'];
+
+/** Parses what `toStoredRecord` returned. */
+export const healthRecord = recordFields
+  .extend({ newerConditions: z.array(trackedCondition).optional() })
+  .transform(({ newerConditions = [], ...record }): HealthRecord => ({
+    ...record,
+    conditions: [...record.conditions, ...newerConditions],
+  }));
+
+export const toStoredRecord = (record: HealthRecord): z.input<typeof healthRecord> => {
+  const newerConditions = record.conditions.filter(({ type }) => newerTypes.includes(type));
+  if (newerConditions.length === 0) return record;
+  const conditions = record.conditions.filter(({ type }) => !newerTypes.includes(type));
+  return { ...record, conditions, newerConditions };
+};
+
+export const getKnownStatus = ({ reading }: HealthRecord): ValidatorStatus | null =>
+  reading === undefined || reading.statusUnknown ? null : reading.status;
 
 export const emptyHealthRecord: HealthRecord = { conditions: [], recent: '', duties: {} };
 
@@ -179,16 +210,28 @@ export const getNextReadingMs = (nowMs: number, intervalMs = healthIntervalMs): 
 
 export const applyReading = (
   record: HealthRecord,
-  { height, status, summary, gauges, memory, conditions, duties = [], nextInMs }: HealthReading,
+  {
+    height,
+    status,
+    summary,
+    gauges,
+    memory,
+    conditions,
+    duties = [],
+    checks,
+    nextInMs,
+  }: HealthReading,
   { vantage, mainDuty, nowMs }: { vantage: string; mainDuty: DutyKind; nowMs: number },
 ): HealthRecord => ({
   ...applyDuties(applyConditions(record, conditions, nowMs), duties, mainDuty),
+  ...(checks && { checks }),
   reading: {
     atMs: nowMs,
     nextMs: getNextReadingMs(nowMs, nextInMs),
     vantage,
     height,
-    status,
+    status: status ?? record.reading?.status ?? 'active',
+    ...(status === null && { statusUnknown: true }),
     summary,
     // JSON has no infinity.
     gauges: Object.fromEntries(

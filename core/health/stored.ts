@@ -71,6 +71,7 @@ export const deriveVerdict = (
   const reading = health?.record.reading;
   const isOutOfSet =
     reading !== undefined &&
+    !reading.statusUnknown &&
     nowMs - reading.atMs < maxHealthAgeMs &&
     statusesWithoutDuties.includes(reading.status);
   return isOutOfSet && (verdict === 'healthy' || verdict === 'unobservable') ? 'inactive' : verdict;

@@ -1,8 +1,14 @@
 import { formatUtc } from '../safety/time.ts';
 import { chainLabel } from '../config/config.ts';
 import type { ConditionType } from '../config/health.ts';
+import { checkNames, conditionsByCheck, isCheckMuted, type CheckName } from '../health/checks.ts';
 import type { Severity, ValidatorStatus } from '../health/reading.ts';
-import { listFiring, type ShadowFailover } from '../health/record.ts';
+import {
+  getKnownStatus,
+  isReadingOutdated,
+  listFiring,
+  type ShadowFailover,
+} from '../health/record.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import { formatDuration } from '../format.ts';
@@ -26,6 +32,18 @@ export interface ConditionSummary {
   readonly action: string;
   readonly sinceMs: number;
   /** Listed in `health.mute`: it sends no alert, and does not affect the level. */
+  readonly muted: boolean;
+}
+
+/** `skipped`: it does not apply. `unknown`: it could not run. */
+export const checkResults = ['passed', 'failed', 'skipped', 'unknown'] as const;
+
+export interface CheckSummary {
+  readonly name: CheckName;
+  readonly result: (typeof checkResults)[number];
+  /** Why it is skipped or unknown. */
+  readonly reason: string | null;
+  /** All of its conditions are in `health.mute`, so it does not affect the level. */
   readonly muted: boolean;
 }
 
@@ -53,6 +71,7 @@ export interface HealthSummary {
   readonly status: ValidatorStatus | null;
   readonly summary: string | null;
   readonly readAtMs: number | null;
+  readonly checks: readonly CheckSummary[];
   /** The conditions that are firing, the most severe first. */
   readonly conditions: readonly ConditionSummary[];
   /** One of `dutySymbols` for each recent duty, oldest first. */
@@ -67,19 +86,45 @@ export interface HealthSummary {
 /** These are faults of the vantages, and say nothing about the validator. */
 const blindTypes: readonly ConditionType[] = ['Unobservable', 'HealthUnknown'];
 
-const getLevel = (
-  { config, record: { probe, reading } }: ValidatorHealth,
+const summarizeChecks = (
+  { config, record }: ValidatorHealth,
   conditions: readonly ConditionSummary[],
+  nowMs: number,
+): CheckSummary[] => {
+  const isOutdated = isReadingOutdated(record.reading?.atMs ?? null, nowMs);
+  const problems = conditions.filter(({ severity }) => severity !== 'info').map(({ type }) => type);
+  return checkNames.flatMap((name): CheckSummary | [] => {
+    const outcome = record.checks?.[name];
+    if (outcome === undefined) return [];
+    const muted = isCheckMuted(name, config.health?.mute);
+    const { skipped, unknown = isOutdated ? 'the last reading is outdated' : undefined } = outcome;
+    if (unknown !== undefined) return { name, result: 'unknown', reason: unknown, muted };
+    if (skipped !== undefined) return { name, result: 'skipped', reason: skipped, muted };
+    const hasFailed = conditionsByCheck[name].some((type) => problems.includes(type));
+    return { name, result: hasFailed ? 'failed' : 'passed', reason: null, muted };
+  });
+};
+
+/** The checks that keep the level from being `ok`. */
+export const listBlindChecks = (checks: readonly CheckSummary[]): CheckSummary[] =>
+  checks.filter(({ result, muted }) => result === 'unknown' && !muted);
+
+const getLevel = (
+  { config, record }: ValidatorHealth,
+  { conditions, checks }: Pick<HealthSummary, 'conditions' | 'checks'>,
+  nowMs: number,
 ): HealthLevel => {
+  const { probe, reading } = record;
   const unmuted = conditions.filter(({ muted }) => !muted);
   const worst = unmuted.find(({ type }) => !blindTypes.includes(type))?.severity;
   if (worst === 'critical' || worst === 'warning') return worst;
   // Duty health names the cause, but a vantage may not allow its queries.
-  const isUnexplained = probe?.state === 'inactive' && reading === undefined;
+  const isUnexplained = probe?.state === 'inactive' && getKnownStatus(record) === null;
   if (isUnexplained && !config.health?.mute.includes('NotInSet')) return 'warning';
   const isBlind =
     probe?.state === 'unobservable' || unmuted.some(({ type }) => blindTypes.includes(type));
-  return isBlind || (probe === undefined && reading === undefined) ? 'unknown' : 'ok';
+  const isUnread = reading === undefined || isReadingOutdated(reading.atMs, nowMs);
+  return isBlind || isUnread || listBlindChecks(checks).length > 0 ? 'unknown' : 'ok';
 };
 
 const summarizeFailover = ({ atMs, head, endedMs }: ShadowFailover): ShadowFailoverSummary => ({
@@ -97,18 +142,20 @@ export const summarizeHealth = (health: ValidatorHealth, nowMs: number): HealthS
       return { type, title: conditionTitles[type], severity, message, action, sinceMs, muted };
     },
   );
+  const checks = summarizeChecks(health, conditions, nowMs);
   return {
     validator: config.id,
     chain: chainLabel(config.chain),
-    level: getLevel(health, conditions),
+    level: getLevel(health, { conditions, checks }, nowMs),
     verdict: probe?.state ?? null,
     details: probe?.details ?? null,
     probedAtMs: probe?.atMs ?? null,
     head: probe?.head ?? reading?.height ?? null,
     vantages: probe?.vantages ?? {},
-    status: reading?.status ?? null,
+    status: getKnownStatus(record),
     summary: reading?.summary ?? null,
     readAtMs: reading?.atMs ?? null,
+    checks,
     conditions,
     recent: record.recent,
     duties: Object.fromEntries(

@@ -22,6 +22,7 @@ export const conditionTitles: Readonly<Record<ConditionType, string>> = {
   NotSigning: 'not signing',
   ChainHalted: 'chain halted',
   Unobservable: 'cannot be observed',
+  VantageDown: 'vantage down',
   HealthUnknown: 'duty health unknown',
   MissingDuties: 'missing duties',
   PenaltyAhead: 'heading for a penalty',
@@ -41,6 +42,7 @@ export const conditionTitles: Readonly<Record<ConditionType, string>> = {
   LowTicket: 'cannot pay the admission ticket',
   UpgradePlanned: 'upgrade planned',
   ChainDegraded: 'chain degraded',
+  GovernanceVoteDue: 'governance vote due',
 };
 
 /** These have one cause for all validators of a chain, which therefore share one alert. */

@@ -1,8 +1,19 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { Chains, RoundCache } from '../../chains/index.ts';
+import type { ChainMonitor } from '../../chains/monitor.ts';
 import { monitors } from '../../chains/monitors.ts';
 import { describeVantageError } from '../../chains/probe.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
+import {
+  combineChecks,
+  describeUnknownChecks,
+  isCheckMuted,
+  listUnknownChecks,
+  toReport,
+  type CheckName,
+  type Findings,
+  type HealthReport,
+} from '../../core/health/checks.ts';
 import type { Condition, DutyKind } from '../../core/health/reading.ts';
 import {
   applyConditions,
@@ -13,12 +24,16 @@ import {
 import { toOneLine } from '../../core/safety/text.ts';
 import type { Clock } from '../../core/safety/time.ts';
 
-/** Reads a validator's duty health from the first vantage that can report it. */
+/** Reads a validator's duty health from as few vantages as can run all of its checks. */
 
 /** Lost sight is reported by the verdict, and sooner. This covers queries that only duty health needs. */
 const unknownAfterMs = 20 * 60_000;
 /** After this long, a lower height is accepted: the higher one may have been wrong. */
 const maxLagMs = 10 * 60_000;
+/** How often the other vantages are asked for a check that none could run. */
+const retryOthersMs = 5 * 60_000;
+/** How often the configured order returns, in which the validators of a chain share requests. */
+const resetOrderMs = 30 * 60_000;
 
 /**
  * The verdict `inactive` alerts nobody and resolves the alerts of an outage, because duty health is
@@ -32,6 +47,15 @@ const unexplainedAbsence: Condition = {
   forMs: 5 * 60_000,
 };
 
+interface HealthDeps {
+  readonly chains: Chains;
+  readonly clock: Clock;
+}
+
+interface VantageReport extends HealthReport {
+  readonly vantage: string;
+}
+
 interface HealthRequest {
   readonly config: MonitoredConfig;
   readonly record: HealthRecord;
@@ -40,69 +64,145 @@ interface HealthRequest {
   readonly isInactive: boolean;
 }
 
-const findMonitor = ({ chain }: MonitoredConfig): (typeof monitors)[string] | undefined =>
+const findMonitor = ({ chain }: MonitoredConfig): ChainMonitor | undefined =>
   Object.hasOwn(monitors, chain.kind) ? monitors[chain.kind] : undefined;
 
 /** A chain without a monitor has only the blocks that its probe samples. */
 export const getMainDuty = (config: MonitoredConfig): DutyKind =>
   findMonitor(config)?.mainDuty ?? 'block';
 
-/**
- * The vantages are tried in the configured order, so that the validators of a chain share requests.
- * @returns how the result changes the record, which may itself have changed meanwhile.
- */
-export const readHealth = async (
-  { chains, clock }: { readonly chains: Chains; readonly clock: Clock },
-  { config, record, round, isInactive }: HealthRequest,
+const isNewPeriod = ({ reading }: HealthRecord, periodMs: number, nowMs: number): boolean =>
+  !reading || Math.floor(reading.atMs / periodMs) !== Math.floor(nowMs / periodMs);
+
+/** The last reading's vantage goes first, so that one that refuses is not asked every time. */
+const orderVantages = ({ config, record }: HealthRequest, nowMs: number): string[] => {
+  const names = config.vantages.map(({ name }) => name);
+  if (isNewPeriod(record, resetOrderMs, nowMs)) return names;
+  const last = record.reading?.vantage;
+  return names.toSorted((left, right) => Number(right === last) - Number(left === last));
+};
+
+const listMissing = (checks: HealthReport['checks'], { health }: MonitoredConfig): CheckName[] =>
+  listUnknownChecks(checks).filter((name) => !isCheckMuted(name, health?.mute));
+
+/** The report with the fewest unknown checks, completed from the others. */
+const mergeReports = (reports: readonly VantageReport[]): VantageReport | undefined => {
+  const [best] = reports.toSorted(
+    (left, right) => listUnknownChecks(left.checks).length - listUnknownChecks(right.checks).length,
+  );
+  if (!best) return undefined;
+  const completed = listUnknownChecks(best.checks).map((name): [CheckName, Findings] => {
+    const reasons: string[] = [];
+    for (const { vantage, checks } of reports) {
+      const findings = checks[name];
+      if (!findings) continue;
+      if (findings.unknown === undefined) return [name, findings];
+      reasons.push(`${vantage}: ${toOneLine(findings.unknown)}`);
+    }
+    return [name, { ...best.checks[name], unknown: reasons.join('; ') }];
+  });
+  return { ...best, checks: { ...best.checks, ...Object.fromEntries(completed) } };
+};
+
+const needsAnotherVantage = (
+  reports: readonly VantageReport[],
+  { config, record, isInactive }: HealthRequest,
+  nowMs: number,
+): boolean => {
+  const mayRetry = isInactive || isNewPeriod(record, retryOthersMs, nowMs);
+  return listMissing(mergeReports(reports)?.checks ?? {}, config).some(
+    (name) => mayRetry || record.checks?.[name]?.unknown === undefined,
+  );
+};
+
+const askVantages = async (
+  { chains, clock, monitor }: HealthDeps & { readonly monitor: ChainMonitor },
+  request: HealthRequest,
   signal: AbortSignal,
-): Promise<(record: HealthRecord) => HealthRecord> => {
-  const monitor = findMonitor(config);
-  if (!monitor || !chains.openVantage) return (current) => current;
-  const previous = record.reading;
+): Promise<{ reports: VantageReport[]; errors: string[] }> => {
+  const { config, record, round } = request;
+  const { reading: previous, duties, probe } = record;
   const open = new Set(record.conditions.filter(isActive).map(({ type }) => type));
+  const query = { config, memory: previous?.memory ?? {}, open, duties, probe };
+  const reports: VantageReport[] = [];
   const errors: string[] = [];
-  for (const { name: vantage } of config.vantages) {
-    const endpoint = chains.openVantage(config, vantage, signal, round);
+  for (const vantage of orderVantages(request, clock.epochMs())) {
+    const endpoint = chains.openVantage?.(config, vantage, signal, round);
     if (!endpoint) continue;
     try {
-      const query = {
-        config,
-        endpoint,
-        memory: previous?.memory ?? {},
-        open,
-        duties: record.duties,
-        probe: record.probe,
-      };
-      const reading = await monitor.readHealth({ ...query, nowMs: clock.epochMs() });
+      const report = toReport(
+        await monitor.readHealth({ ...query, endpoint, nowMs: clock.epochMs() }),
+      );
+      // A check that was cancelled says nothing about the vantage.
+      signal.throwIfAborted();
       const nowMs = clock.epochMs();
-      if (previous && reading.height < previous.height && nowMs - previous.atMs < maxLagMs) {
-        throw new Error(
-          `it is at ${reading.height}, behind the last reading at ${previous.height}`,
-        );
+      if (previous && report.height < previous.height && nowMs - previous.atMs < maxLagMs) {
+        throw new Error(`it is at ${report.height}, behind the last reading at ${previous.height}`);
       }
-      const isUnexplained = isInactive && reading.status === 'active';
-      const conditions = {
-        HealthUnknown: isUnexplained ? unexplainedAbsence : null,
-        ...reading.conditions,
-      };
-      const options = { vantage, mainDuty: monitor.mainDuty, nowMs };
-      return (current) => applyReading(current, { ...reading, conditions }, options);
+      reports.push({ ...report, vantage });
+      if (!needsAnotherVantage(reports, request, nowMs)) break;
     } catch (error) {
       signal.throwIfAborted();
       logFailure(`Reading duty health from ${vantage}`, error);
       errors.push(`${vantage}: ${toOneLine(describeVantageError(error))}`);
     }
   }
-  const unreadable = {
-    severity: 'warning',
-    message: `Its duty health cannot be read (${errors.join('; ')}).`,
-    action: 'Check that a vantage allows the queries of duty health: see docs/guides/watch.md.',
-    forMs: unknownAfterMs,
-  } as const;
+  return { reports, errors };
+};
+
+const warnUnknown = (message: string): Condition => ({
+  severity: 'warning',
+  message,
+  action: 'Check that a vantage allows the queries of duty health: see docs/guides/watch.md.',
+  forMs: unknownAfterMs,
+});
+
+const warnOfChecks = ({ checks }: HealthReport, config: MonitoredConfig): Condition | null => {
+  const missing = listMissing(checks, config).map((name) => ({
+    name,
+    reason: checks[name]?.unknown ?? null,
+  }));
+  if (missing.length === 0) return null;
+  return warnUnknown(`Some checks cannot run: ${describeUnknownChecks(missing)}.`);
+};
+
+/** When no vantage was usable, no check ran. Every monitor has the check `status`. */
+const applyFailure = (
+  record: HealthRecord,
+  { reason, isInactive, nowMs }: { reason: string; isInactive: boolean; nowMs: number },
+): HealthRecord => {
+  const names = record.checks ? Object.keys(record.checks) : ['status'];
+  const checks = Object.fromEntries(names.map((name) => [name, { unknown: reason }]));
+  if (record.conditions.some(({ type }) => type === 'Unobservable')) return { ...record, checks };
   const HealthUnknown =
-    isInactive && previous?.status === 'active' ? unexplainedAbsence : unreadable;
-  return (current) => {
-    const isBlind = current.conditions.some(({ type }) => type === 'Unobservable');
-    return isBlind ? current : applyConditions(current, { HealthUnknown }, clock.epochMs());
+    isInactive && record.reading?.status === 'active'
+      ? unexplainedAbsence
+      : warnUnknown(`Its duty health cannot be read (${reason}).`);
+  return applyConditions({ ...record, checks }, { HealthUnknown }, nowMs);
+};
+
+/** @returns how the result changes the record, which may itself have changed meanwhile. */
+export const readHealth = async (
+  { chains, clock }: HealthDeps,
+  request: HealthRequest,
+  signal: AbortSignal,
+): Promise<(record: HealthRecord) => HealthRecord> => {
+  const { config, record, isInactive } = request;
+  const monitor = findMonitor(config);
+  if (!monitor || !chains.openVantage) return (current) => current;
+  const { reports, errors } = await askVantages({ chains, clock, monitor }, request, signal);
+  const nowMs = clock.epochMs();
+  const report = mergeReports(reports);
+  if (!report) {
+    return (current) => applyFailure(current, { reason: errors.join('; '), isInactive, nowMs });
+  }
+  const reading = combineChecks(report, record.reading?.memory ?? {});
+  const lastStatus = reading.status ?? record.reading?.status ?? 'active';
+  const conditions = {
+    HealthUnknown:
+      isInactive && lastStatus === 'active' ? unexplainedAbsence : warnOfChecks(report, config),
+    ...reading.conditions,
   };
+  const options = { vantage: report.vantage, mainDuty: monitor.mainDuty, nowMs };
+  return (current) => applyReading(current, { ...reading, conditions }, options);
 };

@@ -1,7 +1,8 @@
 import type { HttpRequest } from '../../chains/http.ts';
-import type { ChainMonitor } from '../../chains/monitor.ts';
+import type { ChainMonitor, HealthQuery } from '../../chains/monitor.ts';
 import { RoundCache, type Endpoint } from '../../chains/round-cache.ts';
 import type { ConditionType } from '../../core/config/health.ts';
+import { combineChecks, toReport } from '../../core/health/checks.ts';
 import type { Condition, HealthReading } from '../../core/health/reading.ts';
 import { dayStartMs, type SimulatedNetwork } from '../system/watch/network.ts';
 import { makeConfig } from './core.ts';
@@ -9,6 +10,12 @@ import { makeConfig } from './core.ts';
 /** Reads a simulated JSON-RPC chain with its monitor, and keeps the state between readings. */
 
 type Chain = Pick<SimulatedNetwork, 'validators' | 'respond'>;
+
+/** One vantage's reading. */
+export const readMonitor = async (
+  monitor: ChainMonitor,
+  query: HealthQuery,
+): Promise<HealthReading> => combineChecks(toReport(await monitor.readHealth(query)), query.memory);
 
 export class HealthReader {
   readonly #monitor: ChainMonitor;
@@ -47,7 +54,7 @@ export class HealthReader {
     const [first] = await Promise.all(
       this.#chain.validators.map(async ({ id, chain }) => {
         const open = this.#open.get(id) ?? new Map<ConditionType, Condition>();
-        const reading = await this.#monitor.readHealth({
+        const reading = await readMonitor(this.#monitor, {
           config: { ...makeConfig(), chain },
           endpoint,
           memory: this.#readings.get(id)?.memory ?? {},

@@ -1,6 +1,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
 import { severities } from '../../../core/health/reading.ts';
+import { toStoredRecord } from '../../../core/health/record.ts';
 import { storedHealth, type StoredHealth } from '../../../core/health/stored.ts';
 import { parseCompatible } from '../../../core/other-builds.ts';
 import { validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
@@ -59,7 +60,8 @@ export class HealthRecords {
 
   /** Compressed, because each started kilobyte is billed, for each validator and minute. */
   async write(validator: ValidatorId, health: StoredHealth, signal?: AbortSignal): Promise<void> {
-    const deflated = deflateRawSync(JSON.stringify(health));
+    const record = toStoredRecord(health.record);
+    const deflated = deflateRawSync(JSON.stringify({ ...health, record }));
     await putItem(this.#table, itemKeys.health(validator), { deflated }, null, signal);
   }
 

@@ -7,7 +7,7 @@ import { hashJson } from '../../../core/canonical.ts';
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { healthRecord, type HealthRecord } from '../../../core/health/record.ts';
+import { healthRecord, toStoredRecord, type HealthRecord } from '../../../core/health/record.ts';
 import { tryParseAnyJson } from '../../../core/parse.ts';
 import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { tryLock } from './lock.ts';
@@ -128,7 +128,10 @@ export class StateFile {
   /** Replaces the file atomically and durably. @throws Error if the disk refuses. */
   save(fleet: readonly ValidatorHealth[], alerts: readonly StoredAlert[], savedMs: number): void {
     const validators = Object.fromEntries(
-      fleet.map(({ config, record }) => [config.id, { chain: this.#hashChain(config), record }]),
+      fleet.map(({ config, record }) => [
+        config.id,
+        { chain: this.#hashChain(config), record: toStoredRecord(record) },
+      ]),
     );
     replaceDurably({
       file: this.path,

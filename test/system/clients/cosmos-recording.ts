@@ -10,6 +10,7 @@ import { RoundCache, type Endpoint } from '../../../chains/round-cache.ts';
 import type { HealthReading } from '../../../core/health/reading.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { makeConfig } from '../../support/core.ts';
+import { readMonitor } from '../../support/health-reader.ts';
 import { cosmosSdkVersion } from './cosmos-net.ts';
 
 /** Baton's requests to a real Cosmos SDK node, and its responses. One JSON value per line. */
@@ -41,7 +42,7 @@ const readScene = async (
   const found = await cometbftMonitor.findValidator(endpoint, 'amber');
   const config = makeConfig({ chain: found?.chain });
   const query = { config, endpoint, memory: {}, open: new Set([]), nowMs: 0 };
-  const health = await cometbftMonitor.readHealth(query);
+  const health = await readMonitor(cometbftMonitor, query);
   const { result, memory } = await cometbftProbe.observe(config, endpoint, null);
   if (scene !== 'halted') return { found, health, probe: result };
   const later = await cometbftProbe.observe(config, endpoint, { memory, agoMs: 60_000 });

@@ -7,6 +7,7 @@ import { solanaProbe } from '../../../chains/solana/probe.ts';
 import type { SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
 import type { HealthReading } from '../../../core/health/reading.ts';
 import { makeConfig } from '../../support/core.ts';
+import { readMonitor } from '../../support/health-reader.ts';
 import { getAbsentee } from './solana-genesis.ts';
 import { toEndpoint } from './solana-queries.ts';
 
@@ -48,7 +49,7 @@ export const checkHealth = async (
   const open = new Set(['Delinquent'] as const);
   const [healthy, dead, unready] = await Promise.all(
     configs.map((config) =>
-      solanaMonitor.readHealth({ config, endpoint, memory: {}, open, nowMs: 0 }),
+      readMonitor(solanaMonitor, { config, endpoint, memory: {}, open, nowMs: 0 }),
     ),
   );
   assert.ok(healthy && dead && unready);

@@ -17,6 +17,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { summarizeHealth } from '../../../core/view/duty-health.ts';
 import { HealthMonitor } from '../../../functions/watch/health-monitor.ts';
 import { stopSupervised } from '../../support/guard/supervised-process.ts';
+import { readMonitor } from '../../support/health-reader.ts';
 import { describeSource, recordProbe } from './probe.ts';
 import { epochLengths } from './prysm/genesis.ts';
 import { ethereumClients, installEthereum } from './prysm/install.ts';
@@ -173,7 +174,7 @@ const recordReading = async ({ url }: PrysmNet): Promise<void> => {
   const query = `${stoppedKey - 3}-${stoppedKey}`;
   await ethereumMonitor.findValidator(endpoint, query);
   for (const config of await findFleet(url, { recorded: query })) {
-    await ethereumMonitor.readHealth({ config, endpoint, memory: {}, open: new Set(), nowMs: 0 });
+    await readMonitor(ethereumMonitor, { config, endpoint, memory: {}, open: new Set(), nowMs: 0 });
   }
   const source = describeSource('chains:ethereum-watch');
   writeFixture('prysm-monitor.json', { source, query, stoppedKey, replies });
