@@ -6,9 +6,11 @@ import { z } from 'zod';
 import { validatorsFile } from '../../../chains/registry.ts';
 import { cliJson } from '../../../cli/program/json.ts';
 import { yaml } from '../../support/core.ts';
+import { renderNetworksPage } from './networks-page.ts';
 import {
   cliFile,
   cliPageFile,
+  networksPageFile,
   renderCliReference,
   renderCliSchema,
   schemaFile,
@@ -119,6 +121,10 @@ describe('docs/cli.schema.json', () => {
     expect(open.safeParse({ resume: { ...resumed, paused: 'no' } }).success).toBe(false);
     expect(open.safeParse({ resume: { validator: 'hub-1' } }).success).toBe(false);
   });
+});
+
+test('docs/reference/networks.md is what `npm run schema` writes', () => {
+  expect(readFileSync(networksPageFile, 'utf8')).toBe(renderNetworksPage());
 });
 
 test('docs/reference/cli.md is what `npm run schema` writes', () => {

@@ -8,20 +8,23 @@ import { validatorsFile } from '../../../chains/registry.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { cliJson } from '../../../cli/program/json.ts';
 import { renderCliPage } from './cli-page.ts';
+import { renderNetworksPage } from './networks-page.ts';
 
 /**
- * `npm run schema` writes three files:
+ * `npm run schema` writes four files:
  * - docs/validators.schema.json, for editors. It is generated from the schema that parses
  * validators.yaml, with its comments as descriptions. Rules across fields are left to `baton
  * apply`.
  * - docs/cli.schema.json: what `--json` prints, by command.
  * - docs/reference/cli.md: every command and its options.
+ * - docs/reference/networks.md: the network profiles that the watch is tested against.
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
 export const schemaFile = join(root, 'docs', 'validators.schema.json');
 export const cliFile = join(root, 'docs', 'cli.schema.json');
 export const cliPageFile = join(root, 'docs', 'reference', 'cli.md');
+export const networksPageFile = join(root, 'docs', 'reference', 'networks.md');
 
 interface Json {
   properties?: Record<string, Json>;
@@ -141,5 +144,6 @@ export const renderCliReference = (): string => {
 if (import.meta.main) {
   writeFileSync(schemaFile, await renderValidatorsSchema());
   writeFileSync(cliPageFile, renderCliReference());
+  writeFileSync(networksPageFile, renderNetworksPage());
   writeFileSync(cliFile, await renderCliSchema());
 }

@@ -1,0 +1,4 @@
+import type { NetworkProfile } from './profile.ts';
+
+/** In the order of docs/reference/networks.md. */
+export const profiles: readonly NetworkProfile[] = [];
