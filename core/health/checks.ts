@@ -1,3 +1,4 @@
+import type { MonitoredConfig } from '../config/config.ts';
 import type { ConditionType } from '../config/health.ts';
 import type { CheckOutcome, Conditions, HealthMemory, HealthReading } from './reading.ts';
 
@@ -45,16 +46,20 @@ export interface HealthReport {
   readonly nextInMs?: number;
 }
 
+/** A generic daemon has only a verdict. */
+export const hasDutyHealth = ({ chain }: MonitoredConfig): boolean => chain.kind !== 'systemd';
+
 type Outcomes = Readonly<Partial<Record<CheckName, CheckOutcome>>>;
 
 export const listUnknownChecks = (checks: Outcomes): CheckName[] =>
   checkNames.filter((name) => checks[name]?.unknown !== undefined);
 
-/** Nobody needs a check whose conditions are all muted. */
-export const isCheckMuted = (name: CheckName, mute: readonly ConditionType[] = []): boolean => {
-  const types: readonly ConditionType[] = conditionsByCheck[name];
-  return types.length > 0 && types.every((type) => mute.includes(type));
-};
+/** Nobody needs a check whose conditions are all muted. The schedule goes with the proposals. */
+export const listMutingTypes = (name: CheckName): readonly ConditionType[] =>
+  conditionsByCheck[name === 'schedule' ? 'proposals' : name];
+
+export const isCheckMuted = (name: CheckName, mute: readonly ConditionType[] = []): boolean =>
+  listMutingTypes(name).every((type) => mute.includes(type));
 
 /** Names each reason once: `balance, admission (own: HTTP 403); rewards (own: HTTP 429)`. */
 export const describeUnknownChecks = (

@@ -51,6 +51,8 @@ const track = (type: ConditionType, severity: Severity): TrackedCondition => ({
   dueMs: 20,
 });
 
+const refused = { reading, checks: { balance: { unknown: 'east: HTTP 403' } } };
+
 const summarize = (record: Partial<HealthRecord>, mute?: ConditionType[]): HealthSummary =>
   summarizeHealth(
     {
@@ -74,6 +76,7 @@ describe('the summary', () => {
       status: null,
       summary: null,
       readAtMs: null,
+      checks: [],
       conditions: [],
       recent: '',
       duties: {},
@@ -109,6 +112,7 @@ describe('the summary', () => {
       status: 'active',
       summary: 'rank 3 of 9',
       readAtMs: 30_000,
+      checks: [],
       conditions: [
         {
           type: 'PenaltyAhead',
@@ -130,6 +134,17 @@ describe('the summary', () => {
     });
   });
 
+  test('gives the result of each check', () => {
+    const checks = { ...refused.checks, status: {}, duties: {}, sync: { skipped: 'no seat' } };
+    const conditions = [track('VoteLag', 'warning'), track('LowBalance', 'warning')];
+    expect(summarize({ reading, checks, conditions }, ['LowBalance']).checks).toEqual([
+      { name: 'status', result: 'passed', reason: null, muted: false },
+      { name: 'duties', result: 'failed', reason: null, muted: false },
+      { name: 'sync', result: 'skipped', reason: 'no seat', muted: false },
+      { name: 'balance', result: 'unknown', reason: 'east: HTTP 403', muted: true },
+    ]);
+  });
+
   test('takes the head from the reading if no probe has one', () => {
     expect(summarize({ reading }).head).toBe(95);
     expect(summarize({ reading, probe: { ...probe('unobservable'), head: null } }).head).toBe(95);
@@ -144,8 +159,14 @@ describe('the level', () => {
   const unobservable = track('Unobservable', 'critical');
 
   test.each<[HealthLevel, string, Partial<HealthRecord>, ConditionType[]?]>([
-    ['ok', 'only a probe', { probe: probe('healthy') }],
+    ['unknown', 'only a probe', { probe: probe('healthy') }],
     ['ok', 'only a reading', { reading }],
+    ['unknown', 'an outdated reading', { reading: { ...reading, atMs: nowMs - 601_000 } }],
+    ['ok', 'a check that does not apply', { reading, checks: { balance: { skipped: 'free' } } }],
+    ['unknown', 'a check that cannot run', refused],
+    ['unknown', 'the same, only its alert muted', refused, ['HealthUnknown']],
+    ['ok', 'the same, its condition muted', refused, ['LowBalance']],
+    ['warning', 'the same and a warning', { ...refused, conditions: [lag] }],
     ['ok', 'an announcement', { reading, conditions: [upgrade] }],
     ['critical', 'a warning and a critical condition', { conditions: [lag, jailed] }],
     ['warning', 'the same, the critical one muted', { conditions: [lag, jailed] }, ['Jailed']],
@@ -154,7 +175,7 @@ describe('the level', () => {
     ['unknown', 'unreadable duty health', { reading, conditions: [unreadable, upgrade] }],
     ['ok', 'the same, muted', { reading, conditions: [unreadable] }, ['HealthUnknown']],
     ['warning', 'the verdict inactive and no reading', { probe: probe('inactive') }],
-    ['ok', 'the same, NotInSet muted', { probe: probe('inactive') }, ['NotInSet']],
+    ['unknown', 'the same, NotInSet muted', { probe: probe('inactive') }, ['NotInSet']],
     [
       'ok',
       'the verdict inactive and a reading without faults',
@@ -162,6 +183,12 @@ describe('the level', () => {
     ],
   ])('is %s with %s', (level, _, record, mute) => {
     expect(summarize(record, mute).level).toBe(level);
+  });
+
+  test('of a generic daemon needs only a probe', () => {
+    const config = { ...makeConfig(), chain: { kind: 'systemd' } };
+    const record = { ...emptyHealthRecord, probe: probe('healthy') };
+    expect(summarizeHealth({ config, record }, nowMs).level).toBe('ok');
   });
 
   test('sorts the worst first', () => {
@@ -188,6 +215,14 @@ describe('the findings', () => {
       { ...duty, level: 'look', text: wording('VoteLag', 'Check it.') },
       { ...duty, level: 'note', text: wording('UpgradePlanned', 'Check it.') },
     ]);
+  });
+
+  test('name a check that cannot run, once', () => {
+    expect(listDutyFindings(summarize(refused), false)).toMatchObject([
+      { level: 'look', text: wording('balance', 'east: HTTP 403') },
+    ]);
+    const conditions = [track('HealthUnknown', 'warning')];
+    expect(listDutyFindings(summarize({ ...refused, conditions }), false)).toHaveLength(1);
   });
 
   test('report an inactive validator even without duty health', () => {

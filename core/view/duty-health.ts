@@ -1,7 +1,13 @@
 import { formatUtc } from '../safety/time.ts';
 import { chainLabel } from '../config/config.ts';
 import type { ConditionType } from '../config/health.ts';
-import { checkNames, conditionsByCheck, isCheckMuted, type CheckName } from '../health/checks.ts';
+import {
+  checkNames,
+  conditionsByCheck,
+  hasDutyHealth,
+  isCheckMuted,
+  type CheckName,
+} from '../health/checks.ts';
 import type { Severity, ValidatorStatus } from '../health/reading.ts';
 import {
   getKnownStatus,
@@ -123,7 +129,9 @@ const getLevel = (
   if (isUnexplained && !config.health?.mute.includes('NotInSet')) return 'warning';
   const isBlind =
     probe?.state === 'unobservable' || unmuted.some(({ type }) => blindTypes.includes(type));
-  const isUnread = reading === undefined || isReadingOutdated(reading.atMs, nowMs);
+  const isUnread = reading
+    ? isReadingOutdated(reading.atMs, nowMs)
+    : hasDutyHealth(config) || probe === undefined;
   return isBlind || isUnread || listBlindChecks(checks).length > 0 ? 'unknown' : 'ok';
 };
 

@@ -8,6 +8,7 @@ import {
   combineChecks,
   describeUnknownChecks,
   isCheckMuted,
+  listMutingTypes,
   listUnknownChecks,
   toReport,
   type CheckName,
@@ -163,7 +164,11 @@ const warnOfChecks = ({ checks }: HealthReport, config: MonitoredConfig): Condit
     reason: checks[name]?.unknown ?? null,
   }));
   if (missing.length === 0) return null;
-  return warnUnknown(`Some checks cannot run: ${describeUnknownChecks(missing)}.`);
+  const types = [...new Set(missing.flatMap(({ name }) => listMutingTypes(name)))];
+  return {
+    ...warnUnknown(`Some checks cannot run: ${describeUnknownChecks(missing)}.`),
+    action: `Add a vantage that allows these queries: see docs/guides/watch.md. To do without the checks, add ${types.join(', ')} to health.mute.`,
+  };
 };
 
 /** When no vantage was usable, no check ran. Every monitor has the check `status`. */
