@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { registry } from '../../../chains/registry.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
-import { findNetwork, getIdField, listNetworks } from '../../operations/draft/networks.ts';
+import { findNetwork, getIdField, listNetworks } from '../../../core/config/networks.ts';
 import { prompt, splitList, type Terminal } from '../../io/prompt.ts';
 
 /** Asks for `chain` when no endpoint can be queried. */

@@ -14,7 +14,7 @@ import { withAnswers, type InitAnswers } from '../../operations/draft/answers.ts
 import { addToDraft, createDraft, type Draft } from '../../operations/draft/file.ts';
 import { readOptionalText, requireFree, writeAtomically } from '../../io/files.ts';
 import { createLookupDeps, type LookupDeps } from '../../operations/discovery/lookup.ts';
-import { resolveNetwork } from '../../operations/draft/networks.ts';
+import { resolveNetwork } from '../../../core/config/networks.ts';
 import {
   guardFilePath,
   type GuardStack,

@@ -7,7 +7,7 @@ import type { InitAnswers } from '../../operations/draft/answers.ts';
 import { listUnprovableNodes } from '../../operations/draft/attestation.ts';
 import type { Draft } from '../../operations/draft/file.ts';
 import { proposeSocket, proposeUnit } from '../../operations/draft/guard-settings.ts';
-import { findNetwork } from '../../operations/draft/networks.ts';
+import { findNetwork } from '../../../core/config/networks.ts';
 import {
   buildNodeSteps,
   guardFilePath,

@@ -2,7 +2,7 @@ import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { FieldError } from '../../../core/config/field-error.ts';
 import type { InstallAnswers } from './answers.ts';
-import { identifyNetwork } from './networks.ts';
+import { identifyNetwork } from '../../../core/config/networks.ts';
 
 /** Turns the answers about a node's software into `chain` of its guard's file. */
 

@@ -1,7 +1,7 @@
-import { isRecord } from '../../../core/config/chain-rules.ts';
-import type { ChainConfig } from '../../../core/config/config.ts';
-import { FieldError } from '../../../core/config/field-error.ts';
-import { suggest } from '../../../core/config/suggest.ts';
+import { isRecord } from './chain-rules.ts';
+import type { ChainConfig } from './config.ts';
+import { FieldError } from './field-error.ts';
+import { suggest } from './suggest.ts';
 
 /** Public networks by name. validators.yaml always holds their constants, never the name. */
 
