@@ -78,12 +78,12 @@ export const registerCommands = (
   registerLockSecrets(program, run);
   registerLowerFloor(program, run);
   registerNode(program, run);
-  registerPause(program, run);
+  registerPause(program, runOffline, connect);
   registerPlan(program, run);
   registerReadmit(program, run);
   registerRecover(program, run);
   registerReport(program, run);
-  registerResume(program, run);
+  registerResume(program, runOffline, connect);
   registerRetire(program, run);
   registerSeal(program, run);
   registerStatus(program, run);

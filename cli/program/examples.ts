@@ -81,6 +81,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   pause: [
     'baton pause hub-1 --for 2h --reason "kernel upgrade"',
     'baton pause --all --for 30m --reason "provider maintenance"',
+    'baton pause hub-1 --for 1h --watch',
   ],
   resume: ['baton resume hub-1', 'baton resume --all'],
   breaker: [

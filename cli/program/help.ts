@@ -20,7 +20,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     drain: 'move every validator off a machine',
     approve: 'approve a pending move',
     deny: 'deny a pending move or attestation',
-    pause: 'suspend failovers of validators',
+    pause: 'suspend failovers, and alerts about missed duties',
     resume: 'end a pause',
   },
   'Set up, in this order:': {

@@ -142,4 +142,6 @@ export const makeWatchView = (
   startedMs: atMs - 3_600_000,
   lastRoundMs: atMs,
   alerts: { sent: 3, failed: 1, pending: 1 },
+  pauses: new Map(),
+  hasReloadFailed: false,
 });

@@ -5,6 +5,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { createLookupDeps, describeEntry } from '../../operations/discovery/lookup.ts';
 import { openTerminal } from '../../io/prompt.ts';
 import type { GlobalOptions } from '../../io/global-options.ts';
+import { quoteForShell } from '../../io/shell.ts';
 import type { CommandResult, Output } from '../../io/output.ts';
 import { samconfigFile } from '../../io/samconfig.ts';
 import { defaultFile } from '../../operations/discovery/fleet.ts';
@@ -74,9 +75,6 @@ const collectAnswers = async (output: Output, options: EjectOptions): Promise<An
     terminal.close();
   }
 };
-
-const quoteForShell = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 
 const formatNextSteps = (folder: string, answers: Answers, { profile }: EjectOptions): string[] => {
   const { region, stack, email, entries } = answers;

@@ -74,6 +74,11 @@ export class ChangeLog {
     );
   }
 
+  /** An id that now names another key starts afresh, instead of appearing to have recovered. */
+  retain(isKept: (validator: string) => boolean): void {
+    this.#previous = new Map([...this.#previous].filter(([validator]) => isKept(validator)));
+  }
+
   update(summaries: readonly HealthSummary[], atMs: number): WatchEvent[] {
     const events = summaries.flatMap((health) => {
       const { validator } = health;

@@ -35,8 +35,17 @@ const watchEvent = z.union([
     subject: text,
     delivered: z.boolean(),
   }),
+  z.object({ event: z.literal('paused'), ...common, validator, untilMs: ms.nullable() }),
+  z.object({ event: z.literal('resumed'), ...common, validator }),
+  z.object({
+    event: z.literal('reloaded'),
+    ...common,
+    added: z.array(validator),
+    changed: z.array(validator),
+    removed: z.array(validator),
+  }),
   /** `warning` is about the watcher itself, such as its state file. */
-  z.object({ event: z.enum(['note', 'warning', 'stopped']), ...common }),
+  z.object({ event: z.enum(['note', 'warning', 'reload-failed', 'stopped']), ...common }),
 ]);
 
 export const watchJson = z.union([

@@ -1,32 +1,23 @@
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
-import { connect, createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { hashJson } from '../../../core/canonical.ts';
+import { chmodSync, rmSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
+import { connect } from 'node:net';
+import { getSocketPath } from '../../operations/local-watch/paths.ts';
 
 /**
  * Locks a file by listening on a socket beside it. Unlike a process id in a file, this cannot outlive
  * its owner, and it holds between containers that share the folder.
  */
 
-/** macOS allows 103 bytes, and Linux 107. */
-const maxSocketPathBytes = 103;
-
-const getSocketPath = (file: string): string => {
-  const name = `baton-${hashJson(file).slice(0, 16)}.lock`;
-  if (process.platform === 'win32') return `\\\\.\\pipe\\${name}`;
-  const beside = `${file}.lock`;
-  return Buffer.byteLength(beside) <= maxSocketPathBytes ? beside : join(tmpdir(), name);
-};
-
 const hasCode = (error: unknown, ...codes: string[]): boolean =>
   codes.includes(String((error as NodeJS.ErrnoException).code));
 
 const tryListen = async (path: string): Promise<Server | null> => {
-  const server = createServer((socket) => socket.destroy()).unref();
+  const server = createServer().unref();
   try {
     await once(server.listen(path), 'listening');
+    // Whoever can connect can silence the watch.
+    if (process.platform !== 'win32') chmodSync(path, 0o600);
     return server;
   } catch (error) {
     if (hasCode(error, 'EADDRINUSE')) return null;
@@ -49,14 +40,14 @@ const isHeld = async (path: string): Promise<boolean> => {
 
 /**
  * @param file an absolute path without symbolic links.
- * @returns the function that unlocks it, or null if another process has the lock.
+ * @returns the server that holds the lock until it closes, or null if another process has the lock.
  */
-export const tryLock = async (file: string): Promise<(() => void) | null> => {
+export const tryLock = async (file: string): Promise<Server | null> => {
   const path = getSocketPath(file);
   let server = await tryListen(path);
   if (server === null && !(await isHeld(path))) {
     rmSync(path, { force: true });
     server = await tryListen(path);
   }
-  return server && (() => void server.close());
+  return server;
 };

@@ -11,18 +11,23 @@ import type { ListenAddress } from '../../../core/listen-address.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import type { WatchEvent, watchJson } from './json.ts';
 import type { CommandResult } from '../../io/output.ts';
+import { getDefaultStatePath } from '../../operations/local-watch/paths.ts';
 import { describeAlerts } from './alerts.ts';
 import { formatEvent } from './changes.ts';
-import { formatTable, isTerminal, openReporter, type Reporter } from './reporter.ts';
+import { createControlListener } from './control.ts';
+import { formatTable, openReporter, type Reporter } from './reporter.ts';
 import type { WatchServer } from './server.ts';
-import { WatchSession } from './session.ts';
-import { getDefaultStatePath, StateFile } from './state-file.ts';
+import { WatchSession, type Setup } from './session.ts';
+import { listenForSignals } from './signals.ts';
+import { StateFile } from './state-file.ts';
 import { describeFleet } from './table.ts';
 
 /** Connects a watch to its process: the state file, the listener, the terminal and the signals. */
 
 export interface Target {
   readonly fleet: readonly MonitoredConfig[];
+  /** The absolute path of the file that lists the fleet, if there is one. */
+  readonly file: string | null;
   /** Selects the default state file. */
   readonly source: unknown;
   readonly notes: readonly string[];
@@ -32,6 +37,7 @@ export interface Target {
 interface RunDeps {
   readonly clock: Clock;
   readonly chains: Chains;
+  readonly readFiles: () => Promise<Setup & Pick<Target, 'warnings'>>;
 }
 
 interface RunOptions {
@@ -57,21 +63,6 @@ const openState = async (
     if (!isOptional || !(error instanceof BatonError) || error.code !== 'InputInvalid') throw error;
     return { warning: `Baton ${error.message}. This run keeps no history.` };
   }
-};
-
-/** Further signals change nothing: npx passes on a Ctrl-C that this process has received too. */
-const listenForStop = ({ alerts, listen }: RunOptions): { signal: AbortSignal; end(): void } => {
-  const controller = new AbortController();
-  const signals = ['SIGINT', 'SIGTERM', ...(isTerminal() ? ['SIGHUP'] : [])];
-  const end = (): void => {
-    for (const name of signals) process.off(name, stop);
-    process.stdout.off('error', stop);
-  };
-  const stop = (): void => controller.abort();
-  for (const name of signals) process.on(name, stop);
-  // `baton watch | head` ends with its reader. Alerts and metrics do not depend on one.
-  if (!alerts && !listen) process.stdout.on('error', stop);
-  return { signal: controller.signal, end };
 };
 
 /** A probe only says that such a vantage cannot be used. */
@@ -109,7 +100,7 @@ const drawFirstRound = async (
   }
 };
 
-const describeSetup = ({ alerts }: RunOptions, server: WatchServer | undefined): string =>
+const describeSetup = (alerts: Notifier | undefined, server: WatchServer | undefined): string =>
   `${describeAlerts(alerts)}${server ? ` Serving ${server.url}` : ''}`;
 
 export const runUntilStopped = async (
@@ -121,28 +112,43 @@ export const runUntilStopped = async (
   const { fleet } = target;
   const { alerts, listen, json } = options;
   const { state, warning } = await openState(target, options);
-  const stop = listenForStop(options);
+  let session: WatchSession | undefined;
+  const signals = listenForSignals({
+    needsReader: !alerts && !listen,
+    reload: () => void session?.reload(),
+  });
   let server: WatchServer | undefined;
   let reporter: Reporter | undefined;
   const emit = (event: 'note' | 'warning', message: string): void =>
     reporter?.report([{ event, atMs: clock.epochMs(), message }]);
   const warn = (message: string): void => emit('warning', message);
+  const formatFooter = (notifier: Notifier | undefined): string =>
+    `Ctrl-C stops. ${describeSetup(notifier, server)}`;
+  const loadSetup = async (): Promise<Setup> => {
+    const setup = await deps.readFiles();
+    reporter?.report([], { footer: formatFooter(setup.notifier) });
+    for (const message of setup.warnings) warn(message);
+    void warnOfOtherNetworks(deps, setup.fleet, warn, signals.stopped);
+    return setup;
+  };
   try {
-    const session = new WatchSession({
+    session = new WatchSession({
       clock,
       chains,
       fleet,
       state,
       notifier: alerts,
+      loadSetup,
       report: (...args) => reporter?.report(...args),
     });
+    state?.serve(createControlListener(session, target.file));
     if (listen) {
       const { startServer } = await import('./server.ts');
-      server = await startServer({ listen, clock, getView: () => session.getView() });
+      server = await startServer({ listen, clock, getView: session.getView.bind(session) });
     }
     const summaries = session.summarize();
-    const setup = describeSetup(options, server);
-    const footer = `Ctrl-C stops. ${setup}`;
+    const setup = describeSetup(alerts, server);
+    const footer = formatFooter(alerts);
     reporter = openReporter({ clock, json }, { summaries, footer, lastRoundMs: null });
     if (options.verbose) {
       setFailureLog(throttleFailures(clock, (failure) => emit('note', formatFailure(failure))));
@@ -155,13 +161,13 @@ export const runUntilStopped = async (
       url: server?.url ?? null,
       stateFile: state?.path ?? null,
     };
-    if (reporter.isLive) void drawFirstRound(clock, session, reporter, stop.signal);
+    if (reporter.isLive) void drawFirstRound(clock, session, reporter, signals.stopped);
     else reporter.report([started]);
     for (const message of target.notes) emit('note', message);
     for (const message of [...target.warnings, ...(warning ? [warning] : [])]) warn(message);
-    void warnOfOtherNetworks(deps, fleet, warn, stop.signal);
+    void warnOfOtherNetworks(deps, fleet, warn, signals.stopped);
 
-    await session.run(stop.signal);
+    await session.run(signals.stopped);
     const stopped = { event: 'stopped', atMs: clock.epochMs(), message: 'Stopped.' } as const;
     // The alternate screen disappears, so the last table is printed again.
     return reporter.isLive
@@ -171,6 +177,6 @@ export const runUntilStopped = async (
     reporter?.close();
     await server?.close();
     state?.close();
-    stop.end();
+    signals.close();
   }
 };

@@ -2,6 +2,7 @@ import { formatUtc, type Clock } from '../../../core/safety/time.ts';
 import type { HealthSummary } from '../../../core/view/duty-health.ts';
 import type { WatchEvent } from './json.ts';
 import { clip, paint, wrap, type Style } from '../../io/style.ts';
+import type { PausesByValidator } from './pauses.ts';
 import { renderLegend, renderTable, type Layout } from './table.ts';
 
 /**
@@ -22,6 +23,7 @@ const legendWidth = 47;
 
 export interface Frame {
   readonly summaries: readonly HealthSummary[];
+  readonly pauses?: PausesByValidator;
   /** Where space is short, the last ones are shown. */
   readonly events: readonly WatchEvent[];
   readonly footer: string;
@@ -30,35 +32,44 @@ export interface Frame {
 
 const formatTime = (atMs: number): string => formatUtc(atMs).slice(11);
 
-const isNote = ({ event }: WatchEvent): boolean => event === 'note' || event === 'warning';
+const isWarning = ({ event }: WatchEvent): boolean =>
+  event === 'warning' || event === 'reload-failed';
+const isReload = ({ event }: WatchEvent): boolean =>
+  event === 'reloaded' || event === 'reload-failed';
+const isNote = (event: WatchEvent): boolean =>
+  event.event === 'note' || isWarning(event) || isReload(event);
 
 const renderEvent = (event: WatchEvent, { columns, style }: Layout): string[] => {
   const name = 'validator' in event ? `${event.validator}: ` : '';
   const line = `${formatTime(event.atMs)} ${name}${event.message}`;
   // The table shows nothing else about these, so they are not cut off.
-  if (event.event === 'note') return wrap(line, columns, style);
-  if (event.event === 'warning' || (event.event === 'delivery' && !event.delivered)) {
+  if (isWarning(event) || (event.event === 'delivery' && !event.delivered)) {
     return wrap(line, columns, style).map((part) => paint(part, 'yellow', style));
   }
+  if (isNote(event)) return wrap(line, columns, style);
   return [paint(clip(line, columns, style), 'dim', style)];
 };
 
 export const renderFrame = (frame: Frame, layout: Layout): string[] => {
   const { columns, rows, style } = layout;
-  const { summaries, events, lastRoundMs } = frame;
+  const { summaries, pauses, events, lastRoundMs } = frame;
   const updated = lastRoundMs === null ? '' : `Updated ${formatTime(lastRoundMs)}. `;
   const footer = [
     '',
     ...(columns >= legendWidth && rows >= 16 ? [renderLegend(style)] : []),
     ...wrap(`${updated}${frame.footer}`, columns, style).map((line) => paint(line, 'dim', style)),
   ];
-  if (rows < 2 * footer.length + 4) return renderTable(summaries, layout);
+  if (rows < 2 * footer.length + 4) return renderTable(summaries, layout, pauses);
   const log = events.flatMap((event) => renderEvent(event, layout));
   const reserved = Math.min(log.length, Math.floor(rows / 6));
-  const table = renderTable(summaries, {
-    ...layout,
-    rows: rows - footer.length - (reserved > 0 ? reserved + 1 : 0),
-  });
+  const table = renderTable(
+    summaries,
+    {
+      ...layout,
+      rows: rows - footer.length - (reserved > 0 ? reserved + 1 : 0),
+    },
+    pauses,
+  );
   const room = rows - table.length - footer.length - 1;
   const shown = room > 0 ? log.slice(-room) : [];
   return [...table, ...(shown.length > 0 ? ['', ...shown] : []), ...footer];
@@ -88,8 +99,9 @@ export class Screen {
 
   /** Draws only if the picture has changed. */
   update(change: Partial<Omit<Frame, 'events'>>, added: readonly WatchEvent[] = []): void {
+    const kept = this.#frame.events.filter((event) => !isReload(event) || !added.some(isReload));
     // Notes and warnings stay, because a fleet's changes would push them out at once.
-    const all = [...this.#frame.events, ...added];
+    const all = [...kept, ...added];
     const events = [
       ...all.filter((event) => !isNote(event)).slice(-maxChanges),
       ...all.filter(isNote).slice(-maxNotes),

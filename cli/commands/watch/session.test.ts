@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Recipient } from '../../../adapters/alerts/notifier.ts';
 import { createChains, type Chains } from '../../../chains/index.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
+import { validatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { conditionTitles } from '../../../core/view/health-alerts.ts';
 import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
@@ -50,8 +51,10 @@ interface RunOptions {
   readonly crash?: boolean;
   readonly isDiskFull?: boolean;
   readonly chains?: Chains;
+  /** What the files hold at a reload. */
+  readonly edited?: Pick<RunOptions, 'entries' | 'recipients'>;
   /** Runs instead of a plain wait. */
-  readonly script?: () => Promise<void>;
+  readonly script?: (session: WatchSession) => Promise<void>;
 }
 
 const setUp = async () => {
@@ -84,11 +87,15 @@ const setUp = async () => {
         },
       },
       notifier: { recipients, ping },
+      loadSetup: async () => ({
+        fleet: parseFleet({ version: 1, validators: options.edited?.entries ?? entries }),
+        notifier: { recipients: options.edited?.recipients ?? recipients, ping },
+      }),
       report: (added) => events.push(...added),
     });
     const stop = new AbortController();
     const script = async (): Promise<void> => {
-      await options.script?.();
+      await options.script?.(session);
       await wait(seconds);
       hasCrashed = options.crash ?? false;
       stop.abort();
@@ -256,6 +263,150 @@ describe('a restart', () => {
     expect(toStableText(getMessages('warning'))).toMatchSnapshot();
     const aside = readdirSync(folder).find((name) => name.includes('unreadable')) ?? '';
     expect(readFileSync(join(folder, aside), 'utf8')).toBe(text);
+  });
+});
+
+describe('a reload', () => {
+  test('neither repeats nor forgets an alert, and resets no counter', async () => {
+    const { run, chain, pager, wait } = await setUp();
+    chain.stop(0);
+    const script = async (session: WatchSession): Promise<void> => {
+      await wait(31);
+      const { alerts, startedMs, lastRoundMs } = session.getView();
+      const missed = session.summarize()[0]?.duties['vote']?.missed ?? Infinity;
+      await Promise.all([session.reload(), session.reload()]);
+      await wait(1);
+      expect(session.getView()).toMatchObject({ alerts, startedMs });
+      expect(session.getView().lastRoundMs).toBeGreaterThan(lastRoundMs ?? Infinity);
+      expect(session.summarize()[0]?.duties['vote']?.missed).toBeGreaterThanOrEqual(missed);
+      chain.start(0);
+    };
+    await run(600, { script });
+    expect(pager.outages).toEqual([firing, resolved]);
+  });
+
+  test('that is repeated quickly does not make a healthy validator fail', async () => {
+    const { run, pager, wait, getMessages } = await setUp();
+    const script = async (session: WatchSession): Promise<void> => {
+      for (let count = 0; count < 30; count += 1) {
+        await wait(0.05);
+        await session.reload();
+      }
+    };
+    await run(10, { script });
+    expect([pager.received, getMessages('verdict').length]).toEqual([[], 2]);
+  });
+
+  test.each([
+    ['is removed', 'hub-2', { added: ['hub-2'], changed: [], removed: ['hub-0'] }],
+    ['gets another key', 'hub-0', { added: [], changed: ['hub-0'], removed: [] }],
+  ])('closes the alert of a validator that %s', async (_, id, changes) => {
+    const { run, chain, pager, events, wait, getMessages } = await setUp();
+    chain.stop(0);
+    const script = async (session: WatchSession): Promise<void> => {
+      await wait(31);
+      await session.reload();
+    };
+    const entries = [{ ...chain.getEntry(2), id }, chain.getEntry(1)];
+    const session = await run(10, { script, edited: { entries } });
+    expect(pager.outages).toEqual([firing, resolved]);
+    expect(session.summarize()[0]).toMatchObject({
+      validator: id,
+      level: 'ok',
+      wouldHaveFailedOver: [],
+    });
+    expect(watchJson.parse(events.find(({ event }) => event === 'reloaded'))).toMatchObject(
+      changes,
+    );
+    expect(getMessages('cleared')).toEqual([]);
+  });
+
+  test('sends open alerts to a new destination and to a repaired one', async () => {
+    const { run, chain, pager, wait } = await setUp();
+    const broken = new Inbox('chat');
+    const recipients = [pager, new Inbox('chat'), new Inbox('new')];
+    broken.refuses = () => true;
+    chain.stop(0);
+    const script = async (session: WatchSession): Promise<void> => {
+      await wait(31);
+      await session.reload();
+    };
+    await run(1, { script, recipients: [pager, broken], edited: { recipients } });
+    expect(recipients.map(({ outages }) => outages)).toEqual([[firing], [firing], [firing]]);
+  });
+
+  test('of an invalid file keeps the old configuration until a valid one is loaded', async () => {
+    const { run, chain, pager, wait, getMessages } = await setUp();
+    const edited = { entries: [{ ...chain.getEntry(1), vantages: [] }] as unknown[] };
+    const script = async (session: WatchSession): Promise<void> => {
+      expect([await session.reload()]).toEqual(getMessages('reload-failed'));
+      chain.stop(0);
+      await wait(60);
+      expect([pager.outages, session.getView().hasReloadFailed]).toEqual([[firing], true]);
+      edited.entries = [chain.getEntry(1)];
+      expect(await session.reload()).toBeNull();
+    };
+    const session = await run(1, { script, edited });
+    expect(session.getView()).toMatchObject({
+      hasReloadFailed: false,
+      validators: [{ config: { id: 'hub-1' } }],
+    });
+  });
+});
+
+describe('a pause', () => {
+  const paused = [validatorId.parse('hub-0')];
+  const pause = { by: 'alice', reason: 'new disk', atMs: 0 };
+
+  test('holds back one validator across a crash and a reload, until it expires', async () => {
+    const { run, clock, chain, pager, events, getMessages } = await setUp();
+    const script = async (session: WatchSession): Promise<void> => {
+      expect(session.setPause(paused, { ...pause, untilMs: clock.epochMs() + 300_000 })).toBeNull();
+    };
+    await run(1, { script, crash: true });
+    chain.stop(0);
+    await run(200, { script: async (session) => void (await session.reload()) });
+    expect(pager.received).toEqual([]);
+    chain.stop(1);
+    await run(60);
+    expect(pager.outages).toEqual([{ ...firing, validator: 'hub-1' }]);
+    await run(60);
+    expect(pager.outages.slice(1)).toEqual([firing]);
+    expect(getMessages('resumed')).toHaveLength(1);
+    for (const event of events) watchJson.parse(event);
+  });
+
+  test('sends nothing about an outage that ends within it', async () => {
+    const { run, chain, pager, wait } = await setUp();
+    const script = async (session: WatchSession): Promise<void> => {
+      session.setPause(paused, pause);
+      chain.stop(0);
+      await wait(120);
+      chain.start(0);
+      await wait(600);
+      session.setPause(paused, null);
+    };
+    const session = await run(120, { script });
+    expect([pager.received, session.getView().pauses.size]).toEqual([[], 0]);
+  });
+
+  test('still resolves an alert from before it', async () => {
+    const { run, chain, pager } = await setUp();
+    chain.stop(0);
+    await run(31);
+    chain.start(0);
+    await run(600, { script: async (session) => void session.setPause(paused, pause) });
+    expect(pager.outages).toEqual([firing, resolved]);
+  });
+
+  test('holds on a full disk, and warns that it is not saved', async () => {
+    const { run, chain, pager } = await setUp();
+    chain.stop(0);
+    const script = async (session: WatchSession): Promise<void> => {
+      expect(session.setPause(paused, pause)).not.toBeNull();
+    };
+    await run(60, { script, isDiskFull: true });
+    expect(pager.received).toEqual([]);
   });
 });
 

@@ -3,7 +3,8 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
-import { getDefaultStatePath, StateFile } from './state-file.ts';
+import { getDefaultStatePath } from '../../operations/local-watch/paths.ts';
+import { emptyState, StateFile } from './state-file.ts';
 import { expectFailure } from '../../../test/support/cli/messages.ts';
 
 test.each([
@@ -12,7 +13,7 @@ test.each([
 ])('a path that is %s has one watcher at a time, under any name', async (_, name) => {
   const folder = tempDirForTest('state-');
   const first = await StateFile.open(join(folder, name));
-  first.save([], [], 0);
+  first.save([], emptyState, 0);
   symlinkSync(first.path, join(folder, 'link.json'));
   for (const other of [name, 'link.json']) {
     await expect(StateFile.open(join(folder, other))).rejects.toMatchObject({ code: 'StillInUse' });

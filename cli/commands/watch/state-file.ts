@@ -1,17 +1,21 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, statSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { basename, dirname, isAbsolute, join } from 'node:path';
+import type { RequestListener, Server } from 'node:http';
+import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { replaceDurably } from '../../../adapters/os/durable.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { pauseRecord, type Pause } from '../../../core/failover/limits/pause.ts';
 import { healthRecord, toStoredRecord, type HealthRecord } from '../../../core/health/record.ts';
 import { tryParseAnyJson } from '../../../core/parse.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { tryLock } from './lock.ts';
 import { storedAlert, type StoredAlert } from './outbox.ts';
+import type { PausesByValidator } from './pauses.ts';
+import { withReadingDue } from './reload.ts';
 
 /** What `baton watch` keeps between runs. It contains no URL and no secret. */
 
@@ -22,18 +26,22 @@ const stateSchema = z.object({
   version: z.literal(version),
   savedMs: z.number(),
   /** `chain` is a hash of the network and keys that the id named. */
-  validators: z.record(z.string(), z.object({ chain: z.string(), record: healthRecord })),
+  validators: z.record(
+    z.string(),
+    z.object({ chain: z.string(), record: healthRecord, pause: pauseRecord.optional() }),
+  ),
   alerts: z.array(storedAlert),
 });
 
 export interface SavedState {
   readonly records: ReadonlyMap<string, HealthRecord>;
   readonly alerts: readonly StoredAlert[];
+  readonly pauses: PausesByValidator;
   /** Why nothing was restored from a file that existed. */
   readonly warning?: string;
 }
 
-export const emptyState: SavedState = { records: new Map(), alerts: [] };
+export const emptyState: SavedState = { records: new Map(), alerts: [], pauses: new Map() };
 
 /** After a longer break, the last verdict says nothing about the present. */
 const maxBreakMs = 120_000;
@@ -43,25 +51,10 @@ const restoreRecord = (record: HealthRecord, breakMs: number): HealthRecord => {
   const duties = Object.fromEntries(
     Object.entries(record.duties).map(([kind, { at }]) => [kind, { at, done: 0, missed: 0 }]),
   );
-  // A restart may follow a change of the vantages, so duty health is read at once.
-  const reading = record.reading && { reading: { ...record.reading, nextMs: 0 } };
-  if (breakMs >= 0 && breakMs <= maxBreakMs) return { ...record, ...reading, duties };
+  if (breakMs >= 0 && breakMs <= maxBreakMs) return { ...record, duties };
   const { probe: _probe, ...rest } = record;
   const conditions = record.conditions.filter(({ notified }) => notified !== undefined);
-  return { ...rest, ...reading, duties, conditions, recent: '' };
-};
-
-/** @param source identifies what is watched: a file's path, or the validators' keys. */
-export const getDefaultStatePath = (
-  source: unknown,
-  env: Readonly<Record<string, string | undefined>>,
-): string => {
-  // systemd gives each service its own folder.
-  const [service] = env['STATE_DIRECTORY']?.split(':') ?? [];
-  if (service) return join(service, 'watch.json');
-  const xdg = env['XDG_STATE_HOME'] ?? '';
-  const folder = isAbsolute(xdg) ? xdg : join(homedir(), '.local', 'state');
-  return join(folder, 'baton', `watch-${hashJson(source).slice(0, 12)}.json`);
+  return { ...rest, duties, conditions, recent: '' };
 };
 
 /** A damaged state file is set aside, which must not happen to a file that was named by mistake. */
@@ -74,12 +67,12 @@ const isOtherFile = (path: string): boolean => {
 
 export class StateFile {
   readonly path: string;
-  readonly close: () => void;
+  readonly #lock: Server;
   readonly #chainHashes = new WeakMap<MonitoredConfig, string>();
 
-  private constructor(path: string, unlock: () => void) {
+  private constructor(path: string, lock: Server) {
     this.path = path;
-    this.close = unlock;
+    this.#lock = lock;
   }
 
   /** @throws BatonError StillInUse if another watcher has it, or InputInvalid. */
@@ -90,8 +83,8 @@ export class StateFile {
         ? realpathSync(file)
         : join(realpathSync(dirname(file)), basename(file));
       if (isOtherFile(path)) throw new Error('it is not a state file of baton watch');
-      const unlock = await tryLock(path);
-      if (unlock) return new StateFile(path, unlock);
+      const lock = await tryLock(path);
+      if (lock) return new StateFile(path, lock);
     } catch (cause) {
       throw new BatonError(
         'InputInvalid',
@@ -109,6 +102,15 @@ export class StateFile {
     });
   }
 
+  /** Other commands reach this watch through the lock's socket. */
+  serve(listener: RequestListener): void {
+    this.#lock.on('request', listener);
+  }
+
+  readonly close = (): void => {
+    this.#lock.close().closeAllConnections();
+  };
+
   /** Returns the records of those validators that still have the same id, network and keys. */
   load(fleet: readonly MonitoredConfig[], nowMs: number): SavedState {
     if (!existsSync(this.path)) return emptyState;
@@ -117,20 +119,30 @@ export class StateFile {
     if (!data) return { ...emptyState, warning: this.#setAside(value, nowMs) };
     const saved = new Map(Object.entries(data.validators));
     const records = new Map<string, HealthRecord>();
+    const pauses = new Map<ValidatorId, Pause>();
     for (const config of fleet) {
       const entry = saved.get(config.id);
+      if (entry?.pause) pauses.set(config.id, entry.pause);
       if (entry?.chain !== this.#hashChain(config)) continue;
-      records.set(config.id, restoreRecord(entry.record, nowMs - data.savedMs));
+      records.set(config.id, restoreRecord(withReadingDue(entry.record), nowMs - data.savedMs));
     }
-    return { records, alerts: data.alerts };
+    return { records, alerts: data.alerts, pauses };
   }
 
   /** Replaces the file atomically and durably. @throws Error if the disk refuses. */
-  save(fleet: readonly ValidatorHealth[], alerts: readonly StoredAlert[], savedMs: number): void {
+  save(
+    fleet: readonly ValidatorHealth[],
+    { alerts, pauses }: Pick<SavedState, 'alerts' | 'pauses'>,
+    savedMs: number,
+  ): void {
     const validators = Object.fromEntries(
       fleet.map(({ config, record }) => [
         config.id,
-        { chain: this.#hashChain(config), record: toStoredRecord(record) },
+        {
+          chain: this.#hashChain(config),
+          record: toStoredRecord(record),
+          pause: pauses.get(config.id),
+        },
       ]),
     );
     replaceDurably({

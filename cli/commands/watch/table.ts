@@ -8,7 +8,9 @@ import {
   type HealthSummary,
 } from '../../../core/view/duty-health.ts';
 import { formatDuration, pluralize } from '../../../core/format.ts';
+import { describePause } from '../../../core/view/pause.ts';
 import { listVantages } from './changes.ts';
+import type { PausesByValidator } from './pauses.ts';
 import { clip, measure, paint, paintDuties, wrap, type Color, type Style } from '../../io/style.ts';
 
 /** Lays out the table of validators and the findings below it, for any size of terminal. */
@@ -149,13 +151,21 @@ const toFinding = (condition: ConditionSummary, nowMs: number): Omit<AlertBlock,
 };
 
 /** Validators with the same finding share one entry. */
-const listFindings = (summaries: readonly HealthSummary[], nowMs: number): AlertBlock[] => {
+const listFindings = (
+  summaries: readonly HealthSummary[],
+  pauses: PausesByValidator,
+  nowMs: number,
+): AlertBlock[] => {
   const findings = new Map<string, AlertBlock>();
   const add = (name: string, key: string, finding: Omit<AlertBlock, 'names'>): void => {
     const known = findings.get(key) ?? { ...finding, names: [] };
     known.names.push(name);
     findings.set(key, known);
   };
+  for (const [validator, pause] of pauses) {
+    const title = describePause(pause);
+    add(validator, title, { title, color: 'cyan', paragraphs: [] });
+  }
   for (const { validator, level, verdict, details, conditions } of summaries) {
     for (const condition of conditions) {
       const { type, message, muted } = condition;
@@ -237,10 +247,14 @@ export const renderLegend = (style: Style): string =>
   ].join(gap);
 
 /** Lists the worst validators first, in at most `rows` lines of at most `columns` cells. */
-export const renderTable = (summaries: readonly HealthSummary[], layout: Layout): string[] => {
+export const renderTable = (
+  summaries: readonly HealthSummary[],
+  layout: Layout,
+  pauses: PausesByValidator = new Map(),
+): string[] => {
   const { rows, columns, style, nowMs } = layout;
   const sorted = summaries.toSorted(compareByLevel);
-  const findings = listFindings(sorted, nowMs);
+  const findings = listFindings(sorted, pauses, nowMs);
   const heading = `${describeFleet(sorted)}: ${countLevels(sorted)}`;
   // The heading, an empty line and the titles take three lines. Findings get up to half the rest.
   const body = Math.max(1, rows - 3);

@@ -1,5 +1,6 @@
 import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
 import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
+import type { PausesByValidator } from './pauses.ts';
 
 /** What the watcher's HTTP server shows, and when that is too old to be trusted. */
 
@@ -10,6 +11,9 @@ export interface WatchView {
   readonly lastRoundMs: number | null;
   /** Deliveries to alert destinations since the start, and the alerts that one of them still lacks. */
   readonly alerts: { readonly sent: number; readonly failed: number; readonly pending: number };
+  readonly pauses: PausesByValidator;
+  /** The last reload was refused, so the files differ from what is watched. */
+  readonly hasReloadFailed: boolean;
 }
 
 /** Twice the longest `timing.probeMs`. */

@@ -12,11 +12,13 @@ import type { CommandResult, Output } from '../../io/output.ts';
 import { loadAlerts, testAlerts } from './alerts.ts';
 import { discover, graceMs } from '../../operations/discovery/discover.ts';
 import { defaultFile, parseFleet, readFleet } from '../../operations/discovery/fleet.ts';
+import { findWatches, sendToWatch } from '../../operations/local-watch/client.ts';
 import { watchOnce } from './once.ts';
 import { parseOptions, type WatchOptions } from './options.ts';
 import { formatTable, isTerminal } from './reporter.ts';
 import { runUntilStopped, type Target } from './run.ts';
 import { saveEntries } from '../../operations/discovery/save.ts';
+import type { Setup } from './session.ts';
 import type { watchJson } from './json.ts';
 
 /** `baton watch`: finds out what to watch, and watches it once or until it is stopped. */
@@ -50,7 +52,7 @@ const findTarget = async (
   if (urls.length === 0) {
     const fleet = await readFleet(file);
     const source = resolve(file ?? defaultFile);
-    return { fleet, source, notes: [], warnings: listFileWarnings(fleet) };
+    return { fleet, file: source, source, notes: [], warnings: listFileWarnings(fleet) };
   }
   const isLive = isTerminal() && !json;
   if (isLive) output.progress('Looking for the validator on the chain...');
@@ -63,14 +65,44 @@ const findTarget = async (
   if (save === undefined) {
     const fleet = parseFleet({ version: 1, validators: entries });
     const notes = isLive ? [`Add --save to keep this in ${defaultFile}.`] : [];
-    return { fleet, source: entries.map(({ chain }) => chain), notes, warnings };
+    return { fleet, file: null, source: entries.map(({ chain }) => chain), notes, warnings };
   }
   const savedFile = save === true ? defaultFile : save;
   const { fleet, notes } = await saveEntries(entries, savedFile);
   // Printed at once, because the file stays even if the watch cannot start.
   for (const note of notes) output.progress(note);
   warnings.push(...listFileWarnings(fleet));
-  return { fleet, source: resolve(savedFile), notes: isLive ? notes : [], warnings };
+  const source = resolve(savedFile);
+  return { fleet, file: source, source, notes: isLive ? notes : [], warnings };
+};
+
+const readFiles = async (
+  target: Target,
+  { alerts }: WatchOptions,
+): Promise<Setup & Pick<Target, 'warnings'>> => {
+  const fleet = target.file === null ? target.fleet : await readFleet(target.file);
+  await checkSecrets(fleet);
+  const notifier = alerts === undefined ? undefined : await loadAlerts(alerts, clock);
+  return { fleet, notifier, warnings: listFileWarnings(fleet) };
+};
+
+/**
+ * Has the watches that already run on the saved file load it.
+ * @returns a message for the user, or null if there is no such watch.
+ */
+const reloadRunning = async ({ file }: Target, { state }: WatchOptions): Promise<string | null> => {
+  const { watches } = await findWatches(state === false ? undefined : state);
+  const running = watches.filter((found) => found.file === file);
+  for (const found of running) {
+    const { problem } = await sendToWatch(found, { action: 'reload' });
+    if (problem === null) continue;
+    throw new BatonError('ConfigInvalid', `${file} is saved, but its watch reports: ${problem}`, {
+      fix: 'Correct that, and run this command again.',
+    });
+  }
+  return running.length === 0
+    ? null
+    : `The watch that already runs on ${file} has reloaded it, and keeps its own options.`;
 };
 
 const reportOnce = async (
@@ -101,10 +133,21 @@ export const watch = async (
   const alerts = options.alerts === undefined ? undefined : await loadAlerts(options.alerts, clock);
   if (alerts && options.testAlert) return testAlerts(alerts, clock);
   const target = await findTarget(output, file, options);
+  const message = options.save === undefined ? null : await reloadRunning(target, options);
+  if (message !== null && !options.once && options.state !== false) {
+    for (const warning of target.warnings) output.progress(warning);
+    return { lines: [message], json: { event: 'note', atMs: clock.epochMs(), message } };
+  }
+  if (message !== null) output.progress(message);
   await checkSecrets(target.fleet);
   const chains = createWatchChains({ clock, resolveSecret });
-  if (!options.once)
-    return runUntilStopped({ clock, chains }, target, { ...options, alerts, listen });
+  if (!options.once) {
+    return runUntilStopped({ clock, chains, readFiles: () => readFiles(target, options) }, target, {
+      ...options,
+      alerts,
+      listen,
+    });
+  }
   for (const warning of target.warnings) output.progress(warning);
   if (isTerminal() && !options.json) output.progress('Waiting for new blocks...');
   return reportOnce(chains, target.fleet, timeoutMs);

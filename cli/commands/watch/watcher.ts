@@ -2,6 +2,8 @@ import { setMaxListeners } from 'node:events';
 import { RoundCache, type Chains } from '../../../chains/index.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { emptyHealthRecord, type HealthRecord } from '../../../core/health/record.ts';
+import { isHeldByPause } from '../../../core/health/stored.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
 import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { HealthMonitor, type HealthMonitorDeps } from '../../../functions/watch/health-monitor.ts';
@@ -16,12 +18,13 @@ export interface WatcherDeps {
   /** The records of the previous run, by validator. */
   readonly records: ReadonlyMap<string, HealthRecord>;
   readonly notify: HealthMonitorDeps['notify'];
+  readonly isPaused?: (validator: ValidatorId) => boolean;
   /** Called after each round and its alerts. If it throws, `run` rejects. */
   readonly onRound: (view: FleetView) => void;
 }
 
 /** A round counts for `lastRoundMs` only if every validator's probe is up to date. */
-export type FleetView = Omit<WatchView, 'alerts'>;
+export type FleetView = Pick<WatchView, 'validators' | 'startedMs' | 'lastRoundMs'>;
 
 /** A probe that is later than this is stuck, because each of its requests has a timeout. */
 const maxProbeDelayMs = 60_000;
@@ -36,13 +39,18 @@ export class Watcher {
   #lastRoundMs: number | null = null;
 
   constructor(deps: WatcherDeps) {
-    const { clock, chains, notify, records } = deps;
+    const { clock, chains, notify, records, isPaused = () => false } = deps;
     this.#deps = deps;
     this.#startedMs = clock.epochMs();
     this.#monitor = new HealthMonitor({
       clock,
       chains,
       notify,
+      deliver: async ({ notice, validators, type }) => {
+        if (notice && !notice.over && isHeldByPause(type) && validators.every(isPaused))
+          return false;
+        return !notice || notify.send(notice, new AbortController().signal);
+      },
       load: async (id) => records.get(id),
       schedule: createTurnScheduler(clock),
     });

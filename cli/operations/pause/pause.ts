@@ -2,15 +2,15 @@ import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { hasNodes } from '../../../core/config/config.ts';
 import { getActivePause, parseDuration, type Pause } from '../../../core/failover/limits/pause.ts';
-import { getPrincipalName } from '../../../core/safety/approval.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { formatUtc } from '../../../core/safety/time.ts';
-import { formatList, pluralize } from '../../../core/format.ts';
+import { formatPauseEnd } from '../../../core/view/pause.ts';
+import { formatList } from '../../../core/format.ts';
 import { requireAnyConfig } from '../../../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { selectValidators, type SelectOptions } from '../select-validators.ts';
 import type { resumeJson, pauseJson } from './json.ts';
+import { reportPaused, reportResumed, toPauseJson } from './report.ts';
 
 export interface PauseOptions extends SelectOptions {
   readonly reason: string;
@@ -20,19 +20,16 @@ export interface PauseOptions extends SelectOptions {
 
 const maxConcurrentWrites = 20;
 
-export const formatPauseEnd = ({ untilMs }: Pick<Pause, 'untilMs'>): string =>
-  untilMs === undefined ? 'until resume' : `until ${formatUtc(untilMs)}`;
-
-const describePause = (record: Pause): string =>
-  `paused by ${getPrincipalName(record.by)} ${formatPauseEnd(record)}: ${record.reason}`;
-
 /** The name, if the command is for exactly one validator. Its output then has the short form. */
-const findOnlyName = (
+export const findOnlyName = (
   names: readonly string[],
   { label = [], all }: SelectOptions,
 ): string | undefined => (names.length === 1 && label.length === 0 && !all ? names[0] : undefined);
 
-const createPause = async (context: Context, options: PauseOptions): Promise<Pause> => {
+export const createPause = async (
+  context: Pick<Context, 'clock' | 'whoAmI'>,
+  options: PauseOptions,
+): Promise<Pause> => {
   const reason = parseFreeText(options.reason, '--reason');
   const lengthMs = options.for === undefined ? undefined : parseDuration(options.for, '--for');
   const by = await context.whoAmI();
@@ -40,22 +37,8 @@ const createPause = async (context: Context, options: PauseOptions): Promise<Pau
   return { by, reason, atMs, ...(lengthMs === undefined ? {} : { untilMs: atMs + lengthMs }) };
 };
 
-const toPauseJson = (
-  validator: ValidatorId,
-  { by, reason, untilMs }: Pause,
-): {
-  validator: ValidatorId;
-  paused: true;
-  by: string;
-  reason: string;
-  untilMs: number | null;
-} => ({
-  validator,
-  paused: true,
-  by,
-  reason,
-  untilMs: untilMs ?? null,
-});
+export const outlasts = (existing: Pause, added: Pause): boolean =>
+  (existing.untilMs ?? Infinity) >= (added.untilMs ?? Infinity);
 
 /** A malformed record counts as none, so that both commands can repair it. */
 const readActivePause = async (context: Context, id: ValidatorId): Promise<Pause | undefined> => {
@@ -127,33 +110,18 @@ export const pause = async (
   const record = await createPause(context, options);
   const results = await changeEach(context, validators, async (validator) => {
     const existing = await readActivePause(context, validator);
-    if (existing && (existing.untilMs ?? Infinity) >= (record.untilMs ?? Infinity)) {
+    if (existing && outlasts(existing, record)) {
       return { validator, inEffect: existing, kept: true };
     }
     await context.records.pause(validator, record);
     return { validator, inEffect: record, kept: false };
   });
-  const paused = results.filter(({ kept }) => !kept).map(({ validator }) => validator);
-  // Resuming the whole selection would also end the pauses that were kept.
-  const selection =
-    paused.length < results.length ? paused.join(' ') : formatSelection(names, options);
-  return {
-    lines: [
-      paused.length === 0
-        ? 'No pause was added.'
-        : `Paused ${pluralize(paused.length, 'validator')} ${formatPauseEnd(record)}: ${formatList(paused)}. No failover will start for them, and guards keep running.`,
-      ...results
-        .filter(({ kept }) => kept)
-        .map(({ validator, inEffect }) => `  ${validator} stays ${describePause(inEffect)}`),
-      ...(paused.length === 0 ? [] : [`  next: baton resume ${selection}`]),
-    ],
-    json: {
-      validators: results.map(({ validator, inEffect, kept }) => ({
-        ...toPauseJson(validator, inEffect),
-        kept,
-      })),
-    },
-  };
+  return reportPaused(results, {
+    pause: record,
+    effect: 'No failover will start for them, and guards keep running.',
+    resumeCommand: 'baton resume',
+    selection: formatSelection(names, options),
+  });
 };
 
 const resumeOne = async (
@@ -186,23 +154,5 @@ export const resume = async (
     await context.records.resume(validator);
     return { validator, ended };
   });
-  const ended = results.flatMap(({ validator, ended: record }) =>
-    record ? [{ validator, description: describePause(record) }] : [],
-  );
-  return {
-    lines: [
-      `Resumed ${ended.length} of ${pluralize(validators.length, 'validator')}.${ended.length < validators.length ? ' The others were not paused.' : ''}`,
-      ...[...Map.groupBy(ended, ({ description }) => description)].map(
-        ([description, group]) =>
-          `  ${formatList(group.map(({ validator }) => validator))}: had been ${description}`,
-      ),
-    ],
-    json: {
-      validators: results.map(({ validator, ended: record }) => ({
-        validator,
-        paused: false,
-        wasPaused: record !== undefined,
-      })),
-    },
-  };
+  return reportResumed(results);
 };

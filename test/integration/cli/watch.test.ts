@@ -186,6 +186,45 @@ test('an alert survives SIGKILL, and a second watcher is refused', async () => {
   await third.waitFor(String(listOutages()[1]?.subject));
 });
 
+test('SIGHUP and --save reload a running watch, unless a file is invalid', async () => {
+  const { cwd, chain, rpc, writeFleet, start } = await setUp();
+  const { writeAlerts, count, env } = await setUpAlerts(cwd);
+  const service = { STATE_DIRECTORY: cwd };
+  writeAlerts(['pager']);
+  writeFleet([0]);
+  const watch = start([...baton, '--alerts', 'alerts.yaml', '--json'], { ...env, ...service });
+  await watch.waitFor('"event":"verdict"');
+  writeFleet([0, 1]);
+  writeFileSync(join(cwd, 'alerts.yaml'), 'destinations: [');
+  watch.child.kill('SIGHUP');
+  await watch.waitFor(/"reload-failed".*alerts\.yaml/);
+
+  writeAlerts(['chat']);
+  watch.child.kill('SIGHUP');
+  await watch.waitFor('"added":["hub-1"]');
+  chain.stop(1);
+  await expect.poll(() => count(/^\/chat .*hub-1/), patiently).toBeGreaterThan(0);
+  expect(count(/^\/pager/)).toBe(0);
+
+  const args = ['--rpc', rpc, '--validator', chain.members[2]?.address ?? '', '--save'];
+  expect(await start([...baton, ...args], service).ended).toMatchObject({ code: 0 });
+  await watch.waitFor('"added":["cometbft-');
+});
+
+test('at a terminal SIGHUP reloads, and the watch stops when the terminal closes', async () => {
+  const { cwd, writeFleet, start } = await setUp();
+  writeFleet([0]);
+  const line = `echo $$ > pid; exec ${baton.map((word) => `'${word}'`).join(' ')} --state state.json --listen 0`;
+  const terminal = start(['script', '-qfec', line, '/dev/null']);
+  await terminal.waitFor('healthy');
+  writeFleet([0, 1]);
+  process.kill(Number(readFileSync(join(cwd, 'pid'), 'utf8')), 'SIGHUP');
+  await terminal.waitFor(/hub-1 [^\n]*healthy/);
+  terminal.child.kill('SIGKILL');
+  // Only an orderly stop removes the socket.
+  await expect.poll(() => existsSync(join(cwd, 'state.json.lock')), patiently).toBe(false);
+});
+
 test('--test-alert reports each destination', async () => {
   const { cwd, start } = await setUp();
   const { writeAlerts, count, env } = await setUpAlerts(cwd);
