@@ -1,7 +1,12 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { tryParseJson } from '../../core/parse.ts';
-import { noticeKinds, type NoticeKind } from '../../core/approvals/notice.ts';
+import {
+  noticeKinds,
+  noticeScope,
+  type NoticeKind,
+  type NoticeScope,
+} from '../../core/approvals/notice.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { toPrintable } from '../../core/safety/text.ts';
 
@@ -43,6 +48,10 @@ export interface Alert {
   readonly test?: string;
   /** The deduplication key, shared by all alerts about one subject. At most 255 characters. */
   readonly key: string;
+  /** This and the next two are described at `Notice`. */
+  readonly stage?: number;
+  readonly update?: true;
+  readonly scope?: NoticeScope;
   readonly links: readonly AlertLink[];
 }
 
@@ -89,6 +98,9 @@ const severities: Readonly<Record<NoticeKind, Severity>> = {
 /** The severity of the alert that this one belongs to. A decision goes where its request went. */
 export const getRoutingSeverity = ({ kind, severity }: Alert): Severity =>
   kind === 'answered' ? severities.waiting : severity;
+
+/** Reports a move that has succeeded, whether or not an incident was open. */
+export const isMoveReport = ({ kind, over }: Alert): boolean => kind === 'ended' && over;
 
 /** The only alarm that can wait until morning. */
 const nonUrgentAlarm = 'FleetNeedsCare';
@@ -164,6 +176,9 @@ const buildNoticeKey = (notice: {
 const getText = (sns: SnsMessage, subject: string): string =>
   truncate(sns.Message.trim() === '' ? subject : sns.Message, maxTextLength);
 
+const addChain = (subject: string, { chain }: NoticeScope): string =>
+  subject.includes(chain) ? subject : truncate(`${subject} (${chain})`, maxSubjectLength);
+
 const toNoticeAlert = (
   sns: SnsMessage,
   stack: string,
@@ -175,6 +190,8 @@ const toNoticeAlert = (
   const test = readAttribute(sns, 'test', testId);
   const page = readAttribute(sns, 'page', testId);
   const over = readAttribute(sns, 'over', z.enum(['true', 'false']));
+  const stage = Number(readAttribute(sns, 'stage', z.string().regex(/^\d{1,6}$/)) ?? 0);
+  const scope = tryParseJson(noticeScope, sns.MessageAttributes?.['scope']?.Value);
   const subjects = {
     ...(validator === undefined ? {} : { validator }),
     ...(execution === undefined ? {} : { execution }),
@@ -183,6 +200,9 @@ const toNoticeAlert = (
   return {
     ...common,
     ...subjects,
+    ...(stage > 0 && { stage }),
+    ...(readAttribute(sns, 'update', z.literal('true')) && { update: true }),
+    ...(scope && { scope, subject: addChain(common.subject, scope) }),
     kind,
     over: over === undefined ? kind === 'answered' : over === 'true',
     severity: readAttribute(sns, 'severity', alertSeverity) ?? severities[kind],

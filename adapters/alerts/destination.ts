@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { validatorId } from '../../core/safety/ids.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import { alertSeverity, type Alert } from './alert.ts';
 
@@ -31,6 +32,8 @@ export interface DestinationReply {
 export interface DestinationKind<S> {
   /** For chats: the time between two messages that keeps within the service's rate limit. */
   readonly intervalMs?: DurationMs;
+  /** For pagers: the events that stand for one alert, in order. Each is one request. */
+  readonly listEvents?: (alert: Alert, settings: S) => readonly Alert[];
   /** Pure: the same alert, settings and time give the same request. */
   readonly buildRequest: (
     alert: Alert,
@@ -40,8 +43,8 @@ export interface DestinationKind<S> {
   /** Whether the service accepted the alert. */
   readonly isAccepted: (reply: DestinationReply) => boolean;
   /**
-   * The delay in seconds that the service requests, for services that do not use the `retry-after`
-   * header.
+   * The delay in seconds that the service requests, if its body states it. It takes precedence over
+   * the `retry-after` header.
    */
   readonly getRetryAfter?: (reply: DestinationReply) => number | undefined;
   /** Why the service refused, in fixed words. Its own text may echo a secret. */
@@ -63,6 +66,9 @@ export const commonSettings = {
   name: destinationName,
   /** Less severe alerts are not sent here. */
   minSeverity: alertSeverity.optional(),
+  /** With either of these, alerts about other validators are not sent here. */
+  validators: z.array(validatorId).min(1).max(1_000).optional(),
+  chains: z.array(z.string().trim().min(1).max(100)).min(1).max(100).optional(),
 };
 
 /** Every chat takes this much in one message, beside the subject and the links. */

@@ -23,6 +23,8 @@ const colors: Readonly<Record<Severity | 'resolved', number>> = {
   info: 0x0969da,
   resolved: 0x1a7f37,
 };
+/** Discord may block a request whose agent is not of this form. */
+const userAgent = 'DiscordBot (baton-failover, 1)';
 const suppressNotifications = 1 << 12;
 /** An embed's description takes 4,096 characters, which leaves this much beside the text. */
 const maxLinksLength = 1_000;
@@ -45,24 +47,24 @@ export const discord: DestinationKind<{ readonly url: string }> = {
   intervalMs: durationMs(2_100),
   buildRequest: (alert, settings) => {
     const url = new URL(settings.url);
+    // A URL without a version means version 6, which states its delays in milliseconds.
+    url.pathname = url.pathname.replace(/\/api\/(v\d+\/)?webhooks\//, '/api/v10/webhooks/');
     // Otherwise Discord answers before it has stored the message, and hides a failure.
     url.searchParams.set('wait', 'true');
     const links = alert.links.map(({ href, text }) => `\n[${text}](<${href}>)`).join('');
     const text = toCodeBlock(truncate(alert.text, maxChatTextLength));
-    return {
-      url: url.href,
-      ...jsonBody({
-        content: `**${escapeMarkdown(toOneLine(alert.subject))}**`,
-        embeds: [
-          {
-            description: links.length > maxLinksLength ? text : `${text}${links}`,
-            color: colors[alert.over ? 'resolved' : alert.severity],
-          },
-        ],
-        allowed_mentions: { parse: [] },
-        ...(isQuiet(alert) && { flags: suppressNotifications }),
-      }),
-    };
+    const { headers, body } = jsonBody({
+      content: `**${escapeMarkdown(toOneLine(alert.subject))}**`,
+      embeds: [
+        {
+          description: links.length > maxLinksLength ? text : `${text}${links}`,
+          color: colors[alert.over ? 'resolved' : alert.severity],
+        },
+      ],
+      allowed_mentions: { parse: [] },
+      ...(isQuiet(alert) && { flags: suppressNotifications }),
+    });
+    return { url: url.href, headers: { ...headers, 'user-agent': userAgent }, body };
   },
   isAccepted: ({ status }) => status === 200 || status === 204,
   getRetryAfter: ({ body }) => tryParseJson(rateLimitReply, body)?.retry_after,

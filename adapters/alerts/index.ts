@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { DurationMs } from '../../core/safety/time.ts';
-import { getRoutingSeverity, severityRanks, type Alert } from './alert.ts';
+import { getRoutingSeverity, isMoveReport, severityRanks, type Alert } from './alert.ts';
 import type {
   DestinationReply,
   Hosts,
@@ -60,11 +60,30 @@ export const relaySettings = (scope: AlertScope) => {
 export type RelaySettings = z.output<ReturnType<typeof relaySettings>>;
 export type Destination = RelaySettings['destinations'][number];
 
-/** A pager ignores the resolution of an alert that it never received, so it gets every one. */
-export const isWanted = ({ kind, minSeverity = 'info' }: Destination, alert: Alert): boolean =>
-  alert.kind === 'test' ||
-  (alert.over && (kind === 'pagerduty' || kind === 'opsgenie')) ||
-  severityRanks[getRoutingSeverity(alert)] >= severityRanks[minSeverity];
+export type Selection = Pick<Destination, 'validators' | 'chains'>;
+
+/** `chains` may name the kind, the network or both: `ethereum`, `hoodi` or `ethereum hoodi`. */
+export const selects = ({ validators, chains }: Selection, scope: Alert['scope']): boolean => {
+  if (scope === undefined || (validators === undefined && chains === undefined)) return true;
+  const names = [scope.chain, ...scope.chain.split(' ')];
+  return (
+    (chains ?? []).some((chain) => names.includes(chain)) ||
+    (validators ?? []).some((id) => scope.validators?.includes(id) ?? true)
+  );
+};
+
+export const isPager = ({ kind }: Destination): boolean =>
+  kind === 'pagerduty' || kind === 'opsgenie';
+
+export const isWanted = (destination: Destination, alert: Alert): boolean => {
+  const { minSeverity = 'info' } = destination;
+  const isSelected = selects(destination, alert.scope);
+  if (alert.kind === 'test') return true;
+  if (isPager(destination) && alert.update) return false;
+  // A pager ignores the resolution of an alert that it never received, so it gets every one.
+  if (isPager(destination) && alert.over) return isSelected || !isMoveReport(alert);
+  return isSelected && severityRanks[getRoutingSeverity(alert)] >= severityRanks[minSeverity];
+};
 
 export const publicHosts: Hosts = {
   pagerduty: { us: 'https://events.pagerduty.com', eu: 'https://events.eu.pagerduty.com' },
@@ -78,6 +97,7 @@ export const publicHosts: Hosts = {
 
 /** A destination's kind, bound to its settings. */
 export interface BoundDestination {
+  readonly listEvents: (alert: Alert) => readonly Alert[];
   readonly buildRequest: (
     alert: Alert,
     context: { readonly hosts: Hosts; readonly nowSeconds: number },
@@ -92,6 +112,7 @@ export interface BoundDestination {
 }
 
 const bind = <S>(kind: DestinationKind<S>, settings: S): BoundDestination => ({
+  listEvents: (alert) => kind.listEvents?.(alert, settings) ?? [alert],
   buildRequest: (alert, context) => kind.buildRequest(alert, settings, context),
   isAccepted: kind.isAccepted,
   getRetryAfter: (reply) => kind.getRetryAfter?.(reply),

@@ -12,6 +12,7 @@ import {
   type Destination,
   type Hosts,
   type RelaySettings,
+  type Selection,
 } from './index.ts';
 import { sendTo, type SendDeps, type SendOutcome } from './send.ts';
 
@@ -106,9 +107,10 @@ const toNoticeAlert = ({ notice, id, atMs }: DatedNotice): Alert => {
 
 export interface Recipient {
   readonly name: string;
+  readonly selection?: Selection;
   /**
    * One delivery, which the caller repeats if it fails. Never rejects. Pass every call the same signal.
-   * @returns null if the notice is below the destination's `minSeverity`.
+   * @returns null if the notice is not for this destination.
    */
   deliver(notice: DatedNotice, signal: AbortSignal): Promise<SendOutcome | null>;
 }
@@ -126,6 +128,7 @@ export const createNotifier = (options: NotifierOptions): Notifier => {
     const lane = new Lane(destination, deps);
     return {
       name: destination.name,
+      selection: { validators: destination.validators, chains: destination.chains },
       deliver: async (notice, signal) => {
         const alert = toNoticeAlert(notice);
         return isWanted(destination, alert) ? lane.send(alert, signal) : null;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
-import { truncate, type Alert, type Severity } from './alert.ts';
+import { isMoveReport, truncate, type Alert, type Severity } from './alert.ts';
 import { commonSettings, jsonBody, type DestinationKind } from './destination.ts';
+import { listPagerEvents } from './pager-events.ts';
 
 /**
  * Opsgenie's Alert API, which Jira Service Management also offers. Each alias has one alert, which
@@ -45,7 +46,15 @@ const buildCreateBody = (alert: Alert): Record<string, unknown> => ({
   priority: priorities[alert.severity],
 });
 
+/** Opsgenie has no event that is not an alert, so a report is one of the lowest priority. */
+const listReportEvents = (alert: Alert): Alert[] =>
+  [false, true].map((over) => ({ ...alert, key: `${alert.key}:moved`, severity: 'info', over }));
+
 export const opsgenie: DestinationKind<z.output<typeof opsgenieSettings>> = {
+  listEvents: (alert, { minSeverity = 'info' }) => [
+    ...listPagerEvents(alert),
+    ...(isMoveReport(alert) && minSeverity === 'info' ? listReportEvents(alert) : []),
+  ],
   buildRequest: (alert, { apiKey, region }, { hosts }) => {
     const alerts = `${hosts.opsgenie[region]}/v2/alerts`;
     const { headers, body } = jsonBody(

@@ -1,6 +1,7 @@
 import * as z from 'zod';
-import { truncate, type Alert } from './alert.ts';
+import { isMoveReport, truncate, type Alert } from './alert.ts';
 import { commonSettings, jsonBody, type DestinationKind } from './destination.ts';
+import { listPagerEvents } from './pager-events.ts';
 
 /**
  * PagerDuty's Events API v2. Each key has one alert, which is triggered and resolved. The routing
@@ -38,15 +39,33 @@ const buildTrigger = (alert: Alert): Record<string, unknown> => ({
   client: 'Baton',
 });
 
+const buildAlertEvent = (alert: Alert): Record<string, unknown> => ({
+  event_action: alert.over ? 'resolve' : 'trigger',
+  dedup_key: alert.key,
+  ...(alert.over ? {} : buildTrigger(alert)),
+});
+
+/** A change event shows in the service's activity, and notifies nobody. */
+const buildChangeEvent = (alert: Alert): Record<string, unknown> => ({
+  payload: {
+    summary: truncate(alert.subject, maxSummaryLength),
+    source: alert.stack,
+    timestamp: alert.at,
+    custom_details: buildDetails(alert),
+  },
+  links: alert.links,
+});
+
 export const pagerduty: DestinationKind<z.output<typeof pagerdutySettings>> = {
-  buildRequest: (alert, { routingKey, region }, { hosts }) => ({
-    url: `${hosts.pagerduty[region]}/v2/enqueue`,
-    ...jsonBody({
-      routing_key: routingKey,
-      event_action: alert.over ? 'resolve' : 'trigger',
-      dedup_key: alert.key,
-      ...(alert.over ? {} : buildTrigger(alert)),
-    }),
-  }),
+  listEvents: (alert) => [...listPagerEvents(alert), ...(isMoveReport(alert) ? [alert] : [])],
+  buildRequest: (alert, { routingKey, region }, { hosts }) => {
+    const [path, event] = isMoveReport(alert)
+      ? ['change/enqueue', buildChangeEvent(alert)]
+      : ['enqueue', buildAlertEvent(alert)];
+    return {
+      url: `${hosts.pagerduty[region]}/v2/${path}`,
+      ...jsonBody({ routing_key: routingKey, ...event }),
+    };
+  },
   isAccepted: ({ status }) => status === 202,
 };

@@ -90,7 +90,11 @@ export const post = async (
   if (!isAllowedUrl(url, scope))
     throw new NoResponseError('the host resolves to an address that is not public');
   const body = Buffer.from(request.body, 'utf8');
-  const headers = { ...request.headers, 'content-length': String(body.length) };
+  const headers = {
+    'user-agent': 'Baton',
+    ...request.headers,
+    'content-length': String(body.length),
+  };
   const send = url.protocol === 'https:' ? requestByHttps : requestByHttp;
   try {
     return await new Promise<PostResponse>((resolve, reject) => {

@@ -44,8 +44,7 @@ const describeRefusal = (status: number): string => {
   return `refused it (status ${status})`;
 };
 
-/** Never rejects: a failure is part of the result. */
-export const sendTo = async (
+const sendEvent = async (
   destination: Destination,
   alert: Alert,
   deps: SendDeps,
@@ -84,11 +83,26 @@ export const sendTo = async (
         logFailure('Building an alert request', (error as Error).name);
       reason = error instanceof NoResponseError ? error.message : 'the request could not be made';
     }
-    const retryAfter = response && (response.retryAfterSeconds ?? bound.getRetryAfter(response));
+    const retryAfter = response && (bound.getRetryAfter(response) ?? response.retryAfterSeconds);
     if (delay === undefined || (retryAfter !== undefined && retryAfter * 1_000 > maxWaitMs)) break;
     await clock
       .sleep(retryAfter === undefined ? delay : durationMs(Math.ceil(retryAfter * 1_000)), signal)
       .catch(() => undefined);
   }
   return { name, kind, taken: false, how: reason, ...moved };
+};
+
+/** Never rejects: a failure is part of the result. After one, the caller repeats all events. */
+export const sendTo = async (
+  destination: Destination,
+  alert: Alert,
+  deps: SendDeps,
+  signal: AbortSignal,
+): Promise<SendOutcome> => {
+  const [first = alert, ...rest] = bindDestination(destination).listEvents(alert);
+  let outcome = await sendEvent(destination, first, deps, signal);
+  for (const event of rest) {
+    if (outcome.taken) outcome = await sendEvent(destination, event, deps, signal);
+  }
+  return outcome;
 };

@@ -53,6 +53,8 @@ const toPayload = ({
   execution,
   alarm,
   links,
+  stage,
+  scope,
 }: Alert) => ({
   subject,
   text,
@@ -64,6 +66,8 @@ const toPayload = ({
   execution,
   alarm,
   links,
+  stage,
+  chain: scope?.chain,
 });
 
 export const webhook: DestinationKind<z.output<ReturnType<typeof webhookSettings>>> = {

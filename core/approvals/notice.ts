@@ -1,3 +1,5 @@
+import * as z from 'zod';
+
 /** Notifications for operators, independent of the channel that delivers them. */
 
 /**
@@ -5,11 +7,20 @@
  * - `waiting`: a request needs a decision.
  * - `answered`: an approver made a decision.
  * - `trouble`: Watch found a problem.
- * - `ended`: a failover ended and needs an operator's attention.
+ * - `ended`: a failover ended and needs an operator's attention, or, with `over`, succeeded.
  * - `test`: an alert test; nothing is wrong.
  */
 export const noticeKinds = ['waiting', 'answered', 'trouble', 'ended', 'test'] as const;
 export type NoticeKind = (typeof noticeKinds)[number];
+
+/** The validators that a notice is about, by which destinations select it. */
+export const noticeScope = z.object({
+  /** From `networkLabel`. */
+  chain: z.string().min(1).max(200),
+  /** Absent if it may concern any validator of that chain. */
+  validators: z.array(z.string()).optional(),
+});
+export type NoticeScope = z.infer<typeof noticeScope>;
 
 export interface Notice {
   readonly kind: NoticeKind;
@@ -24,6 +35,15 @@ export interface Notice {
    * per key.
    */
   readonly page?: string;
+  /**
+   * Rises from 0 when the problem gets worse, so that a pager notifies again. A resolution carries
+   * the highest stage that the problem may have reached.
+   */
+  readonly stage?: number;
+  /** More about a problem that has already paged, and is no worse. Pagers do not get it. */
+  readonly update?: boolean;
+  /** Absent if it concerns a machine or the whole fleet. */
+  readonly scope?: NoticeScope;
   /** True if that request or problem is resolved. */
   readonly over?: boolean;
   /** The id of the alert test, for kind `test`. It is not the code that operators type. */
@@ -31,10 +51,11 @@ export interface Notice {
 }
 
 /** Subscribers route a notice by these attributes, never by parsing its text. */
-export const getNoticeAttributes = (notice: Notice): Record<string, string> => {
-  const { kind, severity, validator, execution, test, page, over } = notice;
+export const getNoticeAttributes = (notice: Partial<Notice>): Record<string, string> => {
+  const { kind, severity, validator, execution, test, page, over, stage, update } = notice;
+  const scope = notice.scope && JSON.stringify(notice.scope);
   return Object.fromEntries(
-    Object.entries({ kind, severity, validator, execution, test, page, over })
+    Object.entries({ kind, severity, validator, execution, test, page, over, stage, update, scope })
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => [name, String(value)]),
   );

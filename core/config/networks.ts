@@ -1,5 +1,5 @@
 import { isRecord } from './chain-rules.ts';
-import type { ChainConfig } from './config.ts';
+import { chainLabel, type ChainConfig } from './config.ts';
 import { FieldError } from './field-error.ts';
 import { suggest } from './suggest.ts';
 
@@ -87,6 +87,13 @@ export const identifyNetwork = (chain: ChainConfig): Network | undefined =>
     const field = getIdField(network);
     return network.chain[field] === chain[field];
   });
+
+/** Like `chainLabel`, but also names a public network that has no chain id: `ethereum hoodi`. */
+export const networkLabel = (chain: ChainConfig): string => {
+  const name = 'chainId' in chain ? undefined : identifyNetwork(chain)?.name;
+  if (name === undefined) return chainLabel(chain);
+  return `${chain.kind} ${name === chain.kind || name === 'mainnet-beta' ? 'mainnet' : name}`;
+};
 
 const invalid = (field: string, message: string, fix: string): FieldError => {
   const path = ['validator', 'chain', field];

@@ -83,6 +83,8 @@ export interface Condition {
   readonly action: string;
   /** It alerts only once it has held this long. */
   readonly forMs?: number;
+  /** Each endpoint that is new here alerts once. */
+  readonly endpoints?: string[];
 }
 
 /** Null means checked and absent. A type that is left out is unknown, and stays as it was. */

@@ -9,12 +9,27 @@ import {
   type DutyKind,
   type DutyResult,
   type HealthReading,
+  type Severity,
   type ValidatorStatus,
 } from './reading.ts';
 
 /** What is known and stored about one validator's health, and how new observations change it. */
 
 const severity = z.enum(severities);
+
+/** The open incident that a condition belongs to. Earlier releases stored only `notified`. */
+const conditionIncident = z.object({
+  stage: z.number(),
+  /** The milestones that operators have been paged about. See `listMilestones`. */
+  reported: z.array(z.string()),
+  /** Set if it is the incident of the validator's outage, which several conditions share. */
+  outage: z.literal(true).optional(),
+  /** Set if it continues the incident of a failover, and has that one's key. */
+  page: z.string().optional(),
+  /** The downtime of the conditions that have left the incident, and when the last one ended. */
+  down: z.object({ forMs: z.number(), untilMs: z.number() }).optional(),
+});
+export type ConditionIncident = z.infer<typeof conditionIncident>;
 
 const trackedCondition = z.object({
   type: z.enum(conditionTypes),
@@ -28,6 +43,11 @@ const trackedCondition = z.object({
   clearedMs: z.number().optional(),
   /** The highest severity that operators have been notified of. */
   notified: severity.optional(),
+  incident: conditionIncident.optional(),
+  /** A reported outage explains it. Until then it alerts only if its severity rises. */
+  explained: z.object({ severity, untilMs: z.number() }).optional(),
+  /** Identifies each endpoint that `VantageDown` is about. */
+  endpoints: z.array(z.string()).optional(),
 });
 export type TrackedCondition = z.infer<typeof trackedCondition>;
 
@@ -98,6 +118,8 @@ const recordFields = z.object({
       z.object({ skipped: z.string().exactOptional(), unknown: z.string().exactOptional() }),
     )
     .optional(),
+  /** Since when each vantage has failed to follow the chain, by name. */
+  vantagesDown: z.record(z.string(), z.number()).optional(),
   conditions: z.array(trackedCondition),
   /** One of `dutySymbols` for each recent duty, oldest first. */
   recent: z.string(),
@@ -140,6 +162,9 @@ export const isActive = ({ clearedMs }: TrackedCondition): boolean => clearedMs 
 export const isFiring = (condition: TrackedCondition, nowMs: number): boolean =>
   isActive(condition) && (nowMs >= condition.dueMs || condition.notified !== undefined);
 
+export const getSeverityRank = (level: Severity | undefined): number =>
+  level === undefined ? -1 : severities.indexOf(level);
+
 /** The conditions to show, the most severe first. */
 export const listFiring = ({ conditions }: HealthRecord, nowMs: number): TrackedCondition[] =>
   conditions
@@ -157,11 +182,10 @@ export const applyConditions = (
     const condition = conditions[type];
     const before = tracked.get(type);
     if (condition) {
-      const { severity, message, action, forMs = 0 } = condition;
+      const { forMs = 0, ...fields } = condition;
       const sinceMs = before?.sinceMs ?? nowMs;
-      const notified = before?.notified && { notified: before.notified };
-      const dueMs = sinceMs + forMs;
-      tracked.set(type, { type, severity, message, action, sinceMs, dueMs, ...notified });
+      const { clearedMs: _clearedMs, ...kept } = { ...before };
+      tracked.set(type, { ...kept, ...fields, type, sinceMs, dueMs: sinceMs + forMs });
     } else if (condition === null && before?.notified) {
       tracked.set(type, { ...before, clearedMs: before.clearedMs ?? nowMs });
     } else if (condition === null) {

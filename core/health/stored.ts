@@ -77,7 +77,7 @@ export const deriveVerdict = (
   return isOutOfSet && (verdict === 'healthy' || verdict === 'unobservable') ? 'inactive' : verdict;
 };
 
-const missedDutyTypes: readonly ConditionType[] = [
+export const missedDutyTypes: readonly ConditionType[] = [
   'NotSigning',
   'MissingDuties',
   'MissedProposal',
@@ -97,7 +97,9 @@ const coveredTypes: Partial<Record<VerdictState, readonly ConditionType[]>> = {
 
 /** A pause announces missed duties, but not a penalty. */
 export const isHeldByPause = (type: ConditionType): boolean =>
-  [...missedDutyTypes, 'ChainHalted', 'Unobservable', 'HealthUnknown'].includes(type);
+  [...missedDutyTypes, 'ChainHalted', 'Unobservable', 'VantageDown', 'HealthUnknown'].includes(
+    type,
+  );
 
 /** @param verdict of a validator with nodes. */
 export const isHeldByVerdict = (type: ConditionType, verdict: VerdictState): boolean =>

@@ -18,7 +18,8 @@ import {
 import type { ValidatorId } from '../safety/ids.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import { formatDuration } from '../format.ts';
-import { conditionTitles, type ValidatorHealth } from './health-alerts.ts';
+import type { ValidatorHealth } from './health-alerts.ts';
+import { conditionTitles } from './health-notices.ts';
 
 /**
  * The public summary of a validator's health, which the commands, their JSON and the pages show.
@@ -121,7 +122,8 @@ const getLevel = (
   nowMs: number,
 ): HealthLevel => {
   const { probe, reading } = record;
-  const unmuted = conditions.filter(({ muted }) => !muted);
+  // While one vantage is down, the others still show the validator's health.
+  const unmuted = conditions.filter(({ muted, type }) => !muted && type !== 'VantageDown');
   const worst = unmuted.find(({ type }) => !blindTypes.includes(type))?.severity;
   if (worst === 'critical' || worst === 'warning') return worst;
   // Duty health names the cause, but a vantage may not allow its queries.

@@ -1,5 +1,5 @@
 import { hasNodes, type MonitoredConfig } from '../config/config.ts';
-import { emptyHealthRecord, listFiring } from '../health/record.ts';
+import { emptyHealthRecord } from '../health/record.ts';
 import {
   isHeldByPause,
   isHeldByVerdict,
@@ -9,6 +9,7 @@ import {
 import type { ValidatorId } from '../safety/ids.ts';
 import { summarizeHealth } from './duty-health.ts';
 import type { VerdictState } from '../watch/verdict.ts';
+import { listUnreported } from './health-alerts.ts';
 
 /** Summarizes the duty health of the whole fleet, as metrics. */
 
@@ -41,12 +42,10 @@ const isOutdated = ({ config, dutyHealth, appliedMs = 0 }: DutySubject, nowMs: n
 
 const hasUnsentAlert = (subject: DutySubject, nowMs: number): boolean => {
   const { config, dutyHealth, paused, verdict = 'healthy' } = subject;
-  return listFiring(dutyHealth?.record ?? emptyHealthRecord, nowMs).some(
-    ({ type, severity, notified, dueMs }) =>
+  return listUnreported([{ config, record: dutyHealth?.record ?? emptyHealthRecord }], nowMs).some(
+    ({ condition: { type, severity, dueMs } }) =>
       severity === 'critical' &&
-      notified !== severity &&
       nowMs - dueMs >= maxHealthAgeMs &&
-      !config.health?.mute.includes(type) &&
       !(paused && isHeldByPause(type)) &&
       !isHeldByVerdict(type, verdict),
   );

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { hashJson } from '../canonical.ts';
 import { reportNotes } from '../guard/report-age.ts';
 import { type Observation, type StoredVerdictState, verdictStates } from './verdict.ts';
 
@@ -27,6 +28,8 @@ export const outage = z.object({
   recoveries: z.record(z.string(), z.number().nullable()).optional(),
   /** The key of the page that Watch sent about it, so that a later watcher can resolve it. */
   page: z.string().max(40).optional(),
+  /** The verdict that Watch last paged about. Earlier releases did not record it. */
+  pagedAs: z.enum(verdictStates).optional(),
 });
 export type Outage = z.infer<typeof outage>;
 
@@ -42,6 +45,23 @@ export interface OutageRound {
 export const getOngoingOutage = (recorded: Outage | undefined): Outage | undefined =>
   recorded?.state === 'healthy' ? undefined : recorded;
 
+/** The key of the outage's incident. Watch, the workflow and the survey all report under it. */
+export const getOutagePage = (validator: string, { beganMs }: Outage): string =>
+  hashJson(['outage', validator, beganMs]).slice(0, 32);
+
+/**
+ * The stages of that incident. They are fixed, so that no sender needs to know what the others have
+ * sent. Duty health sends `penalty`, and resolves it.
+ */
+export const outageStages = {
+  unobservable: 0,
+  halted: 1,
+  approval: 2,
+  attestation: 3,
+  failing: 4,
+  penalty: 5,
+} as const;
+
 /** As many checks as Watch takes before it reports that it cannot observe the chain. */
 const recentChecks = 6;
 
@@ -49,22 +69,36 @@ const recentChecks = 6;
  * A round without a new block is inconclusive and changes the verdict. Operators should still see
  * the validator as down.
  */
-const staysDown = (before: Outage | undefined, { checks }: OutageRound): boolean => {
+const staysDown = (before: Outage | undefined, checks: readonly Observation[]): boolean => {
   const lastConclusive = checks
     .slice(-recentChecks)
     .findLast((observation) => observation !== 'unobservable');
   return before?.state === 'failing' && lastConclusive === 'failing';
 };
 
-export const updateOutage = (before: Outage | undefined, round: OutageRound): Outage => {
+/**
+ * A new watcher begins with the latest blocks. On a chain that waits for this validator, they still
+ * hold the signature from before the outage.
+ */
+const discardOldSignature = (before: Outage | undefined, round: OutageRound): OutageRound => {
+  const { checks, head, lastSigned, state } = round;
+  if (before?.backMs !== null || state === 'healthy' || checks.at(-1) !== 'signing') return round;
+  const isOld =
+    (lastSigned ?? Infinity) <= (before.from ?? -1) && (head ?? Infinity) <= (before.head ?? -1);
+  return isOld ? { ...round, checks: checks.with(-1, 'unobservable') } : round;
+};
+
+export const updateOutage = (before: Outage | undefined, observed: OutageRound): Outage => {
+  const round = discardOldSignature(before, observed);
   const { head, nowMs } = round;
-  const state = staysDown(before, round) ? 'failing' : round.state;
+  const checks = before ? [...before.checks, ...round.checks.slice(-1)] : round.checks;
+  const state = round.state !== 'healthy' && staysDown(before, checks) ? 'failing' : round.state;
   const next: Outage = before
     ? {
         ...before,
         state,
         head: head ?? before.head,
-        checks: [...before.checks, ...round.checks.slice(-1)].slice(-maxChecks),
+        checks: checks.slice(-maxChecks),
       }
     : {
         state,

@@ -21,6 +21,7 @@ export type DeliveryDeps = Pick<Deps, 'records' | 'clock' | 'notify' | 'randomHe
 /** Longer than a publication with all its retries. */
 const claimMs = 30_000;
 const maxConcurrentReads = 20;
+const maxNews = 50;
 
 const neverSent: SentAlert = {
   severity: 'info',
@@ -52,6 +53,8 @@ const isRedundant = async (
   signal: AbortSignal,
 ): Promise<boolean> => {
   const { type } = alert;
+  const hasNews = alert.news?.some((entry) => !sent.news?.includes(entry)) ?? false;
+  if (notice.update) return !hasNews;
   if (sent.sentMs === null) return false;
   if (notice.over) {
     if (sent.over) return true;
@@ -62,9 +65,15 @@ const isRedundant = async (
     return conditions.some(({ clearedMs = nowMs }) => nowMs - clearedMs < resolveAfterMs);
   }
   const isWorse = severities.indexOf(notice.severity ?? 'info') > severities.indexOf(sent.severity);
-  if (sent.over || isWorse) return false;
+  if (sent.over || isWorse || hasNews) return false;
   if (deps.clock.epochMs() - sent.sentMs < maxHealthAgeMs) return true;
   return (await readNotified(deps, { validators: sent.validators, type }, signal)).length > 0;
+};
+
+/** Another shard may have raised the stage of a shared alert. */
+const continueStage = (notice: Notice, sent: SentAlert): number => {
+  const { stage = 0, over, update } = notice;
+  return sent.over ? stage : Math.max(stage, (sent.stage ?? 0) + (over || update ? 0 : 1));
 };
 
 /** @returns whether operators have the notice. If not, try again later. */
@@ -97,11 +106,14 @@ export const deliverAlert = async (
 
   const claimed = { ...joined, claimedMs: clock.epochMs(), claimedBy: deps.randomHex(8) };
   if ((await replace(stored, claimed)) === false) return false;
-  const isSent = await notify.send(notice, signal);
+  const stage = continueStage(notice, sent);
+  const isSent = await notify.send({ ...notice, stage }, signal);
   const { severity = 'info', over = false } = notice;
+  const news = [...(sent.news ?? []), ...(alert.news ?? [])].slice(-maxNews);
   await replace(claimed, {
     ...joined,
-    ...(isSent && { severity, over, sentMs: clock.epochMs(), validators: over ? [] : validators }),
+    ...(isSent && !notice.update && { severity, over, stage, sentMs: clock.epochMs() }),
+    ...(isSent && (over ? { validators: [], news: [] } : { news })),
     claimedMs: null,
     version: claimed.version + 1,
   });

@@ -9,11 +9,14 @@ import {
   getNextReadingMs,
   type HealthRecord,
   type ProbeState,
+  type TrackedCondition,
 } from '../../core/health/record.ts';
+import { applyVantages } from '../../core/health/vantage-down.ts';
 import { applyVerdict } from '../../core/health/verdict-conditions.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { monotonicMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import {
+  listUnreported,
   planAlerts,
   type PlannedAlert,
   type ValidatorHealth,
@@ -35,6 +38,13 @@ export interface HealthMonitorDeps {
   readonly notify: { send(notice: Notice, signal: AbortSignal): Promise<boolean> };
   /** Replaces `notify` where several watchers must agree on what has been sent. */
   readonly deliver?: (alert: PlannedAlert) => Promise<boolean>;
+  /** A held condition stays due, and alerts if it outlasts the hold. */
+  readonly isHeld?: (
+    validator: ValidatorId,
+    condition: TrackedCondition,
+  ) => boolean | Promise<boolean>;
+  /** The key of the failover's incident, while a validator with nodes is down. */
+  readonly getOutagePage?: (validator: ValidatorId) => string | undefined;
   /** Whether the failover's verdict is `inactive`, for a validator with nodes. */
   readonly isInactive?: (validator: ValidatorId) => boolean;
   /** The record that the previous watcher saved, if any. After an error, the next round tries again. */
@@ -114,9 +124,17 @@ export class HealthMonitor {
 
   /** Sends the alerts that are due, and marks them in the records. Never rejects. */
   sendAlerts(signal: AbortSignal): Promise<void> {
-    const { clock, notify, deliver } = this.#deps;
+    const { clock, notify, deliver, isHeld, getOutagePage } = this.#deps;
     return this.#runOnce('Sending health alerts', signal, async () => {
-      for (const alert of planAlerts(this.list(), clock.epochMs())) {
+      const fleet = this.list();
+      const nowMs = clock.epochMs();
+      const held = new Set<TrackedCondition>();
+      await Promise.all(
+        listUnreported(fleet, nowMs).map(async ({ config, condition }) => {
+          if (await isHeld?.(config.id, condition)) held.add(condition);
+        }),
+      );
+      for (const alert of planAlerts(fleet, nowMs, { held, getOutagePage })) {
         signal.throwIfAborted();
         const { notice, validators, update } = alert;
         const isDelivered = deliver ? deliver(alert) : !notice || notify.send(notice, signal);
@@ -200,6 +218,11 @@ export class HealthMonitor {
     if ((before === 'inactive') !== (verdict.state === 'inactive')) entry.readMs = 0;
     entry.probedMs = probedMs;
     entry.record = applyVerdict(entry.record, probe);
+    entry.record = applyVantages(entry.record, {
+      config,
+      responsive: result.responsive,
+      nowMs: probe.atMs,
+    });
     this.addDuties(config.id, result.duties);
   }
 

@@ -37,7 +37,9 @@ const describeState = (record: HealthRecord, inactive: boolean, nowMs: number): 
     record.reading?.status,
     record.probe?.state === 'suspect' ? 'healthy' : record.probe?.state,
     listFiring(record, nowMs).map(({ type, severity }) => [type, severity]),
-    record.conditions.flatMap(({ type, notified }) => (notified ? [type, notified] : [])),
+    record.conditions.flatMap(({ type, notified, incident }) =>
+      notified ? [type, notified, incident?.stage] : [],
+    ),
   ]);
 
 /** Loads the health records of one watcher, and saves those that have changed. */

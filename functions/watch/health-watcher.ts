@@ -7,9 +7,11 @@ import { getActivePause } from '../../core/failover/limits/pause.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import type { HealthRecord } from '../../core/health/record.ts';
 import { clearConditions, isHeldByPause, isHeldByVerdict } from '../../core/health/stored.ts';
+import { applyVantages } from '../../core/health/vantage-down.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import type { PlannedAlert } from '../../core/view/health-alerts.ts';
+import { isShared, type PlannedAlert } from '../../core/view/health-alerts.ts';
+import { getOutagePage } from '../../core/watch/outage.ts';
 import { getShardKey, planShards, type ShardPlan } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -39,6 +41,9 @@ interface HealthWatcherOptions {
 interface Probed {
   readonly config: MonitoredConfig;
   readonly state: VerdictState;
+  readonly responsive: WatchState['responsive'];
+  /** The key of its incident, while it is down and not paused. */
+  readonly outagePage: string | undefined;
   /** Not yet in the record. */
   readonly duties: readonly DutyResult[];
 }
@@ -85,17 +90,26 @@ export class HealthWatcher {
       notify,
       isInactive: (id) => this.#probed.get(id)?.state === 'inactive',
       load: (id) => this.#load(id),
+      isHeld: (id, { type }) => this.#isHeld(id, type),
+      getOutagePage: (id) => this.#probed.get(id)?.outagePage,
       deliver: (alert) => this.#deliver(alert),
     });
   }
 
   /** Call this after each probe of a validator with nodes. */
-  observe({ cachedConfig, state, duties }: WatchState): void {
+  observe({ cachedConfig, state, duties, responsive, outage, paused }: WatchState): void {
     if (!cachedConfig) return;
     const before = this.#probed.get(cachedConfig.config.id);
     // The first configuration stays, so that a record is saved under the chain that it describes.
     const config = before?.config ?? cachedConfig.config;
-    this.#probed.set(config.id, { config, state, duties: [...(before?.duties ?? []), ...duties] });
+    const isDown = outage?.record.state === 'failing' && !paused;
+    this.#probed.set(config.id, {
+      config,
+      state,
+      responsive,
+      outagePage: isDown ? getOutagePage(config.id, outage.record) : undefined,
+      duties: [...(before?.duties ?? []), ...duties],
+    });
   }
 
   /**
@@ -220,7 +234,10 @@ export class HealthWatcher {
       const { id } = config;
       const probed = this.#probed.get(id);
       if (!probed) continue;
-      const { state } = probed;
+      const { state, responsive } = probed;
+      this.#monitor.updateRecord(id, (record) =>
+        applyVantages(record, { config, responsive, nowMs }),
+      );
       this.#monitor.addDuties(id, probed.duties);
       this.#probed.set(id, { ...probed, duties: [] });
       if (state === 'unobservable' || state === 'halted') continue;
@@ -254,12 +271,16 @@ export class HealthWatcher {
     return this.#paused.has(id);
   }
 
-  async #deliver(alert: PlannedAlert): Promise<boolean> {
-    const { notice, validators, type } = alert;
-    if (notice && !notice.over) {
-      const held = await Promise.all(validators.map((id) => this.#isHeld(id, type)));
-      if (held.every(Boolean)) return false;
-    }
-    return deliverAlert(this.#deps, alert, this.#invocationSignal);
+  /** A shared alert also stands for the validators of other shards, which this one cannot name. */
+  #deliver(alert: PlannedAlert): Promise<boolean> {
+    const { notice, type } = alert;
+    const isPartial = isShared(type) && this.#options.sharding.getCount() > 1;
+    const widened = isPartial &&
+      notice?.scope && { ...notice, scope: { chain: notice.scope.chain } };
+    return deliverAlert(
+      this.#deps,
+      widened ? { ...alert, notice: widened } : alert,
+      this.#invocationSignal,
+    );
   }
 }

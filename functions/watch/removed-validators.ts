@@ -3,7 +3,8 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import { resolveAfterMs } from '../../core/health/record.ts';
 import { clearConditions, listConditionTypes } from '../../core/health/stored.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { conditionTitles, planAlerts, type PlannedAlert } from '../../core/view/health-alerts.ts';
+import { planAlerts, type PlannedAlert } from '../../core/view/health-alerts.ts';
+import { conditionTitles } from '../../core/view/health-notices.ts';
 import { readDutyHealth } from '../queries/reading.ts';
 import { deliverAlert, type DeliveryDeps } from './deliver-alert.ts';
 

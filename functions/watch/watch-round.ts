@@ -118,7 +118,8 @@ export const watchValidator = async (
 
   // Each step's result is kept even if a later step fails. During an outage of the table the
   // verdict therefore stays current, and the first round after it can act.
-  let after: WatchState = { ...before, ...probed, duties: result.duties, probeFailed: false };
+  const { duties, responsive } = result;
+  let after: WatchState = { ...before, ...probed, duties, responsive, probeFailed: false };
   let started: ExecutionName | null = null;
   let outageWrite: Promise<TrackedOutage | null> | null = null;
   try {

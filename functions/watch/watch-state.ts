@@ -36,6 +36,8 @@ export interface WatchState extends ProbeHistory {
   readonly state: VerdictState;
   /** What the last probe saw decided, for duty health. */
   readonly duties: readonly DutyResult[];
+  /** Whether each vantage followed the chain in that probe. */
+  readonly responsive: Readonly<Record<string, boolean>>;
   /** Identifies the current streak of unhealthy rounds. Empty while healthy. */
   readonly episode: string;
   readonly paged: boolean;
@@ -77,6 +79,7 @@ export const initialWatchState: WatchState = {
   ...emptyProbeHistory,
   state: 'healthy',
   duties: [],
+  responsive: {},
   episode: '',
   paged: false,
   paused: false,

@@ -24,6 +24,9 @@ const sentAlert = z.strictObject({
   /** The last notice. */
   severity: z.enum(severities),
   over: z.boolean(),
+  stage: z.number().optional(),
+  /** What the notices of the open alert have reported. See `PlannedAlert`. */
+  news: z.array(z.string()).optional(),
   /** Null until the first notice has been published. */
   sentMs: z.number().nullable(),
   /** A watcher has been publishing a notice since then. */

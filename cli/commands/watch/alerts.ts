@@ -1,9 +1,13 @@
 import { hostname } from 'node:os';
 import { parseAlertsFile } from '../../../adapters/alerts/alerts-file.ts';
+import { selects, type Selection } from '../../../adapters/alerts/index.ts';
 import { createNotifier, type Notifier } from '../../../adapters/alerts/notifier.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
+import type { MonitoredConfig } from '../../../core/config/config.ts';
+import { formatList } from '../../../core/format.ts';
 import type { Clock } from '../../../core/safety/time.ts';
+import { getScope } from '../../../core/view/scope.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { parseYaml } from '../../io/yaml.ts';
@@ -27,6 +31,37 @@ export const describeAlerts = (notifier: Notifier | undefined): string => {
   if (!notifier) return 'No alerts are sent without --alerts.';
   const names = notifier.recipients.map(({ name }) => name).join(', ');
   return names === '' ? 'Only the heartbeat is sent.' : `Alerts go to ${names}.`;
+};
+
+/** A misspelt selection would otherwise lose alerts in silence. */
+export const listRoutingWarnings = (
+  notifier: Notifier | undefined,
+  fleet: readonly MonitoredConfig[],
+): string[] => {
+  const recipients = notifier?.recipients ?? [];
+  const scopes = fleet.map((config) => getScope(config));
+  const isUnused = (selection: Selection): boolean =>
+    !scopes.some((scope) => selects(selection, scope));
+  const watchedChains = formatList([...new Set(scopes.map(({ chain }) => chain))]);
+  const unused = recipients.flatMap(
+    ({ name, selection: { validators = [], chains = [] } = {} }) => [
+      ...validators
+        .filter((id) => isUnused({ validators: [id] }))
+        .map((id) => `The destination ${name} selects the validator ${id}, which is not watched.`),
+      ...chains
+        .filter((chain) => isUnused({ chains: [chain] }))
+        .map(
+          (chain) =>
+            `The destination ${name} selects the chain ${JSON.stringify(chain)}, but the watched chains are: ${watchedChains}.`,
+        ),
+    ],
+  );
+  const unheard = scopes
+    .filter((scope) => !recipients.some(({ selection = {} }) => selects(selection, scope)))
+    .flatMap(({ validators = [] }) => validators);
+  return recipients.length === 0 || unheard.length === 0
+    ? unused
+    : [...unused, `No destination receives the alerts of ${formatList(unheard)}.`];
 };
 
 export const testAlerts = async (

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import * as z from 'zod';
 import type { Recipient } from '../../../adapters/alerts/notifier.ts';
 import type { SendOutcome } from '../../../adapters/alerts/send.ts';
-import type { Notice } from '../../../core/approvals/notice.ts';
+import { noticeScope, type Notice } from '../../../core/approvals/notice.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { severities } from '../../../core/health/reading.ts';
 import { dayMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
@@ -25,6 +25,10 @@ export const storedAlert = z.object({
   message: z.string(),
   validator: z.string().exactOptional(),
   over: z.boolean(),
+  stage: z.number().exactOptional(),
+  scope: noticeScope.exactOptional(),
+  /** The destinations for which it is only an update, because they have the page before it. */
+  paged: z.array(z.string()).exactOptional(),
   /** The names of destinations. */
   pending: z.array(z.string()),
   delivered: z.array(z.string()),
@@ -98,14 +102,34 @@ export class Outbox {
   }
 
   /** Replaces the alert's previous message, even where that has not been delivered. */
-  add({ page, severity = 'critical', subject, message, validator, over = false }: Notice): void {
+  add(notice: Notice): void {
+    const {
+      page,
+      severity = 'critical',
+      subject,
+      message,
+      validator,
+      scope,
+      over = false,
+    } = notice;
     const atMs = this.#deps.clock.epochMs();
     const id = hashJson([page, atMs, subject, severity]).slice(0, 32);
     const before = this.#alerts.get(page ?? id);
-    const names = [...this.#listNames(), ...(before?.pending ?? []), ...(before?.delivered ?? [])];
+    const names = [
+      ...this.#listNames(),
+      ...(before?.pending ?? []),
+      ...(before?.delivered ?? []),
+      ...(before?.paged ?? []),
+    ];
+    // A resolution that is replaced before its delivery has left the earlier stage open.
+    const minStage = before ? (before.stage ?? 0) + (over || notice.update ? 0 : 1) : 0;
+    const stage = Math.max(notice.stage ?? 0, minStage);
+    const paged = [...new Set([...(before?.paged ?? []), ...(before?.delivered ?? [])])];
     this.revision += 1;
     this.#store({
-      ...{ id, atMs, page: page ?? id, severity, subject, message, over },
+      ...{ id, atMs, page: page ?? id, severity, subject, message, over, stage },
+      ...(scope && { scope }),
+      ...(notice.update && { paged }),
       ...(validator !== undefined && { validator }),
       pending: [...new Set(names)],
       delivered: [],
@@ -171,7 +195,8 @@ export class Outbox {
   async #send(route: Route, alert: StoredAlert): Promise<void> {
     const { recipient } = route;
     const { id, atMs } = alert;
-    const notice = { ...alert, kind: 'trouble' } as const;
+    const update = alert.paged?.includes(recipient.name) ?? false;
+    const notice = { ...alert, kind: 'trouble', update } as const;
     const outcome = await recipient.deliver({ notice, id, atMs }, this.#aborted.signal);
     route.sending.delete(alert.page);
     if (outcome && !outcome.taken) {

@@ -6,7 +6,7 @@ import { createChains, type Chains } from '../../../chains/index.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { conditionTitles } from '../../../core/view/health-alerts.ts';
+import { conditionTitles } from '../../../core/view/health-notices.ts';
 import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';

@@ -58,6 +58,17 @@ const event = z.discriminatedUnion('event_action', [
   }),
 ]);
 
+const change = z.strictObject({
+  routing_key: z.string().length(32),
+  payload: z.strictObject({
+    summary: characters(1_024),
+    source: z.string().optional(),
+    timestamp: z.iso.datetime({ offset: true }).optional(),
+    custom_details: z.record(z.string(), z.string()).optional(),
+  }),
+  links: z.array(z.strictObject({ href: z.url(), text: z.string().optional() })).optional(),
+});
+
 const created = z.strictObject({
   message: characters(130),
   alias: characters(512),
@@ -89,7 +100,7 @@ const message = z.strictObject({
 
 /** The request schema of each kind of destination. */
 export const requestSchemas = {
-  pagerduty: event,
+  pagerduty: z.union([event, change]),
   opsgenie: z.union([created, closed]),
   telegram: message,
   discord: discordMessage,
@@ -140,9 +151,12 @@ const isSigned = ({ headers, body }: Received, secret: string): boolean => {
 };
 
 export class Receivers {
-  /** Open alerts by key, with how often each was triggered. */
+  /** Open alerts by key, with how often each was triggered. A repeat changes only that count. */
   readonly pagerduty = new Map<string, { count: number; event: z.output<typeof event> }>();
   readonly opsgenie = new Map<string, { count: number; alert: z.output<typeof created> }>();
+  /** The titles of the alerts that each pager has opened, and so notified someone of. */
+  readonly paged = { pagerduty: [] as string[], opsgenie: [] as string[] };
+  readonly changes: z.output<typeof change>[] = [];
   readonly telegram: z.output<typeof message>[] = [];
   readonly discord: z.output<typeof discordMessage>[] = [];
   readonly slack: z.output<typeof slackMessage>[] = [];
@@ -246,6 +260,8 @@ export class Receivers {
     const [, service = '', ...rest] = received.path.split('/');
     if (service.startsWith('pagerduty') && rest.join('/') === 'v2/enqueue')
       return this.#event(received);
+    if (service.startsWith('pagerduty') && rest.join('/') === 'v2/change/enqueue')
+      return this.#change(received);
     if (
       (service.startsWith('opsgenie') || service === 'jsm') &&
       rest.slice(0, 2).join('/') === 'v2/alerts'
@@ -257,6 +273,13 @@ export class Receivers {
     if (service === 'slack') return this.#slack(received);
     if (service === 'hook') return this.#hook(received);
     return { status: 404 };
+  }
+
+  #change({ body }: Received): Scripted {
+    const { data } = change.safeParse(JSON.parse(body));
+    if (data?.routing_key !== routingKey) return jsonResponse(400, { status: 'invalid event' });
+    this.changes.push(data);
+    return jsonResponse(202, { status: 'success', message: 'Change event processed' });
   }
 
   #event({ body }: Received): Scripted {
@@ -278,7 +301,11 @@ export class Receivers {
     }
     const known = this.pagerduty.get(data.dedup_key);
     if (data.event_action === 'resolve') this.pagerduty.delete(data.dedup_key);
-    else this.pagerduty.set(data.dedup_key, { count: (known?.count ?? 0) + 1, event: data });
+    else if (known) known.count += 1;
+    else {
+      this.pagerduty.set(data.dedup_key, { count: 1, event: data });
+      this.paged.pagerduty.push(data.payload.summary);
+    }
     return jsonResponse(202, {
       status: 'success',
       message: 'Event processed',
@@ -305,7 +332,11 @@ export class Receivers {
       const found = created.safeParse(JSON.parse(body));
       if (!found.success) return refused(listIssues(found.error));
       const known = this.opsgenie.get(found.data.alias);
-      this.opsgenie.set(found.data.alias, { count: (known?.count ?? 0) + 1, alert: found.data });
+      if (known) known.count += 1;
+      else {
+        this.opsgenie.set(found.data.alias, { count: 1, alert: found.data });
+        this.paged.opsgenie.push(found.data.message);
+      }
       return accepted;
     }
     const [alias = '', action] = rest;
@@ -349,9 +380,13 @@ export class Receivers {
     });
   }
 
-  #discord({ path, body }: Received): Scripted {
+  #discord({ path, headers, body }: Received): Scripted {
     const { pathname, searchParams } = new URL(path, this.url);
-    if (pathname !== '/discord/api/webhooks/1/discordSECRET') {
+    if (!/^DiscordBot \(.+, .+\)/.test(headers['user-agent'] ?? '')) {
+      return jsonResponse(403, { message: 'internal network error', code: 40_333 });
+    }
+    const version = Number(/\/api\/v(\d+)\//.exec(pathname)?.[1] ?? 6);
+    if (pathname.replace(`/v${version}/`, '/') !== '/discord/api/webhooks/1/discordSECRET') {
       return jsonResponse(401, { message: 'Invalid Webhook Token', code: 50_027 });
     }
     const found = discordMessage.safeParse(JSON.parse(body));
@@ -359,7 +394,11 @@ export class Receivers {
     const seconds = this.limits.admit('discord');
     if (seconds !== undefined) {
       const message = 'You are being rate limited.';
-      return jsonResponse(429, { message, retry_after: seconds, global: false });
+      const delay = version < 8 ? Math.ceil(seconds * 1_000) : seconds;
+      return {
+        ...jsonResponse(429, { message, retry_after: delay, global: false }),
+        headers: { 'retry-after': String(Math.ceil(delay)) },
+      };
     }
     this.discord.push(found.data);
     return searchParams.get('wait') === 'true' ? jsonResponse(200, { id: '1' }) : { status: 204 };

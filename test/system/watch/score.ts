@@ -1,6 +1,6 @@
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { conditionTypes, type ConditionType } from '../../../core/config/health.ts';
-import { conditionTitles } from '../../../core/view/health-alerts.ts';
+import { conditionTitles } from '../../../core/view/health-notices.ts';
 import type { ScriptedFault } from './network.ts';
 
 /** Compares the alerts of a simulated day with its script of faults. */

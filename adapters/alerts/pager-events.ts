@@ -1,0 +1,24 @@
+import { outageStages } from '../../core/watch/outage.ts';
+import { isMoveReport, type Alert } from './alert.ts';
+
+/**
+ * PagerDuty and Opsgenie merge an event into the open alert with its key: they notify nobody, and
+ * keep that alert's title and priority. Each stage of an incident therefore has a key of its own,
+ * and closes the earlier ones.
+ */
+
+/** An outage may skip this many stages. */
+const maxEarlierStages = outageStages.failing;
+
+/** The new stage is first, so that a failure never leaves the pager without an open alert. */
+export const listPagerEvents = (alert: Alert): Alert[] => {
+  const { key, stage = 0, over } = alert;
+  const length = Math.min(stage, maxEarlierStages) + 1;
+  return Array.from({ length }, (_, back) => ({
+    ...alert,
+    kind: isMoveReport(alert) ? 'trouble' : alert.kind,
+    key: stage === back ? key : `${key}:${stage - back}`,
+    ...(back > 0 &&
+      !over && { kind: 'trouble', over: true, text: `Continued as: ${alert.subject}` }),
+  }));
+};
