@@ -114,7 +114,7 @@ describe('credentials', () => {
     const texts = [JSON.stringify({ jsonrpc: '2.0', id: 'baton', error }), `${secret} is invalid`];
     const endpoint = setUp(() => ({ status: 200, text: texts.shift() ?? '' })).open(vantage);
     const call = () => cachedRpc(endpoint)(endpoint.url, { method: 'status' }, signal);
-    await expect(call()).rejects.toThrow(/^-32000: no such key: \*\*\*$/);
+    await expect(call()).rejects.toThrow(/^status: -32000: no such key: \*\*\*$/);
     await expect(call()).rejects.toThrow(wording('SyntaxError'));
   });
 

@@ -1,7 +1,7 @@
 import { createSender, type Send } from '../adapters/os/http-client.ts';
 import type { Vantage } from '../core/config/config.ts';
 import type { ResolveSecret } from '../core/config/secret-reference.ts';
-import { getEndpointId } from '../core/config/vantage.ts';
+import { defaultTimeoutMs, getEndpointId } from '../core/config/vantage.ts';
 import type { Clock } from '../core/safety/time.ts';
 import { Backoff } from './backoff.ts';
 import {
@@ -11,6 +11,7 @@ import {
   type Credentials,
 } from './credentials.ts';
 import { buildRequest, createLimiter, type HttpRequest } from './http.ts';
+import { failoverPolicy, type RequestPolicy } from './request-policy.ts';
 
 /** Sends requests to one vantage. Their URLs start with its base URL, without credentials. */
 export type Connect = (vantage: Vantage) => HttpRequest;
@@ -25,6 +26,8 @@ export interface ConnectOptions {
    * a 429 only delays the next request briefly, and no vantage is ever skipped.
    */
   readonly urgent?: boolean;
+  /** Defaults to that of a failover. */
+  readonly policy?: RequestPolicy;
 }
 
 const maxPauseMs = { watching: 30_000, urgent: 500 };
@@ -32,8 +35,10 @@ const maxPauseMs = { watching: 30_000, urgent: 500 };
 /** Adds credentials, and backs off from an endpoint that answers 429. Create one per process. */
 export const createConnect = (options: ConnectOptions): Connect => {
   const { clock, resolveSecret, send = createSender(process.env), urgent = false } = options;
+  const { policy = failoverPolicy } = options;
   const limiter = createLimiter();
   const backoffs = new Map<string, Backoff>();
+  const policies = new Map<string, ReturnType<RequestPolicy>>();
   const connections = new WeakMap<Vantage, HttpRequest>();
 
   const connect: Connect = (vantage) => {
@@ -46,23 +51,31 @@ export const createConnect = (options: ConnectOptions): Connect => {
     const backoff =
       backoffs.get(key) ?? new Backoff(clock, urgent ? maxPauseMs.urgent : maxPauseMs.watching);
     backoffs.set(key, backoff);
+    const policyKey = `${key} ${vantage.timeoutMs}`;
+    const withPolicy = policies.get(policyKey) ?? policy(clock, vantage.timeoutMs);
+    policies.set(policyKey, withPolicy);
     let known: Credentials | undefined;
 
     return async (url, requestOptions, signal) => {
       // A referenced secret can be rotated, so it is resolved for every request.
       if (!known || vantage.auth) known = await resolveCredentials(vantage, resolveSecret);
       const credentials = known;
-      const release = await limiter.acquire(url.origin);
-      try {
-        if (!(await backoff.wait(signal))) return { status: 429, text: '' };
-        const target = addCredentials(url, credentials);
-        const request = buildRequest(target, requestOptions, credentials.headers);
-        const { status, text, retryAfter } = await send(request, signal);
-        backoff.record(status, retryAfter);
-        return { status, text: redactResponse(text, credentials) };
-      } finally {
-        release();
-      }
+      const target = addCredentials(url, credentials);
+      const request = buildRequest(target, requestOptions, credentials.headers);
+      // A large query keeps its extra time under any timeout.
+      const extraMs = Math.max(0, request.timeoutMs - defaultTimeoutMs);
+      return withPolicy(async (timeoutMs) => {
+        const release = await limiter.acquire(url.origin);
+        try {
+          if (!(await backoff.wait(signal))) return { status: 429, text: '' };
+          const timed = { ...request, timeoutMs: timeoutMs + extraMs };
+          const { status, text, retryAfter } = await send(timed, signal);
+          backoff.record(status, retryAfter);
+          return { status, text: redactResponse(text, credentials) };
+        } finally {
+          release();
+        }
+      }, signal);
     };
   };
 

@@ -1,4 +1,5 @@
-import { durationMs, type DurationMs } from '../core/safety/time.ts';
+import { defaultTimeoutMs } from '../core/config/vantage.ts';
+import type { DurationMs } from '../core/safety/time.ts';
 import { FairLimiter } from '../adapters/os/fair-limiter.ts';
 import { createSender, type OutgoingRequest } from '../adapters/os/http-client.ts';
 
@@ -7,7 +8,6 @@ import { createSender, type OutgoingRequest } from '../adapters/os/http-client.t
  * redirects. Responses are untrusted, so callers must parse them.
  */
 
-const requestMs = durationMs(2_000);
 const maxBodyBytes = 2_000_000;
 /**
  * Limits concurrent requests, per endpoint and in total. Each uses a connection, and Lambda allows
@@ -42,7 +42,7 @@ export const buildRequest = (
     ...headers,
   },
   ...(body !== undefined && { body: JSON.stringify(body) }),
-  timeoutMs: limits?.requestMs ?? requestMs,
+  timeoutMs: limits?.requestMs ?? defaultTimeoutMs,
   maxBytes: limits?.maxBytes ?? maxBodyBytes,
 });
 

@@ -1,5 +1,5 @@
 import { systemClock } from '../adapters/os/clock.ts';
-import type { MonitoredConfig, Vantage } from '../core/config/config.ts';
+import { hasNodes, type MonitoredConfig, type Vantage } from '../core/config/config.ts';
 import { resolveFromEnv } from '../core/config/secret-reference.ts';
 import { listDistinct, toBaseUrl } from '../core/config/vantage.ts';
 import type { DurationMs } from '../core/safety/time.ts';
@@ -14,6 +14,12 @@ import {
   type ProbeReading,
 } from './probe.ts';
 import { registry } from './registry.ts';
+import {
+  failoverPolicy,
+  healthPolicy,
+  monitoringPolicy,
+  type RequestPolicy,
+} from './request-policy.ts';
 import { createEndpoint, noCache, type Endpoint, type RoundCache } from './round-cache.ts';
 
 export { createConnect, type Connect, type ConnectOptions } from './connect.ts';
@@ -127,8 +133,9 @@ export const createChains = (connect: Connect, { stored = false } = {}): Chains 
   ): Endpoint | undefined => {
     const vantage = getVantages(config).find((candidate) => candidate.name === name);
     if (vantage === undefined) return undefined;
-    // Validators with other credentials must not share a refusal.
-    const url = vantage.auth ? JSON.stringify([vantage.url, vantage.auth]) : vantage.url;
+    // Validators with other credentials or another timeout must not share a refusal or a wait.
+    const { auth, timeoutMs } = vantage;
+    const url = auth || timeoutMs ? JSON.stringify([vantage.url, auth, timeoutMs]) : vantage.url;
     const cache = round?.forVantage({ kind: config.chain.kind, vantage: name, url });
     return open(vantage, signal, cache);
   };
@@ -217,9 +224,16 @@ export const createChains = (connect: Connect, { stored = false } = {}): Chains 
  * nor a provider's limit on them can blind the probes.
  */
 export const createWatchChains = (options: ConnectOptions, { stored = false } = {}): Chains => {
-  const probes = createChains(createConnect(options), { stored });
-  const health = createChains(createConnect(options), { stored });
-  return { ...probes, openVantage: (...args) => health.openVantage?.(...args) };
+  const create = (policy: RequestPolicy): Chains =>
+    createChains(createConnect({ ...options, policy }), { stored });
+  const failover = create(failoverPolicy);
+  const monitoring = create(monitoringPolicy);
+  const health = create(healthPolicy);
+  return {
+    ...failover,
+    probe: (config, ...args) => (hasNodes(config) ? failover : monitoring).probe(config, ...args),
+    openVantage: (...args) => health.openVantage?.(...args),
+  };
 };
 
 /** For a query that `Chains` does not offer. */

@@ -17,7 +17,9 @@ export const detectChain = async <T>(
   query: (endpoint: Endpoint) => Promise<T>,
 ): Promise<T | null> => {
   const statuses: number[] = [];
+  let sent = 0;
   const request: HttpRequest = async (...args) => {
+    sent += 1;
     const response = await endpoint.request(...args);
     statuses.push(response.status);
     return response;
@@ -25,7 +27,8 @@ export const detectChain = async <T>(
   try {
     return await query({ ...endpoint, request });
   } catch (error) {
-    if (statuses.length === 0 || statuses.some(isUnavailable)) throw error;
+    const isUnanswered = statuses.length === 0 || statuses.length < sent;
+    if (isUnanswered || statuses.some(isUnavailable)) throw error;
     return null;
   }
 };

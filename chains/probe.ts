@@ -7,6 +7,7 @@ import type { DurationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { WaitsFor } from '../core/watch/halted-chain.ts';
 import type { NoDuty, Observation } from '../core/watch/verdict.ts';
+import { isTimeout } from './request-policy.ts';
 import type { Endpoint } from './round-cache.ts';
 
 /**
@@ -140,6 +141,7 @@ export const notInSet = withoutDuty('inactive');
 
 /** Why a request to a vantage failed, for operators. A schema's own message is a page of JSON. */
 export const describeVantageError = (error: unknown): string => {
+  if (isTimeout(error)) return `${(error as Error).message} (if it is slow, raise its timeoutMs)`;
   if (!(error instanceof ZodError)) return (error as Error).message.slice(0, 200);
   const field = firstIssue(error).path.join('.').slice(0, 100);
   return `unexpected response${field && ` (at ${field})`}`;

@@ -14,11 +14,18 @@ export class RpcRefused extends Error {
   override readonly name = 'RpcRefused';
   readonly code: number;
 
-  constructor(code: number, message: string) {
-    super(`${code}: ${message.slice(0, 200)}`);
+  constructor(method: string, code: number, message: string) {
+    super(`${method}: ${code}: ${message.slice(0, 200)}`);
     this.code = code;
   }
 }
+
+/** Keeps the name and the code, by which callers recognize a timeout or a closed port. */
+const withMethod = (method: string, cause: NodeJS.ErrnoException): Error =>
+  Object.assign(new Error(`${method}: ${cause.message}`, { cause }), {
+    name: cause.name,
+    code: cause.code,
+  });
 
 export type RpcCall = (
   url: string,
@@ -34,11 +41,15 @@ export const createRpc =
   (send: HttpRequest, limits?: HttpLimits): RpcCall =>
   async (url, { method, params }, signal) => {
     const body = { jsonrpc: '2.0', id, method, ...(params === undefined ? {} : { params }) };
-    const response = await send(new URL(url), { body, ...(limits && { limits }) }, signal);
-    const reply = envelope.parse(parseJsonResponse(response));
+    const json = await send(new URL(url), { body, ...(limits && { limits }) }, signal)
+      .then(parseJsonResponse)
+      .catch((error: unknown) => {
+        throw signal.aborted ? error : withMethod(method, error as Error);
+      });
+    const reply = envelope.parse(json);
     if (reply['error'] !== undefined) {
       const { code, message } = rpcError.parse(reply['error']);
-      throw new RpcRefused(code, message);
+      throw new RpcRefused(method, code, message);
     }
     if (!Object.hasOwn(reply, 'result')) throw new Error(`${method} returned no result`);
     return reply['result'];

@@ -22,6 +22,7 @@ import { TableCheck } from '../../adapters/aws/stores/table.ts';
 import { resolveFromParameters } from '../../adapters/aws/secrets/vantage-secrets.ts';
 import { Workflow } from '../../adapters/aws/workflow/workflow.ts';
 import { createChains, createConnect, type Chains } from '../../chains/index.ts';
+import { commandPolicy } from '../../chains/request-policy.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
@@ -238,9 +239,12 @@ export const contextFromEnvironment = (output: Output): Context => {
       name: `${home.stack}-fence-test`,
     }),
     tableCheck: new TableCheck({ client, table }),
-    chains: createChains(createConnect({ clock: systemClock, resolveSecret, urgent: true }), {
-      stored: true,
-    }),
+    chains: createChains(
+      createConnect({ clock: systemClock, resolveSecret, urgent: true, policy: commandPolicy }),
+      {
+        stored: true,
+      },
+    ),
     ...(process.env['BATON_LOCAL'] === undefined && { network: createStackNetwork(home.stack) }),
     stackReader: createHomeReader(home, parsed.data.BATON_KMS_KEY),
     keys: new Keys({ client: kms(), keyId: parsed.data.BATON_KMS_KEY }),

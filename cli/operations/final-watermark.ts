@@ -1,8 +1,8 @@
 import { getChain } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getQueryMs } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isEnded, type Lease } from '../../core/safety/lease.ts';
-import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { precedesProof } from './admission/own-signer.ts';
 import {
@@ -13,8 +13,6 @@ import {
 import { nodeLabel, type Context } from './context.ts';
 import { estimateWatermark } from './recover/next-step.ts';
 import { observeValidator } from './validator-state.ts';
-
-const headMs = durationMs(10_000);
 
 /** A holder that is cut off from AWS reports nothing, and neither does a signer outside Baton. */
 export const requireNoLaterSignature = async (
@@ -64,7 +62,7 @@ export const readFinalWatermark = async (
     );
   }
   const readHead = (): Promise<number | null> =>
-    context.chains.getHead(config, context.clock.timeout(headMs));
+    context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
   let head = await readHead();
   if (head !== null) {
     await requireSilence(lease);

@@ -9,7 +9,7 @@ import { kmsKeyArn } from './kms-key.ts';
 import { capacity, labels, priority } from './placement.ts';
 import { power } from './power.ts';
 import { accountId, regionName } from './site.ts';
-import { vantageAuth } from './vantage.ts';
+import { vantageAuth, vantageTimeout } from './vantage.ts';
 
 /**
  * The schema of `validators.yaml`, shared by the functions, the guard and the CLI. Times are in
@@ -57,6 +57,11 @@ export const vantage = z.strictObject({
   url,
   /** Credentials, by reference. They are added to every request, and never stored or shown. */
   auth: vantageAuth.optional(),
+  /**
+   * How long a request may take. Large queries get a few seconds more. The default is 2,000 where a
+   * failover waits for the response, and up to 10,000 for monitoring.
+   */
+  timeoutMs: vantageTimeout.optional(),
 });
 export type Vantage = z.infer<typeof vantage>;
 

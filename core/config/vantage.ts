@@ -1,7 +1,22 @@
 import * as z from 'zod';
+import { durationMs, type DurationMs } from '../safety/time.ts';
 import { secretReference, type SecretReference } from './secret-reference.ts';
 
-/** A vantage's credentials, and the forms of its URL that are safe to compare and to show. */
+/** A vantage's timeout and credentials, and the forms of its URL that are safe to compare and to show. */
+
+/** Short, because each step of a failover waits for every vantage. */
+export const defaultTimeoutMs = 2_000;
+export const vantageTimeout = z.number().int().min(500).max(30_000);
+
+const requestsPerQuery = 5;
+
+/** The deadline for one query to a validator's vantages, such as its head. */
+export const getQueryMs = (config: {
+  readonly vantages: readonly { readonly timeoutMs?: number | undefined }[];
+}): DurationMs => {
+  const timeouts = config.vantages.flatMap(({ timeoutMs }) => timeoutMs ?? []);
+  return durationMs(requestsPerQuery * Math.max(defaultTimeoutMs, ...timeouts));
+};
 
 const headerName = z
   .string()

@@ -4,7 +4,7 @@ import { isPublic } from '../../adapters/alerts/public-address.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { chainLabel, type MonitoredConfig, type Vantage } from '../../core/config/config.ts';
-import { listDistinct, redactUrl } from '../../core/config/vantage.ts';
+import { getQueryMs, listDistinct, redactUrl } from '../../core/config/vantage.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   failed,
@@ -30,7 +30,6 @@ interface Target {
 
 const concurrency = 32;
 const allProbesMs = durationMs(75_000);
-const probeMs = durationMs(10_000);
 const resolveMs = durationMs(3_000);
 const retryMs = durationMs(1_000);
 /** Of each state, further results are summed up in one row. */
@@ -132,7 +131,12 @@ const probeTarget = async (
   for (const isRetry of [false, true]) {
     if (isRetry) await clock.sleep(retryMs);
     if (deadline.aborted) return late;
-    const { result } = await chains.probe(config, vantage.name, null, clock.timeout(probeMs));
+    const { result } = await chains.probe(
+      config,
+      vantage.name,
+      null,
+      clock.timeout(getQueryMs(config)),
+    );
     if (result.head !== null) return passed(`${label} shows height ${result.head}.`);
     problem = result.sentence.replace(/\.$/, '');
   }

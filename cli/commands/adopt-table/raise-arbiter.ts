@@ -1,17 +1,16 @@
 import { getDutyNumbering } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { planRaise, type Lane } from '../../../core/safety/arbiter.ts';
 import { attemptId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { findLastPossibleDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { forEachLane } from '../../operations/arbiter-lanes.ts';
 import type { Context } from '../../operations/context.ts';
 
 type RaiseContext = Pick<Context, 'arbiter' | 'chains' | 'clock'>;
 
-const headMs = durationMs(10_000);
 const maxTries = 5;
 
 const raiseLane = async (
@@ -55,7 +54,7 @@ export const raiseArbiter = async (
   const floor = findLastPossibleDuty({
     duty: getDutyNumbering(config),
     evidence: {},
-    head: await context.chains.getHead(config, context.clock.timeout(headMs)),
+    head: await context.chains.getHead(config, context.clock.timeout(getQueryMs(config))),
     margin,
     nodes: { heights: reports.map((report) => report?.height), maxLag },
   });

@@ -4,7 +4,7 @@ import { toAddress } from '../../../chains/cometbft/identity.ts';
 import { readPowerShare } from '../../../chains/cometbft/vantage-rpc.ts';
 import { openEndpoint } from '../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { listDistinct } from '../../../core/config/vantage.ts';
+import { getQueryMs, listDistinct } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -72,7 +72,7 @@ const checkVantages = async (
   const vantages = listDistinct(config.vantages);
   const results = await Promise.all(
     vantages.map(async ({ name }) => {
-      const { result } = await chains.probe(config, name, null, clock.timeout(requestMs));
+      const { result } = await chains.probe(config, name, null, clock.timeout(getQueryMs(config)));
       return result.head === null ? [`${name}: ${result.sentence}`] : [];
     }),
   );
@@ -94,7 +94,7 @@ const readShare = async (
   const { publicKey, chainId } = parseConfig(config.chain);
   const shares = await Promise.all(
     config.vantages.map((vantage) =>
-      readPowerShare(openEndpoint(chains, { config, vantage }, clock.timeout(requestMs)), {
+      readPowerShare(openEndpoint(chains, { config, vantage }, clock.timeout(getQueryMs(config))), {
         chainId,
         address: toAddress(publicKey),
       }).catch(logAndReturn('Reading the voting power', null)),

@@ -2,6 +2,7 @@ import type * as z from 'zod';
 import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { kmsKeyArn } from '../../../core/config/kms-key.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { maxLoggedVotes } from '../../../core/safety/recorded-votes.ts';
@@ -77,7 +78,8 @@ const readPendingVotes = async (
 ): Promise<Watermark[]> => {
   const lease = await context.lease.read(config.id);
   if (!lease) return [];
-  const head = (await context.chains.getHead(config, context.clock.timeout(readMs))) ?? -1;
+  const head =
+    (await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)))) ?? -1;
   const votes = await readAllVotes(context, { config, lease }, context.clock.timeout(readMs));
   return votes.filter((vote) => getHeight(vote) > head).slice(-maxLoggedVotes);
 };

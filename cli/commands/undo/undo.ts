@@ -2,9 +2,9 @@ import { isExported, type Retirement } from '../../../adapters/aws/stores/past-c
 import { getDutyNumbering, registry } from '../../../chains/registry.ts';
 import { checkValidator } from '../../../core/config/check.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { endClaim, isEnded } from '../../../core/safety/lease.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { formatDuty, getLastCoveredHeight } from '../../../core/safety/watermark.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import {
@@ -24,8 +24,6 @@ import { formatChange, diffValidator } from '../../operations/plan/changes.ts';
 import { checkImportedState } from '../../operations/plan/watermarks.ts';
 import { readStartingWatermark, writeChange } from '../../operations/apply/write.ts';
 import type { undoJson } from './json.ts';
-
-const headMs = durationMs(10_000);
 
 export interface UndoOptions extends ChainNotSeenOption {
   readonly yes?: boolean;
@@ -50,7 +48,7 @@ const requireNoFutureDuty = async (
       (await records.readKeyFiles(config.id, node.id))?.lastDuty,
     ]);
     if (duty === null) continue;
-    const head = await chains.getHead(config, clock.timeout(headMs));
+    const head = await chains.getHead(config, clock.timeout(getQueryMs(config)));
     if (head !== null && head >= getLastCoveredHeight(duty, getDutyNumbering(config))) continue;
     throw new BatonError(
       'WatermarkUnknown',

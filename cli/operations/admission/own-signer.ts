@@ -5,6 +5,7 @@ import {
 } from '../../../core/admission/silence.ts';
 import { getChain, getDutyNumbering } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import type { Evidence } from '../../../core/safety/evidence.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
@@ -33,7 +34,7 @@ const readLastSigned = async (
   const { compared } = await probeForSignatures(
     context,
     { config, forMs: durationMs(0) },
-    context.clock.timeout(requestMs),
+    context.clock.timeout(getQueryMs(config)),
   );
   return getLastSigned(compared);
 };
@@ -44,7 +45,7 @@ const showsNothingAbove = async (
   { height, lastSigned }: { readonly height: number; readonly lastSigned: number | null },
 ): Promise<boolean> =>
   lastSigned === null
-    ? (await chains.hasSignedAbove(config, height, clock.timeout(requestMs))) === false
+    ? (await chains.hasSignedAbove(config, height, clock.timeout(getQueryMs(config)))) === false
     : lastSigned <= height;
 
 /** Undefined if the guard does not respond, as those before 0.4.0 do not. */
@@ -74,7 +75,7 @@ const isClientSigning = async (
   if (chain.kind === 'ethereum' && getChain(config).guardSigns(chain)) return false;
   const height = getHealthyHeight(report);
   if (height === null) return false;
-  const head = await chains.getHead(config, clock.timeout(requestMs));
+  const head = await chains.getHead(config, clock.timeout(getQueryMs(config)));
   return head !== null && head - height <= policy.maxLag;
 };
 
@@ -120,7 +121,7 @@ export const precedesProof = async (
   const lastSigned = await readLastSigned(context, config);
   const heights = watermark ? [getLastCoveredHeight(watermark, getDutyNumbering(config))] : [];
   if (config.chain.kind === 'ethereum') {
-    const slot = await chains.getHead(config, clock.timeout(requestMs));
+    const slot = await chains.getHead(config, clock.timeout(getQueryMs(config)));
     if (slot !== null) heights.push(slot - Math.floor((clock.epochMs() - atMs) / slotMs));
   }
   if (heights.length === 0) return false;

@@ -2,6 +2,7 @@ import { addDutyPeriod, needsDutyPeriod } from '../../../core/admission/silence.
 import { RoundCache } from '../../../chains/round-cache.ts';
 import { dutyPeriods, getRequiredSilence } from '../../../chains/still-signing.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { durationMs, type DurationMs } from '../../../core/safety/time.ts';
 import {
   falseAttestationWarning,
@@ -27,7 +28,6 @@ const blocksMs = durationMs(30_000);
 const spareMs = 5_000;
 const maxProbeMs = 120_000;
 const epochsMs = 900_000;
-const requestMs = durationMs(10_000);
 
 const haltMs = ({ policy }: ValidatorConfig): DurationMs =>
   durationMs(Math.min(policy.haltAfterMs + spareMs, maxProbeMs));
@@ -61,11 +61,15 @@ const checkDutyPeriod = async (
 ): Promise<SigningCheck> => {
   const period = dutyPeriods[config.chain.kind];
   if (period === undefined || !needsDutyPeriod(probed)) return probed;
-  const head = await chains.getHead(config, clock.timeout(requestMs));
+  const head = await chains.getHead(config, clock.timeout(getQueryMs(config)));
   const signed =
     head === null
       ? null
-      : await chains.hasSignedAbove(config, Math.max(0, head - period), clock.timeout(requestMs));
+      : await chains.hasSignedAbove(
+          config,
+          Math.max(0, head - period),
+          clock.timeout(getQueryMs(config)),
+        );
   return addDutyPeriod(probed, period, signed);
 };
 

@@ -1,10 +1,10 @@
 import { getDutyNumbering } from '../../../chains/registry.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { attemptId, type Term } from '../../../core/safety/ids.ts';
 import { enrol } from '../../../core/safety/lease.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import {
   covers,
   formatDuty,
@@ -22,7 +22,6 @@ import { checkFarWatermark, checkLowWatermark } from '../plan/watermarks.ts';
 
 /** The writes of `apply` and `undo`. A key reaches a lease or an arbiter only with an admission. */
 
-const headMs = durationMs(10_000);
 const firstTerm = 1 as Term;
 
 /**
@@ -92,7 +91,7 @@ export const readStartingWatermark = async (
 ): Promise<StartingWatermark> => {
   const duty = getDutyNumbering(config);
   const imported = vault?.watermark;
-  const head = await context.chains.getHead(config, context.clock.timeout(headMs));
+  const head = await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
   const before = await raiseToHandOver(context, config, { imported, head });
   const floor = computeStartingWatermark({
     before,

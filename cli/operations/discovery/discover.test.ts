@@ -20,6 +20,12 @@ const failWith =
   () =>
     Promise.reject(Object.assign(new Error(`the connection failed (${code})`), { code }));
 
+/** A CometBFT node behind a proxy, which itself refuses the queries for other chains. */
+const failOnStatus =
+  (fail: HttpRequest): HttpRequest =>
+  (url, ...args) =>
+    (url.pathname === '/status' ? fail : respondWith(404))(url, ...args);
+
 /** By host name. */
 const hosts: Readonly<Record<string, HttpRequest>> = {
   hub: hub.request,
@@ -40,6 +46,11 @@ const hosts: Readonly<Record<string, HttpRequest>> = {
     const reply = isKnown ? { result: '0x1' } : { error: { code: -32601, message: 'no method' } };
     return { status: 200, text: JSON.stringify({ jsonrpc: '2.0', id: 1, ...reply }) };
   },
+  slow: failOnStatus(() =>
+    Promise.reject(new DOMException('no response within 10000 ms', 'TimeoutError')),
+  ),
+  reset: failOnStatus(failWith('ECONNRESET')),
+  overloaded: failOnStatus(respondWith(504)),
   website: async () => ({ status: 200, text: '<html></html>' }),
   ...Object.fromEntries([301, 401, 404, 415, 429, 502].map((n) => [`http${n}`, respondWith(n)])),
 };
@@ -127,6 +138,9 @@ describe('explains', () => {
     ['http://http429', 'EndpointUnreachable'],
     ['http://http502', 'EndpointUnreachable'],
     ['http://dead', 'EndpointUnreachable'],
+    ['http://slow', 'EndpointUnreachable'],
+    ['http://reset', 'EndpointUnreachable'],
+    ['http://overloaded', 'EndpointUnreachable'],
     ['https://plain', 'EndpointUnreachable'],
   ])('--rpc %s', async (url, code) => {
     const error = await getError([url]);

@@ -177,9 +177,18 @@ export const checkEndpoint = async (
 /** @throws BatonError InputInvalid or EndpointUnreachable. */
 export const discover = async (
   deps: DiscoverDeps,
-  options: { urls: readonly string[]; queries: readonly string[]; waitMs: DurationMs },
+  options: {
+    urls: readonly string[];
+    queries: readonly string[];
+    waitMs: DurationMs;
+    timeoutMs?: number | undefined;
+  },
 ): Promise<Entry[]> => {
-  const vantages = toVantages(options.urls);
+  const { urls, timeoutMs } = options;
+  const vantages = toVantages(urls).map((vantage) => ({
+    ...vantage,
+    ...(timeoutMs && { timeoutMs }),
+  }));
   const queries = [...new Set(options.queries.map((query) => query.trim()))];
   const [query = '', ...others] = queries;
   if (queries.includes('')) {

@@ -1,6 +1,7 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { isLoopback } from '../../../adapters/os/proxy.ts';
 import { joinUrl } from '../../../chains/http.ts';
+import { isGatewayError, isTimeout } from '../../../chains/request-policy.ts';
 import type { Endpoint } from '../../../chains/round-cache.ts';
 import type { Vantage } from '../../../core/config/config.ts';
 import { getEndpointId, redactUrl } from '../../../core/config/vantage.ts';
@@ -116,6 +117,13 @@ const explainSilence = (url: string, error: Error | undefined): BatonError => {
     const message = `${name} does not speak HTTP/1.1, so it is probably a gRPC or peer-to-peer port`;
     return invalid(message, grpcFix);
   }
+  if (isTimeout(error)) {
+    return new BatonError('EndpointUnreachable', `${name} timed out: ${error?.message}`, {
+      cause: error,
+      field: '--rpc',
+      fix: 'Check the host, port and firewall. To wait longer: baton watch --rpc URL --validator NAME --rpc-timeout 30s',
+    });
+  }
   const isPlain = code === 'EPROTO' || code.startsWith('ERR_SSL');
   return new BatonError('EndpointUnreachable', `${name} does not respond: ${error?.message}`, {
     cause: error,
@@ -144,6 +152,9 @@ export const explainEndpoint = async (
 ): Promise<BatonError> => {
   const name = redactUrl(url);
   if (statuses.size === 0) return explainSilence(url, errors[0] ?? cause);
+  // The queries for the other chains are refused at once, and that says nothing about this one.
+  const timeout = errors.find(isTimeout);
+  if (timeout) return explainSilence(url, timeout);
   const api = await findOtherApi(endpoint);
   if (api === 'rest') {
     return invalid(
@@ -172,7 +183,8 @@ export const explainEndpoint = async (
     const fix = 'Give the final URL; often it starts with https://.';
     return invalid(`${name} redirects (${seen}), and Baton follows no redirect`, fix);
   }
-  if (statuses.has(429) || all.every((status) => status >= 500) || (cause && statuses.has(200))) {
+  const isUnanswered = errors.length > 0 || statuses.has(429) || all.some(isGatewayError);
+  if (isUnanswered || all.every((status) => status >= 500) || (cause && statuses.has(200))) {
     const reason = cause ? `${cause.message.slice(0, 200)}; ${seen}` : seen;
     return new BatonError('EndpointUnreachable', `${name} cannot be used now (${reason})`, {
       cause,

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { createConnect } from '../../../chains/index.ts';
 import { monitors } from '../../../chains/monitors.ts';
+import { lookupPolicy } from '../../../chains/request-policy.ts';
 import { chainLabel, type Vantage } from '../../../core/config/config.ts';
 import { resolveFromEnv } from '../../../core/config/secret-reference.ts';
 import { listVantageWarnings } from '../../../core/config/vantage.ts';
@@ -22,7 +23,12 @@ export interface LookupDeps extends Omit<DiscoverDeps, 'warn'> {
 export const createLookupDeps = (): LookupDeps => ({
   clock,
   monitors,
-  connect: createConnect({ clock, resolveSecret: resolveFromEnv(process.env), urgent: true }),
+  connect: createConnect({
+    clock,
+    resolveSecret: resolveFromEnv(process.env),
+    urgent: true,
+    policy: lookupPolicy,
+  }),
   resolve: resolveHost,
 });
 

@@ -1,10 +1,10 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasSigningKey, memberTerm, nextVersion, type Member } from '../../../core/guard/member.ts';
 import { reportsDistress } from '../../../core/compat/legacy-text.ts';
 import { isAdmitted } from '../../../core/safety/member-table.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { formatDuty } from '../../../core/safety/watermark.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { checkExistingKeys, requireSilentKeys } from '../admission/admit.ts';
@@ -86,7 +86,10 @@ const show = async (
       report: await context.records.readReport(config.id, id),
     })),
   );
-  const head = await context.chains.getHead(config, context.clock.timeout(durationMs(5_000)));
+  const head = await context.chains.getHead(
+    config,
+    context.clock.timeout(getQueryMs(config)(5_000)),
+  );
   const far = head === null ? null : checkFarWatermark({ config }, arbiter.watermark, head);
   const source =
     arbiter.claimed === null

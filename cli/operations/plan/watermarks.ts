@@ -1,9 +1,9 @@
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { getDutyNumbering } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { maxLeadOverHead, getBlockedUntilHeight } from '../../../core/failover/far-watermark.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { getHeight, type Watermark } from '../../../core/safety/watermark.ts';
 import { readLastLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
@@ -16,7 +16,6 @@ import type { Change } from './changes.ts';
  */
 /** A validator may have been down for some days before it is enrolled. */
 const farBelow = 100_000;
-const headMs = durationMs(10_000);
 
 const blockSeconds: Readonly<Record<string, number>> = {
   cometbft: 6,
@@ -107,7 +106,7 @@ export const checkImportedState = async (
 ): Promise<FarWatermark | null> => {
   const watermark = vault?.watermark;
   if (watermark?.kind !== getDutyNumbering(config).kind) return null;
-  const head = await context.chains.getHead(config, context.clock.timeout(headMs));
+  const head = await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
   // Without a head, enrolment fails anyway.
   const far = head === null ? null : checkFarWatermark({ config }, watermark, head);
   const fix = `Is it the sign state of another chain? Seal again with the right one: baton seal ${config.id} --key-file FILE --state FILE --replace.`;
@@ -141,7 +140,7 @@ const checkChainChange = async (
   const far = checkFarWatermark(
     change,
     watermark,
-    await context.chains.getHead(config, context.clock.timeout(headMs)),
+    await context.chains.getHead(config, context.clock.timeout(getQueryMs(config))),
   );
   return (
     far && {

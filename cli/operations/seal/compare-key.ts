@@ -3,16 +3,14 @@ import { openEndpoint } from '../../../chains/index.ts';
 import { findKeyFormat } from '../../../chains/key-formats.ts';
 import type { Endpoint } from '../../../chains/round-cache.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { truncate, maxShownLength } from '../../../core/parse.ts';
 import { toOneLine } from '../../../core/safety/text.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 import { requireStateFits } from './state.ts';
 
 /** Compares a key with the validator that it is meant for, at `seal` and at admission. */
-
-const requestMs = durationMs(10_000);
 
 type CompareContext = Pick<Context, 'chains' | 'clock' | 'output'>;
 export type KeyIdentity = Pick<Vault, 'publicKey' | 'voter' | 'raw'>;
@@ -22,7 +20,7 @@ export const openVantages = (
   config: ValidatorConfig,
 ): Endpoint[] =>
   config.vantages.map((vantage) =>
-    openEndpoint(chains, { config, vantage }, clock.timeout(requestMs)),
+    openEndpoint(chains, { config, vantage }, clock.timeout(getQueryMs(config))),
   );
 
 /** @throws BatonError ConfigInvalid if a vantage is on another network. */
@@ -30,7 +28,7 @@ export const requireNetwork = async (
   { chains, clock }: CompareContext,
   config: ValidatorConfig,
 ): Promise<void> => {
-  const mismatch = await chains.findNetworkMismatch?.(config, clock.timeout(requestMs));
+  const mismatch = await chains.findNetworkMismatch?.(config, clock.timeout(getQueryMs(config)));
   if (!mismatch) return;
   const { vantage, field } = mismatch;
   const found = truncate(toOneLine(mismatch.found), maxShownLength);

@@ -1,9 +1,9 @@
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { parseConfig as ethereumConfig } from '../../../chains/ethereum/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { isSameWatermark } from '../../../core/safety/watermark.ts';
 import { parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -22,8 +22,6 @@ import {
 } from './state.ts';
 import { checkKey, loadTarget, type Target, type Warn } from './target.ts';
 import type { sealJson } from './json.ts';
-
-const headMs = durationMs(10_000);
 
 export interface SealOptions {
   /** The validators.yaml whose public key is compared with the key. */
@@ -86,7 +84,7 @@ const resolveState = async (
     requireStateCovers(state, key.publicKeys, enrolled);
   }
   if (state && config) {
-    head = await context.chains.getHead(config, context.clock.timeout(headMs));
+    head = await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
     // Before the validator is stored, `apply` asks this question.
     const far = stored && head !== null && checkFarWatermark({ config }, state.watermark, head);
     const fix = `Is ${options.state} the sign state of another chain? Pass the right file to --state.`;
