@@ -4,6 +4,7 @@ import { LeaseStore } from '../adapters/aws/stores/lease.ts';
 import { registry } from '../chains/registry.ts';
 import { parseSignState } from '../chains/watermark-file.ts';
 import type { ChainConfig } from '../core/config/config.ts';
+import { listDurationWarnings } from '../core/config/duration-units.ts';
 import { BatonError } from '../core/errors.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { decodeText } from '../adapters/os/text-file.ts';
@@ -108,7 +109,11 @@ export const describeCheckedConfig = async (
   const standby = chainModule?.standbyRuns === true ? 'yes' : 'no';
   const writes = (chainModule?.getWritablePaths?.(chain) ?? []).join(' ');
   const companionWarnings = await checkCompanionUnits(config, openCompanionUnits(config));
-  const warning = [chainModule?.getWarning?.(chain), ...companionWarnings]
+  const warning = [
+    chainModule?.getWarning?.(chain),
+    ...companionWarnings,
+    ...listDurationWarnings(config),
+  ]
     .filter(Boolean)
     .join(' ');
   const facts = {

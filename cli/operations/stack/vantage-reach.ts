@@ -3,7 +3,8 @@ import { isPublic } from '../../../adapters/alerts/public-address.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { isLoopback } from '../../../adapters/os/proxy.ts';
 import type { MonitoredConfig, Vantage } from '../../../core/config/config.ts';
-import { listReferences, listVantageWarnings } from '../../../core/config/vantage.ts';
+import { listReferences } from '../../../core/config/vantage.ts';
+import { groupWarnings, listConfigWarnings } from '../../../core/config/warnings.ts';
 import { BatonError } from '../../../core/errors.ts';
 
 /** Whether the stack can use a vantage. A command's own probes succeed from a laptop on the VPN. */
@@ -73,7 +74,6 @@ export const listUnreachable = async (
   return problems.filter((problem) => problem !== null);
 };
 
-/** Each warning once, with the validators that it concerns. */
 const listFileWarnings = async (
   network: StackNetwork | undefined,
   configs: readonly MonitoredConfig[],
@@ -81,21 +81,14 @@ const listFileWarnings = async (
   const results = await Promise.all(
     configs.map(async (config) => ({
       id: config.id,
-      warnings: [...(await listUnreachable(network, config)), ...listVantageWarnings(config)],
+      warnings: [...(await listUnreachable(network, config)), ...listConfigWarnings(config)],
     })),
   );
-  const affected = new Map<string, string[]>();
-  for (const { id, warnings } of results) {
-    for (const warning of warnings) affected.set(warning, [...(affected.get(warning) ?? []), id]);
-  }
-  return [...affected].map(
-    ([warning, [id, ...others]]) =>
-      `! ${id}${others.length === 0 ? '' : ` and ${others.length} more`}: ${warning}`,
-  );
+  return groupWarnings(results).map((warning) => `! ${warning}`);
 };
 
 /**
- * For `plan` and `apply`: prints the warnings about the file's vantages.
+ * For `plan` and `apply`: prints the warnings about the file's vantages and durations.
  * @throws BatonError ConfigInvalid if the stack could never read one of their secrets.
  */
 export const reviewVantages = async (
