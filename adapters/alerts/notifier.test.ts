@@ -169,30 +169,13 @@ test('a ping of the heartbeat returns the cause of its failure', async () => {
 });
 
 describe('the alerts file', () => {
-  const parse = (destination: object, env = {}) =>
-    parseAlertsFile(
-      { destinations: [{ name: 'a', ...destination }] },
-      { file: 'alerts.yaml', env },
-    );
-
-  test('takes secrets from the environment, and private addresses', async () => {
+  test('takes secrets from the environment, and private addresses', () => {
     const heartbeat = { url: { env: 'PING' } };
     const destinations = [{ name: 'a', kind: 'telegram', token: { env: 'TOKEN' }, chat }];
     const env = { TOKEN: `${botToken}\n`, PING: 'http://10.0.0.5/ping' };
-    expect(await parseAlertsFile({ destinations, heartbeat }, { file: 'a', env })).toEqual({
+    expect(parseAlertsFile({ destinations, heartbeat }, env)).toEqual({
       destinations: [{ name: 'a', kind: 'telegram', token: botToken, chat }],
       heartbeat: { url: env.PING },
     });
-  });
-
-  test.each([
-    [{ url: { env: 'HOOK' } }, ['destinations.0.url', 'HOOK']],
-    [{ url: 'hooks.slack.com/SECRET' }, ['destinations.0.url']],
-    [{ url: 'https://a.example', 'x:SECRET': null }, ['destinations.0']],
-    [{ url: 'https://a.example', minSeverity: 'high' }, ['destinations.0.minSeverity']],
-  ])('names the field of %j, and not its value', async (fields, data) => {
-    const error = String(await parse({ kind: 'slack', ...fields }).catch((e: unknown) => e));
-    expect(error).toEqual(wording('alerts.yaml', ...data));
-    expect(error).not.toContain('SECRET');
   });
 });

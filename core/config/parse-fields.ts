@@ -111,6 +111,9 @@ const suggestValue = (issue: Issue, found: unknown): string | undefined => {
   if (issue.code === 'invalid_format' && issue.format === 'regex' && issue.pattern !== undefined) {
     return suggestMatch(text, new RegExp(issue.pattern.slice(1, issue.pattern.lastIndexOf('/'))));
   }
+  if (issue.code === 'too_small' && String(issue.path.at(-1)).endsWith('Ms') && Number(found) > 0) {
+    return `The field is in milliseconds. For ${text} s, write ${Number(found) * 1_000}.`;
+  }
   if (issue.code !== 'invalid_type') return undefined;
   if (issue.expected === 'array') return 'Write it as a list, in square brackets.';
   if (issue.expected === 'string') return 'Put it in quotes.';
@@ -125,6 +128,8 @@ export interface FieldsOptions {
   readonly formatPath?: (path: FieldPath) => string;
   /** The next step for a field, if the caller knows a better one. */
   readonly findFix?: (path: FieldPath) => string | undefined;
+  /** For a file full of secrets: the only fields whose values a message may show. */
+  readonly publicFields?: readonly string[];
 }
 
 export const joinPath = (path: FieldPath): string =>
@@ -138,11 +143,19 @@ interface Problem {
   readonly fix: string | undefined;
 }
 
-const explainUnknownField = (issue: z.core.$ZodIssueUnrecognizedKeys, parent: string): Problem => {
+const explainUnknownField = (
+  issue: z.core.$ZodIssueUnrecognizedKeys,
+  parent: string,
+  hasSecrets: boolean,
+): Problem => {
   const key = String(issue.keys[0]);
   const path = [...issue.path, key];
   // `token:SECRET` is one key to YAML, so nothing after a colon or an equals sign is shown.
   const name = String(key.split(/[:=]/)[0]);
+  if (hasSecrets && !/^[a-z_-]{1,20}$/i.test(name)) {
+    const fix = `Write a field, a colon and a space before it. The fields here are ${issue.message}.`;
+    return { path, message: `${parent} has a value without a field`, fix };
+  }
   const shown = JSON.stringify(truncate(name, maxShownLength));
   if (name !== key) {
     const fix = 'Write a colon and a space between the field and its value.';
@@ -157,15 +170,24 @@ const explainUnknownField = (issue: z.core.$ZodIssueUnrecognizedKeys, parent: st
   };
 };
 
-const explain = (issue: Issue, value: unknown, name: string): Problem => {
-  if (issue.code === 'unrecognized_keys') return explainUnknownField(issue, name);
+const explain = (
+  issue: Issue,
+  value: unknown,
+  name: string,
+  publicFields: FieldsOptions['publicFields'],
+): Problem => {
+  if (issue.code === 'unrecognized_keys') {
+    return explainUnknownField(issue, name, publicFields !== undefined);
+  }
   const { path } = issue;
   const found = readPath(value, path);
   const expected = findExpected(issue);
   if (found === undefined)
     return { path, message: `${name} is missing`, fix: `Add it: ${expected}.` };
   if (found === null) return { path, message: `${name} is empty: ${expected}`, fix: undefined };
-  const shown = isRecord(found) ? 'a section' : describeValue(value, path);
+  const isSecret = !Array.isArray(found) && publicFields?.includes(String(path.at(-1))) === false;
+  const described = isSecret ? '(not shown)' : describeValue(value, path);
+  const shown = isRecord(found) ? 'a section' : described;
   const fix = shown === '(not shown)' ? undefined : suggestValue(issue, found);
   return { path, message: `${name} is ${shown}: ${expected}`, fix };
 };
@@ -188,12 +210,12 @@ const chooseIssue = (error: z.ZodError, value: unknown): Issue => {
 export const parseFields = <S extends z.ZodType>(
   schema: S,
   value: unknown,
-  { code, what, formatPath = joinPath, findFix }: FieldsOptions,
+  { code, what, formatPath = joinPath, findFix, publicFields }: FieldsOptions,
 ): z.output<S> => {
   const result = schema.safeParse(value, { error: describeExpected });
   if (result.success) return result.data;
   const issue = chooseIssue(result.error, value);
-  const { path, message, fix } = explain(issue, value, formatPath(issue.path));
+  const { path, message, fix } = explain(issue, value, formatPath(issue.path), publicFields);
   throw new FieldError(code, message, {
     path,
     field: issue.path.length === 0 ? what : joinPath(issue.path),

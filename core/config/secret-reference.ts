@@ -25,17 +25,22 @@ export type SecretReference = z.infer<typeof secretReference>;
 /** @throws Error whose message names the reference and the cause, and never a value. */
 export type ResolveSecret = (reference: SecretReference) => Promise<string>;
 
+type Variables = Readonly<Record<string, string | undefined>>;
+
 /**
  * For `baton watch` only. A stored configuration must never select a variable, or its author
  * could have the reader's AWS credentials sent to any URL.
  */
+export const readFromEnv = (variables: Variables, { env, parameter }: SecretReference): string => {
+  if (env === undefined) {
+    throw new Error(`only the stack reads parameter ${parameter}: add env to the reference`);
+  }
+  const value = Object.hasOwn(variables, env) ? variables[env]?.trim() : undefined;
+  if (!value) throw new Error(`the environment variable ${env} is not set`);
+  return value;
+};
+
 export const resolveFromEnv =
-  (variables: Readonly<Record<string, string | undefined>>): ResolveSecret =>
-  async ({ env, parameter }) => {
-    if (env === undefined) {
-      throw new Error(`only the stack reads parameter ${parameter}: add env to the reference`);
-    }
-    const value = Object.hasOwn(variables, env) ? variables[env]?.trim() : undefined;
-    if (!value) throw new Error(`the environment variable ${env} is not set`);
-    return value;
-  };
+  (variables: Variables): ResolveSecret =>
+  async (reference) =>
+    readFromEnv(variables, reference);

@@ -5,11 +5,11 @@ import { registry } from '../../../chains/registry.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig, ValidatorsFile } from '../../../core/config/config.ts';
 import { hasId, hasPrincipal } from '../../../core/config/draft.ts';
-import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
-import { parseYaml, readValidatorsText } from '../../io/yaml.ts';
+import { readValidatorsText } from '../../io/yaml.ts';
 import type { ValidatorReading } from '../../operations/checks/check-validator.ts';
 import { observedValue } from '../../../core/observed.ts';
 import { decideStage, defaultFile, type Stage, type StageFacts, type StageName } from './stage.ts';
@@ -29,7 +29,7 @@ const readLocalFile = async (
   const file = named ?? defaultFile;
   if (named === undefined && !existsSync(file)) return { validators: [] };
   try {
-    return parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
+    return parseDraftText(await readValidatorsText(file), file);
   } catch (error) {
     if (named !== undefined || !(error instanceof BatonError)) throw error;
     output.progress(`! ${file} is not valid, and was ignored: ${error.message}`);

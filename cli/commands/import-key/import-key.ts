@@ -1,11 +1,12 @@
 import { unreservedValidatorId } from '../../../core/config/config.ts';
+import { parseFields } from '../../../core/config/parse-fields.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { toRecordedVotes } from '../../../core/safety/recorded-votes.ts';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { parseYaml } from '../../io/yaml.ts';
+import { readYaml } from '../../io/yaml.ts';
 import { exportedKey } from '../../operations/exported-key.ts';
 import type { importKeyJson } from './json.ts';
 
@@ -21,7 +22,14 @@ export const importKey = async (
     keyArn,
     vault: sealed,
     votes = [],
-  } = parseWith(exportedKey, parseYaml(text, file), { what: file, code: 'InputInvalid', fix });
+  } = readYaml(text, file, (value) =>
+    parseFields(exportedKey, value, {
+      what: file,
+      code: 'InputInvalid',
+      findFix: () => fix,
+      publicFields: ['validator'],
+    }),
+  );
   parseWith(unreservedValidatorId, validator, {
     what: `validator in ${file}`,
     code: 'InputInvalid',

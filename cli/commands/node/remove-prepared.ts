@@ -5,14 +5,14 @@ import { checkValidator } from '../../../core/config/check.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { hasId } from '../../../core/config/draft.ts';
 import { custodyFields, toMonitored } from '../../../core/config/monitored.ts';
-import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { toPreparedConfig } from '../../../adapters/aws/stores/monitored-records.ts';
+import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
 import { writeAtomically } from '../../io/files.ts';
-import { findEntryIndex, parseYaml, parseYamlDocument, readValidatorsText } from '../../io/yaml.ts';
+import { findEntryIndex, parseYamlDocument, readValidatorsText } from '../../io/yaml.ts';
 import type { NodeEntry } from '../../operations/nodes/entries.ts';
 
 /** The parts of `baton node remove` for a validator that is not enrolled. */
@@ -88,7 +88,7 @@ export const writePreparedRemoval = async (
 };
 
 const describeOthers = (text: string, file: string, validator: ValidatorId): string => {
-  const { validators, monitored = [] } = parseDraftFile(parseYaml(text, file), registry);
+  const { validators, monitored = [] } = parseDraftText(text, file);
   return canonicalJson([...validators, ...monitored.filter(({ id }) => id !== validator)]);
 };
 
@@ -102,7 +102,7 @@ export const dropAllNodes = async (file: string, validator: ValidatorId): Promis
   const entry = document.getIn(['validators', findEntryIndex(text, file, validator)], true);
   if (!isMap(entry)) return false;
   for (const field of custodyFields) entry.delete(field);
-  const { validators, monitored = [] } = parseDraftFile(parseYaml(text, file), registry);
+  const { validators, monitored = [] } = parseDraftText(text, file);
   const others = canonicalJson([...validators.filter(({ id }) => id !== validator), ...monitored]);
   let after: string;
   try {

@@ -10,20 +10,18 @@ import type { Clock } from '../../../core/safety/time.ts';
 import { getScope } from '../../../core/view/scope.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { parseYaml } from '../../io/yaml.ts';
+import { readYaml } from '../../io/yaml.ts';
 import type { watchJson } from './json.ts';
 
 /** `--alerts` and `--test-alert`. */
 
 const fix = 'docs/guides/alerts.md describes the file.';
 
-const readAlertsFile = (file: string): unknown =>
-  parseYaml(readTextFile(file, { field: '--alerts', maxBytes: 100_000, fix }), file);
-
 /** @throws BatonError InputInvalid or ConfigInvalid. */
 export const loadAlerts = async (file: string, clock: Clock): Promise<Notifier> => {
   const { env } = process;
-  const settings = await parseAlertsFile(readAlertsFile(file), { file, env });
+  const text = readTextFile(file, { field: '--alerts', maxBytes: 100_000, fix });
+  const settings = readYaml(text, file, (value) => parseAlertsFile(value, env));
   return createNotifier({ settings, clock, env });
 };
 
