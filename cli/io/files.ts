@@ -6,6 +6,9 @@ import { decodeText } from '../../adapters/os/text-file.ts';
 
 /** Reads and atomically replaces the files that commands write. */
 
+/** The largest validators.yaml, in UTF-16. */
+const maxFileBytes = 32_000_000;
+
 const alreadyExists = (file: string): BatonError =>
   new BatonError('InputInvalid', `${file} already exists; nothing was written`, {
     field: '--out',
@@ -15,7 +18,7 @@ const alreadyExists = (file: string): BatonError =>
 /** @returns undefined if the file does not exist. */
 export const readOptionalText = async (file: string): Promise<string | undefined> => {
   try {
-    return decodeText(await readFile(file));
+    if ((await stat(file)).size <= maxFileBytes) return decodeText(await readFile(file));
   } catch (cause) {
     if ((cause as { code?: unknown }).code === 'ENOENT') return undefined;
     throw new BatonError('ConfigInvalid', `cannot read ${file}`, {
@@ -23,6 +26,9 @@ export const readOptionalText = async (file: string): Promise<string | undefined
       fix: 'Give another path with --out.',
     });
   }
+  throw new BatonError('ConfigInvalid', `${file} has more than ${maxFileBytes} bytes`, {
+    fix: 'Check that this is the right file.',
+  });
 };
 
 /** @throws BatonError InputInvalid if the file exists and must not be replaced. */

@@ -24,6 +24,11 @@ import { tooManyValidators } from '../../core/config/validators-file.ts';
 const maxKeysPerMap = 1_500;
 /** The limit on values in the file, with every alias expanded. */
 const maxValues = 1_000_000;
+/** Room for 1,000 validators with 100,000 Ethereum keys. Each takes some 200 bytes of memory. */
+const maxLexemes = 1_500_000;
+/** Only these top-level sections list keys: one in validators.yaml, and one in a guard's file. */
+const largeSections: readonly unknown[] = ['validators', 'chain'];
+const maxOtherCharacters = 1_000_000;
 
 export class YamlProblem extends Error {
   readonly offset: number;
@@ -84,24 +89,40 @@ export const findPasteProblem = (text: string): YamlProblem | undefined => {
 };
 
 /** The parser's stack holds the document, its top-level map, and the value that is being read. */
-const countValidators = ([, root, list]: readonly CST.Token[]): number => {
-  if (!CST.isCollection(root) || !CST.isCollection(list)) return 0;
-  if (list.items.length <= maxValidatorsPerFile) return 0;
-  const key = CST.resolveAsScalar(root.items.at(-1)?.key)?.value;
-  return key === 'validators' ? list.items.length : 0;
-};
+const getSectionKey = ([, root]: readonly CST.Token[]): CST.Token | null | undefined =>
+  CST.isCollection(root) ? root.items.at(-1)?.key : undefined;
+
+const countItems = ([, , list]: readonly CST.Token[]): number =>
+  CST.isCollection(list) ? list.items.length : 0;
+
+/** The composer reports a malformed key later, with its position. */
+const readKey = (key: CST.Token | null | undefined): string | undefined =>
+  CST.resolveAsScalar(key, true, () => undefined)?.value;
 
 /** Stops at a limit, before the rest of the file is read or the composer's recursion overflows. */
 function* readTokens(text: string): Generator<CST.Token> {
   const parser = new Parser();
+  let section: { key?: ReturnType<typeof getSectionKey>; name?: string | undefined } = {};
+  let lexemes = 0;
+  let otherCharacters = 0;
   for (const lexeme of new Lexer().lex(text)) {
+    lexemes += 1;
+    if (!largeSections.includes(section.name) && !lexeme.startsWith('#')) {
+      otherCharacters += lexeme.length;
+    }
+    if (lexemes > maxLexemes || otherCharacters > maxOtherCharacters) {
+      const message = 'this section is far larger than in any file of Baton';
+      throw new YamlProblem(section.key?.offset ?? 0, message, wrongFile, false);
+    }
     yield* parser.next(lexeme);
+    const key = getSectionKey(parser.stack);
+    if (key !== section.key) section = { key, name: readKey(key) };
     if (parser.stack.length > maxNesting) {
       const message = `it is nested more than ${maxNesting} levels deep`;
       throw new YamlProblem(parser.offset, message, wrongFile, false);
     }
     // A trailing comment or comma counts as an item here. The schema has the exact limit.
-    if (countValidators(parser.stack) > maxValidatorsPerFile + 1) {
+    if (section.name === 'validators' && countItems(parser.stack) > maxValidatorsPerFile + 1) {
       throw new YamlProblem(parser.offset, tooManyValidators.message, tooManyValidators.fix, false);
     }
   }

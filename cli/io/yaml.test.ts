@@ -39,3 +39,17 @@ describe('the text of validators.yaml', () => {
     );
   });
 });
+
+test.each([
+  ['many accounts', { accounts: Array(10_000).fill({ address: 'a'.repeat(200) }) }],
+  ['one contract', { code: 'a'.repeat(2_000_000) }],
+])('a genesis file with %s is refused at the section that is too large', (_, state) => {
+  const text = JSON.stringify({ validators: [], app_state: state }, null, 2);
+  expect(() => parseYaml(text, 'genesis.json')).toThrow(/^genesis\.json:3:3/);
+});
+
+test.each(['validators', 'chain'])('the section %s may list many keys', (section) => {
+  const keys = Array<string>(11_000).fill(`0x${'a'.repeat(96)}`);
+  const text = `${section}:\n  keys: [${keys.join()}]`;
+  expect(parseYaml(text, 'f')).toEqual({ [section]: { keys } });
+});

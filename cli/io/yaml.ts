@@ -38,7 +38,7 @@ export const parseYamlDocument = (text: string, file: string): Document => {
     throw new BatonError(
       'ConfigInvalid',
       `${file} has ${text.length} characters, at most ${maxFileBytes} are read`,
-      { fix: 'Split the file.' },
+      { fix: 'Check that this is the right file. If it is, split it.' },
     );
   }
   try {
