@@ -51,7 +51,7 @@ export interface NetworkMismatch {
 
 /** The first vantage that reports another network. One that does not respond is no mismatch. */
 export const findNetworkMismatch = async (
-  { chain, vantages }: MonitoredConfig,
+  { chain, vantages }: Pick<MonitoredConfig, 'chain' | 'vantages'>,
   open: (vantage: Vantage) => Endpoint,
 ): Promise<NetworkMismatch | undefined> => {
   const id = networkIds[chain.kind];

@@ -10,7 +10,7 @@ import type {
 import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
-import { checkEndpoint } from '../../operations/discovery/discover.ts';
+import { checkNetwork } from '../../operations/discovery/discover.ts';
 import { toUniqueName, toVantages } from '../../operations/discovery/endpoint.ts';
 import type { InitAnswers } from '../../operations/draft/answers.ts';
 import { withAttestation } from '../../operations/draft/attestation.ts';
@@ -71,10 +71,11 @@ const proposeTiming = (chain: ChainConfig): Choices['timing'] => {
 const checkVantage = async (
   terminal: Terminal,
   deps: LookupDeps,
+  chain: ChainConfig,
   vantage: Vantage,
 ): Promise<void> => {
   try {
-    await checkEndpoint(deps, vantage);
+    await checkNetwork(deps, chain, vantage);
   } catch (error) {
     if (!(error instanceof BatonError) || error.code !== 'EndpointUnreachable') throw error;
     terminal.print(`  ! ${error.message}. Baton keeps this endpoint. Type < to enter another.`);
@@ -102,7 +103,9 @@ const promptVantages = async (
       const given = toVantages(urls).slice(vantages.length);
       // Without a first endpoint the operator works offline.
       if (entry.vantages.length > 0 && entry.chain.kind in deps.monitors) {
-        await Promise.all(given.map((vantage) => checkVantage(terminal, deps, vantage)));
+        await Promise.all(
+          given.map((vantage) => checkVantage(terminal, deps, entry.chain, vantage)),
+        );
       }
       return given;
     });

@@ -5,7 +5,7 @@ import { monitors } from '../../../chains/monitors.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
-import { discover, graceMs } from './discover.ts';
+import { checkNetwork, discover, graceMs } from './discover.ts';
 
 const clock = new VirtualClock();
 const hub = new PlainCometbft(clock);
@@ -118,6 +118,19 @@ test('keeps a vantage that does not respond, without waiting for it', async () =
   expect(entries[0]?.vantages.map(({ name }) => name)).toEqual(['hung', 'dead', 'hub-example']);
   expect(warnings).toEqual([expect.stringContaining('http://dead')]);
 });
+
+test.each(Object.keys(monitors))(
+  'a further endpoint of %s must serve its network',
+  async (kind) => {
+    const deps = { monitors, connect: () => hub.request };
+    const checked = checkNetwork(
+      deps,
+      { kind, chainId: 'other' },
+      { name: 'a', url: 'http://hub' },
+    );
+    await expect(checked).rejects.toMatchObject({ code: 'InputInvalid', field: '--rpc' });
+  },
+);
 
 describe('explains', () => {
   test.each([

@@ -3,11 +3,13 @@ import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { RoundCache, type Connect } from '../../../chains/index.ts';
 import type { ChainMonitor, FoundValidator } from '../../../chains/monitor.ts';
+import { findNetworkMismatch } from '../../../chains/network.ts';
 import { noCache, type Endpoint } from '../../../chains/round-cache.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import { chainLabel, type ChainConfig, type Vantage } from '../../../core/config/config.ts';
 import { redactUrl, toBaseUrl } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { toOneLine } from '../../../core/safety/text.ts';
 import { durationMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
 import { explainEndpoint, recordTraffic, toUniqueName, toVantages } from './endpoint.ts';
 
@@ -172,6 +174,35 @@ export const checkEndpoint = async (
   } finally {
     done.abort();
   }
+};
+
+/**
+ * Checks that a further endpoint serves the network of a validator that is already known.
+ * @throws BatonError InputInvalid or EndpointUnreachable.
+ */
+export const checkNetwork = async (
+  deps: Pick<DiscoverDeps, 'connect' | 'monitors'>,
+  chain: ChainConfig,
+  vantage: Vantage,
+): Promise<void> => {
+  const refuse = (served: string): BatonError =>
+    new BatonError(
+      'InputInvalid',
+      `${redactUrl(vantage.url)} serves ${served}, but the validator is on ${describeNetwork(chain)}`,
+      { field: '--rpc', fix: 'Give endpoints of one chain.' },
+    );
+  const own = Object.entries(deps.monitors).filter(([kind]) => kind === chain.kind);
+  try {
+    await checkEndpoint({ ...deps, monitors: Object.fromEntries(own) }, vantage);
+  } catch (error) {
+    if (isUnreachable(error)) throw error;
+    await checkEndpoint(deps, vantage);
+    throw refuse('another kind of chain');
+  }
+  const { endpoint } = toTarget(deps, vantage, new AbortController().signal);
+  const mismatch = await findNetworkMismatch({ chain, vantages: [vantage] }, () => endpoint);
+  if (!mismatch) return;
+  throw refuse(describeNetwork({ ...chain, [mismatch.field]: toOneLine(mismatch.found) }));
 };
 
 /** @throws BatonError InputInvalid or EndpointUnreachable. */

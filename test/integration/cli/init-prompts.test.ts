@@ -299,6 +299,12 @@ describe('the nodes', () => {
       /--name \/ours\/power\/amber .*\n.*\/ours\/power\/birch/,
     );
   });
+  test('a second endpoint on another network is asked again', async () => {
+    const vantages = ['https://testnet.example', 'https://west.example'];
+    const { read, printed } = await run({ ...online, id: 'hub-1', vantages });
+    expect(read().vantages[1]?.url).toBe('https://west.example');
+    expect(linesWith(printed, /testnet\.example/)).toMatchSnapshot();
+  });
   test('a repeated name, id or endpoint is asked again at once', async () => {
     const { printed } = await run({
       ...online,
