@@ -1,4 +1,5 @@
 import { workKinds, type Tally, type WorkKind } from '../../../chains/near/validators.ts';
+import { formatBlock, toBlockHash } from './near-block.ts';
 import { dayStartMs, type SimulatedNetwork } from './network.ts';
 import {
   createBlockClock,
@@ -22,6 +23,8 @@ const firstHeight = 180_000_000;
 const blocksBeforeDay = 6_000;
 const maxBlocks = blocksBeforeDay + 150_000;
 const ordinaryMisses = { block: 0.005, chunk: 0.01, endorsement: 0.02 };
+/** A block does not wait for more than two thirds of the stake. */
+const lateApprovals = 0.2;
 
 export const getEpochStartMs = (epoch: number): number =>
   (epoch * epochLength - blocksBeforeDay) * blockMs;
@@ -45,6 +48,8 @@ export interface NearScript {
   /** These affect every validator. */
   readonly incidents?: readonly Outage[];
   readonly halt?: Period;
+  /** The other pools have pinged, as most do in each epoch. That adds a quarter to the response. */
+  readonly hasProposals?: boolean;
   /** In percent. */
   readonly kickout?: Readonly<Record<WorkKind, number>>;
 }
@@ -91,6 +96,7 @@ export const createNearChain = ({
   pools,
   incidents = [],
   halt,
+  hasProposals = false,
   kickout = { block: 80, chunk: 80, endorsement: 70 },
 }: NearScript): Pick<SimulatedNetwork, 'validators' | 'respond'> => {
   const clock = createBlockClock(blockMs, halt);
@@ -180,7 +186,10 @@ export const createNearChain = ({
       return reason ? [{ account_id: toAccount(validator.pool.name), reason }] : [];
     });
     const next = listSeated(epoch + 1).map(({ fields }) => `{${fields},"shards":[]}`);
-    const rest = `"next_validators":[${next.join()}],"current_fishermen":[],"next_fishermen":[],"current_proposals":[],"prev_epoch_kickout":${JSON.stringify(kicked)},"epoch_start_height":${firstHeight + epoch * epochLength},"epoch_height":${4_000 + epoch}`;
+    const proposals = (hasProposals ? all.slice(pools.length) : []).map(
+      ({ fields }) => `{${fields},"validator_stake_struct_version":"V1"}`,
+    );
+    const rest = `"next_validators":[${next.join()}],"current_fishermen":[],"next_fishermen":[],"current_proposals":[${proposals.join()}],"prev_epoch_kickout":${JSON.stringify(kicked)},"epoch_start_height":${firstHeight + epoch * epochLength},"epoch_height":${4_000 + epoch}`;
     epochs.set(epoch, { current: listSeated(epoch), rest });
     return getEpoch(epoch);
   };
@@ -197,20 +206,49 @@ export const createNearChain = ({
     return last.text;
   };
 
-  const getResult = (method: string, atMs: number): string | undefined => {
+  /** The order changes with the stakes, so it differs in each epoch. */
+  const listProducers = (block: number): Pool[] => {
+    const epoch = Math.floor(block / epochLength);
+    const producers = getEpoch(epoch)
+      .current.map(({ pool }) => pool)
+      .filter(({ share }) => share > 0);
+    return epoch % 2 === 0 ? producers : producers.reverse();
+  };
+
+  /** A block holds the approvals of its parent. A node that fails only at some work still approves. */
+  const getBlock = (height: number): string => {
+    const block = height - firstHeight;
+    const approvedMs = clock.toTime(block - 1 - blocksBeforeDay);
+    const approvals = listProducers(block).map(({ outages = [] }, index) => {
+      const outage = outages.find((period) => !period.kinds && isWithin(period, approvedMs));
+      return draw(-3 - index, block) >= Math.max(lateApprovals, outage?.share ?? 0);
+    });
+    return formatBlock({ height, epoch: Math.floor(block / epochLength), shards, approvals });
+  };
+
+  const getResult = (method: string, params: unknown, atMs: number): string | undefined => {
     const block = blocksBeforeDay + clock.toBlocks(atMs);
     if (method === 'validators') return formatValidators(block, atMs);
+    if (method === 'block') {
+      const height = Number.parseInt((params as { block_id: string }).block_id, 10);
+      return height <= firstHeight + block ? getBlock(height) : undefined;
+    }
     if (method === 'status') {
       return JSON.stringify({
         chain_id: 'mainnet',
         protocol_version: 85,
         sync_info: {
           epoch_start_height: firstHeight + block - (block % epochLength),
+          latest_block_hash: toBlockHash(firstHeight + block),
           latest_block_height: firstHeight + block,
           latest_block_time: new Date(dayStartMs + clock.toTime(clock.toBlocks(atMs))),
           syncing: false,
         },
         validator_account_id: null,
+        validators: listProducers(block).map(({ name }) => ({
+          account_id: toAccount(name),
+          is_slashed: false,
+        })),
       });
     }
     if (method !== 'EXPERIMENTAL_protocol_config') return undefined;
@@ -230,6 +268,7 @@ export const createNearChain = ({
       id: name,
       chain: { kind: 'near', chainId: 'mainnet', accountId: toAccount(name) },
     })),
-    respond: (request, atMs) => respondToRpc(request, (method) => getResult(method, atMs), 400),
+    respond: (request, atMs) =>
+      respondToRpc(request, (method, params) => getResult(method, params, atMs), 400),
   };
 };
