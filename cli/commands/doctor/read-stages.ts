@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
-import { registry } from '../../../chains/registry.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig, ValidatorsFile } from '../../../core/config/config.ts';
 import { hasId, hasPrincipal } from '../../../core/config/draft.ts';

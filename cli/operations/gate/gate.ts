@@ -86,10 +86,7 @@ const show = async (
       report: await context.records.readReport(config.id, id),
     })),
   );
-  const head = await context.chains.getHead(
-    config,
-    context.clock.timeout(getQueryMs(config)(5_000)),
-  );
+  const head = await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
   const far = head === null ? null : checkFarWatermark({ config }, arbiter.watermark, head);
   const source =
     arbiter.claimed === null

@@ -301,7 +301,7 @@ describe('the nodes', () => {
   });
   test('a second endpoint on another network is asked again', async () => {
     const vantages = ['https://testnet.example', 'https://west.example'];
-    const { read, printed } = await run({ ...online, id: 'hub-1', vantages });
+    const { printed } = await run({ ...online, id: 'hub-1', vantages });
     expect(read().vantages[1]?.url).toBe('https://west.example');
     expect(linesWith(printed, /testnet\.example/)).toMatchSnapshot();
   });
