@@ -13,6 +13,7 @@ import {
   type SignatureSearch,
   type ProbeReading,
 } from './probe.ts';
+import { RecentCache } from './recent-cache.ts';
 import { registry } from './registry.ts';
 import {
   failoverPolicy,
@@ -109,8 +110,12 @@ const getProbe = ({ chain }: MonitoredConfig): ChainProbe =>
 /**
  * @param options.stored the configurations come from the table, where an earlier release may have
  * stored one endpoint as two vantages. It then counts once.
+ * @param options.recent by vantage, if other instances share it.
  */
-export const createChains = (connect: Connect, { stored = false } = {}): Chains => {
+export const createChains = (
+  connect: Connect,
+  { stored = false, recent = new Map<string, RecentCache>() } = {},
+): Chains => {
   // Remembered, because every probe needs it.
   const distinct = new WeakMap<readonly Vantage[], readonly Vantage[]>();
   const getVantages = ({ vantages }: MonitoredConfig): readonly Vantage[] => {
@@ -137,7 +142,10 @@ export const createChains = (connect: Connect, { stored = false } = {}): Chains 
     const { auth, timeoutMs } = vantage;
     const url = auth || timeoutMs ? JSON.stringify([vantage.url, auth, timeoutMs]) : vantage.url;
     const cache = round?.forVantage({ kind: config.chain.kind, vantage: name, url });
-    return open(vantage, signal, cache);
+    if (!cache) return open(vantage, signal);
+    const kept = recent.get(url) ?? new RecentCache();
+    recent.set(url, kept);
+    return { ...open(vantage, signal, cache), recent: kept };
   };
   const queryAll = <T>(
     config: MonitoredConfig,
@@ -224,8 +232,9 @@ export const createChains = (connect: Connect, { stored = false } = {}): Chains 
  * nor a provider's limit on them can blind the probes.
  */
 export const createWatchChains = (options: ConnectOptions, { stored = false } = {}): Chains => {
+  const recent = new Map<string, RecentCache>();
   const create = (policy: RequestPolicy): Chains =>
-    createChains(createConnect({ ...options, policy }), { stored });
+    createChains(createConnect({ ...options, policy }), { stored, recent });
   const failover = create(failoverPolicy);
   const monitoring = create(monitoringPolicy);
   const health = create(healthPolicy);

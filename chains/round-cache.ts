@@ -1,4 +1,5 @@
 import { joinUrl, parseJsonResponse, request, type HttpRequest } from './http.ts';
+import type { RecentCache } from './recent-cache.ts';
 import { createRpc, type RpcCall } from './rpc.ts';
 
 /**
@@ -7,16 +8,19 @@ import { createRpc, type RpcCall } from './rpc.ts';
  */
 export interface VantageCache {
   once<T>(key: string, load: () => Promise<T>): Promise<T>;
+  has(key: string): boolean;
 }
 
 /** For a probe outside a round: every request is sent. */
-export const noCache: VantageCache = { once: (_key, load) => load() };
+export const noCache: VantageCache = { once: (_key, load) => load(), has: () => false };
 
 /** A vantage's URL, with its cached responses. */
 export interface Endpoint {
   readonly url: string;
   readonly signal: AbortSignal;
   readonly cache: VantageCache;
+  /** Only in a watcher's rounds. A failover's checks read everything anew. */
+  readonly recent?: RecentCache;
   /** Every request to a vantage goes through this. */
   readonly request: HttpRequest;
 }
@@ -38,6 +42,10 @@ export class SharedCache implements VantageCache {
     const pending = load();
     this.#requests.set(key, pending);
     return pending;
+  }
+
+  has(key: string): boolean {
+    return this.#requests.has(key);
   }
 }
 

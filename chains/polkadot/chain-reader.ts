@@ -9,7 +9,6 @@ import {
   fetchFinalizedHash,
   fetchHeader,
   fetchHealth,
-  fetchOffenceSeverity,
   fetchStorage,
   type Header,
 } from './node-rpc.ts';
@@ -19,8 +18,10 @@ import {
   decodeEra,
   decodeIndices,
   decodeNumber,
+  disabledValidators,
   eraFirstSession,
   findAuthorIndex,
+  findSeverity,
   paraValidatorIndices,
   sessionIndex,
   sessionValidators,
@@ -29,6 +30,9 @@ import {
 /** A block is about 100 kB in hex, but one with a parachain's new code is up to 20 MB. */
 const blockLimits: HttpLimits = { requestMs: durationMs(5_000), maxBytes: 24_000_000 };
 const blockResponse = z.object({ block: z.object({ extrinsics: z.array(z.string()) }) });
+
+/** A node that syncs, or is on another chain, leaves such a range of heights at once. */
+const blocksPerNodeCheck = 10;
 
 export interface Block extends Header {
   readonly hash: string;
@@ -70,13 +74,23 @@ export class ChainReader {
   readHead(genesisHash: string): Promise<Block> {
     const { url, signal, cache } = this.endpoint;
     return cache.once(`head ${genesisHash}`, async () => {
-      const genesis = await fetchBlockHash(this.#call, { url, height: 0 }, signal);
-      if (genesis !== genesisHash) throw new Error(`it is on the chain ${genesis}`);
-      const { isSyncing, peers, shouldHavePeers } = await fetchHealth(this.#call, url, signal);
-      if (isSyncing) throw new Error('it is syncing');
-      if (shouldHavePeers && peers === 0) throw new Error('it has no peers');
-      return this.#readBlock(await fetchFinalizedHash(this.#call, url, signal));
+      const head = await this.#readBlock(await fetchFinalizedHash(this.#call, url, signal));
+      const period = Math.floor(head.number / blocksPerNodeCheck);
+      await this.#remember(`node ${genesisHash} ${period}`, () => this.checkNode(genesisHash));
+      return head;
     });
+  }
+
+  /** @throws Error if the node is on another chain, or does not follow this one. */
+  async checkNode(genesisHash: string): Promise<void> {
+    const { url, signal } = this.endpoint;
+    const [genesis, { isSyncing, peers, shouldHavePeers }] = await Promise.all([
+      fetchBlockHash(this.#call, { url, height: 0 }, signal),
+      fetchHealth(this.#call, url, signal),
+    ]);
+    if (genesis !== genesisHash) throw new Error(`it is on the chain ${genesis}`);
+    if (isSyncing) throw new Error('it is syncing');
+    if (shouldHavePeers && peers === 0) throw new Error('it has no peers');
   }
 
   /** The height of the newest block, which is not final yet. */
@@ -95,8 +109,10 @@ export class ChainReader {
 
   /** The session that is current after the block with this hash. */
   async readSession(hash: string): Promise<Session> {
-    const index = decodeNumber(await this.readStorage(sessionIndex, hash));
-    return this.endpoint.cache.once(`session ${index}`, async () => {
+    const index = await this.#remember(`session at ${hash}`, async () =>
+      decodeNumber(await this.readStorage(sessionIndex, hash)),
+    );
+    return this.#remember(`session ${index}`, async () => {
       const [accounts, indices] = await Promise.all([
         this.readStorage(sessionValidators, hash),
         this.readStorage(paraValidatorIndices, hash),
@@ -112,11 +128,12 @@ export class ChainReader {
     });
   }
 
-  /** The severity, from 0 to 1, of the offence for which the stash is disabled. Otherwise null. */
-  async readOffence({ hash }: Block, stash: string): Promise<number | null> {
-    const { url, signal } = this.endpoint;
+  /** The severity of the offence for which the stash is disabled; see `findSeverity`. */
+  async readOffence({ hash }: Block, stash: string): Promise<number | null | undefined> {
     const index = (await this.readSession(hash)).validators.indexOf(stash);
-    return index === -1 ? null : fetchOffenceSeverity(this.#call, { url, hash, index }, signal);
+    if (index === -1) return null;
+    const disabled = await this.readStorage(disabledValidators, hash);
+    return disabled === null ? null : findSeverity(disabled, index);
   }
 
   /** Stays the same throughout an era. On a chain without staking, it names the session. */
@@ -133,6 +150,12 @@ export class ChainReader {
     const last = Math.max(1, from);
     let block = head;
     while (block.number >= last) {
+      // With one request after the other, a slow vantage would fall behind the chain.
+      const { paraValidators } = await this.readSession(block.hash);
+      void Promise.allSettled([
+        block.number > last ? this.#readBlock(block.parentHash) : Promise.resolve(),
+        paraValidators.includes(stash) ? this.#readSigners(block) : Promise.resolve(),
+      ]);
       yield await this.#readDuties(block, stash);
       if (block.number === last) return;
       const parent = await this.#readBlock(block.parentHash);
@@ -143,9 +166,14 @@ export class ChainReader {
     }
   }
 
+  #remember<T>(key: string, load: () => Promise<T>): Promise<T> {
+    const { cache, recent } = this.endpoint;
+    return cache.once(key, () => (recent ? recent.get(key, load) : load()));
+  }
+
   #readBlock(hash: string): Promise<Block> {
-    const { url, signal, cache } = this.endpoint;
-    return cache.once(`header ${hash}`, async () => ({
+    const { url, signal } = this.endpoint;
+    return this.#remember(`header ${hash}`, async () => ({
       ...(await fetchHeader(this.#call, { url, hash }, signal)),
       hash,
     }));
@@ -164,7 +192,7 @@ export class ChainReader {
     const duties = { height: block.number, authored: validators[author ?? -1] === stash };
     const index = paraValidators.indexOf(stash);
     if (index === -1) return { ...duties, bitfield: null, participation: null };
-    const signers = await this.#readSigners(block.hash, paraValidators.length);
+    const signers = await this.#readSigners(block);
     const hasSigned = signers.has(index);
     const others = paraValidators.length - 1;
     const participation = others === 0 ? 1 : (signers.size - Number(hasSigned)) / others;
@@ -173,12 +201,15 @@ export class ChainReader {
   }
 
   /** Only the signers are cached, not the body. */
-  #readSigners(hash: string, validatorCount: number): Promise<ReadonlySet<number>> {
-    const { url, signal, cache, request } = this.endpoint;
-    return cache.once(`signers ${hash}`, async () => {
-      const call = createRpc(request, blockLimits);
-      const response = await call(url, { method: 'chain_getBlock', params: [hash] }, signal);
-      return findBitfieldSigners(blockResponse.parse(response).block.extrinsics, validatorCount);
+  #readSigners({ hash, parentHash }: Block): Promise<ReadonlySet<number>> {
+    const { url, signal, request } = this.endpoint;
+    return this.#remember(`signers ${hash}`, async () => {
+      const [response, { paraValidators }] = await Promise.all([
+        createRpc(request, blockLimits)(url, { method: 'chain_getBlock', params: [hash] }, signal),
+        this.readSession(parentHash),
+      ]);
+      const { extrinsics } = blockResponse.parse(response).block;
+      return findBitfieldSigners(extrinsics, paraValidators.length);
     });
   }
 }

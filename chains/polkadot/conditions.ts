@@ -100,40 +100,33 @@ export const checkPoints = ({ period, own, average, group }: Points, open: Open)
   };
 };
 
-/** @param isNext whether it is in the next session's set, or null if that is unknown. */
-export const checkSeat = (isActive: boolean, isNext: boolean | null): Conditions => {
-  const action =
-    'Check on Asset Hub that the stash is not chilled, and has enough stake and session keys.';
-  if (!isActive) {
-    const NotInSet: Condition = {
-      severity: 'warning',
-      message: `It is not in the active set, and earns nothing.${isNext ? ' It joins in the next session.' : ''}`,
-      action: isNext ? 'Make sure that the node is running and synced.' : action,
-    };
-    return { NotInSet, LeavingSet: null, MissingDuties: null, LowRewards: null };
-  }
-  if (isNext === null) return { NotInSet: null };
-  const message = 'It is not in the set of the next session, and earns nothing from then on.';
-  return { NotInSet: null, LeavingSet: isNext ? null : { severity: 'warning', message, action } };
+const checkElection =
+  'Check on Asset Hub that the stash is not chilled, and has enough stake and session keys.';
+
+/** @param isNext whether it is known to be in the next session's set. */
+export const describeAbsence = (isNext: boolean): Condition => ({
+  severity: 'warning',
+  message: `It is not in the active set, and earns nothing.${isNext ? ' It joins in the next session.' : ''}`,
+  action: isNext ? 'Make sure that the node is running and synced.' : checkElection,
+});
+
+export const leavingSet: Condition = {
+  severity: 'warning',
+  message: 'It is not in the set of the next session, and earns nothing from then on.',
+  action: checkElection,
 };
 
-/** @param severity of the offence for which it is disabled, or null. */
-export const checkOffence = (severity: number | null): Conditions => {
-  if (severity === null) return { Slashed: null, Jailed: null };
-  if (severity === 0) {
-    const Jailed: Condition = {
-      severity: 'warning',
-      message:
-        'It is disabled until the era ends, for an offence that is not slashed, such as disputing a valid candidate.',
-      action: "Check the node's version and hardware. It cannot back candidates meanwhile.",
-    };
-    return { Slashed: null, Jailed };
-  }
-  const Slashed: Condition = {
-    severity: 'critical',
-    message: `It is disabled until the era ends, for an offence that slashes ${+(severity * 100).toFixed(6)} % of its stake.`,
-    action:
-      'Make sure now that only one node has its session keys. Then look up the offence on Asset Hub.',
-  };
-  return { Slashed, Jailed: null };
+export const disabled: Condition = {
+  severity: 'warning',
+  message:
+    'It is disabled until the era ends, for an offence that is not slashed, such as disputing a valid candidate.',
+  action: "Check the node's version and hardware. It cannot back candidates meanwhile.",
 };
+
+/** @param severity of the offence, from 0 to 1. */
+export const describeSlashing = (severity: number): Condition => ({
+  severity: 'critical',
+  message: `It is disabled until the era ends, for an offence that slashes ${+(severity * 100).toFixed(6)} % of its stake.`,
+  action:
+    'Make sure now that only one node has its session keys. Then look up the offence on Asset Hub.',
+});

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ConditionType } from '../../core/config/health.ts';
+import { listUnknownChecks } from '../../core/health/checks.ts';
 import type { HealthMemory, HealthReading } from '../../core/health/reading.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
@@ -162,11 +163,10 @@ describe('points', () => {
     await read();
     relay.refused.add('state_queryStorageAt');
     const reading = await read(12);
-    expect([reading.status, [...open], count('state_queryStorageAt')]).toEqual([
-      'active',
-      ['LowRewards'],
-      2,
-    ]);
+    expect([reading.status, [...open]]).toEqual(['active', ['LowRewards']]);
+    expect(listUnknownChecks(reading.checks ?? {})).toEqual(['rewards']);
+    relay.refused.clear();
+    expect(listUnknownChecks((await read()).checks ?? {})).toEqual([]);
   });
 });
 
@@ -210,3 +210,15 @@ test.each([
     expect([(await read()).status, [...open]]).toEqual([status, types]);
   },
 );
+
+test.each([
+  [disabledValidators, ['status', 'slashing']],
+  [queuedKeys, ['seat']],
+  [activeEra, ['rewards']],
+  ['chain_getBlock', ['duties', 'network']],
+])('a malformed response to %s leaves only %j unknown', async (query, unknown) => {
+  const answer = relay.answer.bind(relay);
+  relay.answer = (method, params) =>
+    [method, ...(params as unknown[])].includes(query) ? '0x0407' : answer(method, params);
+  expect(listUnknownChecks((await read()).checks ?? {})).toEqual(unknown);
+});

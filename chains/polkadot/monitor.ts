@@ -1,18 +1,22 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type { HealthMemory, HealthReading, ValidatorStatus } from '../../core/health/reading.ts';
+import type { Findings, HealthReport } from '../../core/health/checks.ts';
+import type { HealthMemory } from '../../core/health/reading.ts';
 import { formatPercent } from '../../core/view/format.ts';
 import { readNumber } from '../health-memory.ts';
 import type { ChainMonitor, HealthQuery } from '../monitor.ts';
-import { ChainReader, type Block, type BlockDuties, type Session } from './chain-reader.ts';
+import { describeVantageError } from '../probe.ts';
+import { runChecks } from '../run-checks.ts';
+import { ChainReader, type Block, type BlockDuties } from './chain-reader.ts';
 import {
   addSamples,
   checkBitfields,
   checkChain,
-  checkOffence,
   checkPoints,
-  checkSeat,
   countMissed,
-  type Samples,
+  describeAbsence,
+  describeSlashing,
+  disabled,
+  leavingSet,
 } from './conditions.ts';
 import { parseConfig } from './config.ts';
 import { findValidator } from './find-validator.ts';
@@ -26,155 +30,157 @@ const pointsIntervalMs = 10 * 60_000;
 /** After an hour without a reading, the samples say nothing about the present. */
 const maxSampleGap = 600;
 
-/** One validator at one finalized block. */
-interface Subject {
+/** One validator at one finalized block. The reader sends what several checks need only once. */
+interface Subject extends HealthQuery {
   readonly reader: ChainReader;
   readonly head: Block;
-  readonly session: Session;
   readonly stash: string;
 }
 
-/** What one group of queries adds to the reading. */
-type Part = Pick<HealthReading, 'conditions' | 'gauges' | 'memory'> & { readonly summary?: string };
+const outsideSet: Findings = { skipped: 'it is not in the active set' };
 
-const emptyPart: Part = { conditions: {}, gauges: {}, memory: {} };
+const readIsActive = async ({ reader, head, stash }: Subject): Promise<boolean> =>
+  (await reader.readSession(head.hash)).validators.includes(stash);
+
+/** The list is 270 kB, and changes only with the session. */
+const readIsNext = async ({ reader, head, stash, memory }: Subject): Promise<boolean> => {
+  const { index } = await reader.readSession(head.hash);
+  if (memory['session'] === index) return memory['next'] === 1;
+  return (await readNextSession(reader, head.hash)).has(stash);
+};
+
+const readSeverity = async ({ reader, head, stash }: Subject): Promise<number | null> => {
+  const severity = await reader.readOffence(head, stash);
+  if (severity === undefined) throw new Error('Session.DisabledValidators has an unknown format');
+  return severity;
+};
 
 /** Oldest first. */
-const sampleBlocks = async (
-  { reader, head, stash }: Subject,
-  seen: number,
-): Promise<BlockDuties[]> => {
+const sampleBlocks = async ({ reader, head, stash, memory }: Subject): Promise<BlockDuties[]> => {
   const blocks: BlockDuties[] = [];
-  const from = Math.max(seen + 1, head.number - sampledBlocks + 1);
+  const from = Math.max(readNumber(memory, 'height') ?? 0, head.number - sampledBlocks) + 1;
   for await (const block of reader.walk(head, from, stash)) blocks.unshift(block);
   return blocks;
 };
 
-const readBitfields = async (subject: Subject, { memory, open }: HealthQuery): Promise<Part> => {
-  const { reader, head, session, stash } = subject;
-  const seen = readNumber(memory, 'height') ?? 0;
-  const [blocks, tip] = await Promise.all([sampleBlocks(subject, seen), reader.readTip()]);
-  const chain = checkChain({ lag: tip - head.number, blocks }, open);
-  if (!session.paraValidators.includes(stash)) {
-    const conditions = { ...chain, MissingDuties: null };
+const checkStatus = async (subject: Subject): Promise<Findings> => {
+  if (!(await readIsActive(subject))) {
+    // The seat check reports this failure.
+    const isNext = await readIsNext(subject).catch(logAndReturn('Reading the next session', false));
     return {
-      conditions,
-      gauges: {},
-      memory: { height: head.number },
-      summary: 'no bitfields due',
+      status: isNext ? 'pending' : 'inactive',
+      summary: isNext ? 'joins the set next session' : 'not in the active set',
+      conditions: { NotInSet: describeAbsence(isNext), Jailed: null },
     };
   }
-  const isRecent = head.number - seen <= maxSampleGap;
-  const samples: Samples = addSamples(isRecent ? String(memory['samples'] ?? '') : '', blocks);
+  try {
+    const severity = await readSeverity(subject);
+    return {
+      status: severity ? 'slashed' : 'active',
+      conditions: { NotInSet: null, Jailed: severity === 0 ? disabled : null },
+    };
+  } catch (error) {
+    return { conditions: { NotInSet: null }, unknown: describeVantageError(error) };
+  }
+};
+
+const checkSlashing = async (subject: Subject): Promise<Findings> => {
+  const severity = await readSeverity(subject);
+  return { conditions: { Slashed: severity ? describeSlashing(severity) : null } };
+};
+
+const checkSeat = async (subject: Subject): Promise<Findings> => {
+  const { index, validators } = await subject.reader.readSession(subject.head.hash);
+  const isNext = await readIsNext(subject);
+  const isLeaving = validators.includes(subject.stash) && !isNext;
+  return {
+    ...(isLeaving && { summary: 'leaves the set next session' }),
+    conditions: { LeavingSet: isLeaving ? leavingSet : null },
+    gauges: { inNextSet: Number(isNext) },
+    memory: { session: index, next: Number(isNext) },
+  };
+};
+
+const checkDuties = async (subject: Subject): Promise<Findings> => {
+  const { reader, head, stash, memory, open } = subject;
+  const { validators, paraValidators } = await reader.readSession(head.hash);
+  if (!paraValidators.includes(stash)) {
+    const noDuties = validators.includes(stash)
+      ? { skipped: 'it is no parachain validator in this session', summary: 'no bitfields due' }
+      : outsideSet;
+    return { ...noDuties, memory: { height: head.number, samples: undefined } };
+  }
+  const isRecent = head.number - (readNumber(memory, 'height') ?? 0) <= maxSampleGap;
+  const before = isRecent ? String(memory['samples'] ?? '') : '';
+  const samples = addSamples(before, await sampleBlocks(subject));
   const kept = { height: head.number, samples };
-  if (samples === '') return { conditions: chain, gauges: {}, memory: kept };
+  if (samples === '') return { memory: kept };
   const bitfieldRatio = 1 - countMissed(samples) / samples.length;
   return {
-    conditions: { ...chain, MissingDuties: checkBitfields(samples, open) },
+    conditions: { MissingDuties: checkBitfields(samples, open) },
     gauges: { bitfieldRatio },
     memory: kept,
     summary: `${formatPercent(bitfieldRatio)} of bitfields`,
   };
 };
 
-/** The list is 270 kB, and changes only with the session. Null if it cannot be read. */
-const readIsNext = async (
-  { reader, head, session, stash }: Subject,
-  memory: HealthMemory,
-): Promise<boolean | null> => {
-  if (memory['session'] === session.index) return memory['next'] === 1;
-  return readNextSession(reader, head.hash).then(
-    (next) => next.has(stash),
-    logAndReturn("Reading the next session's set", null),
-  );
+const checkNetwork = async (subject: Subject): Promise<Findings> => {
+  const { reader, head, open } = subject;
+  const lag = (await reader.readTip()) - head.number;
+  try {
+    return { conditions: checkChain({ lag, blocks: await sampleBlocks(subject) }, open) };
+  } catch (error) {
+    const conditions = checkChain({ lag, blocks: [] }, open);
+    return { conditions, unknown: describeVantageError(error) };
+  }
 };
 
-const describePoints = (memory: HealthMemory): Part => {
+const describePoints = (memory: HealthMemory): Findings => {
   const points = readNumber(memory, 'points');
   const average = readNumber(memory, 'average');
-  const interval = readNumber(memory, 'interval');
-  if (interval === undefined) return emptyPart;
-  if (points === undefined || average === undefined) return { ...emptyPart, memory: { interval } };
+  if (points === undefined || average === undefined) {
+    return { skipped: 'the chain keeps no reward points' };
+  }
   return {
-    conditions: {},
     gauges: { eraPoints: points, ...(average > 0 && { rewardsRatio: points / average }) },
-    memory: { interval, points, average },
     summary: `${points.toLocaleString('en-US')} points, average ${average.toLocaleString('en-US')}`,
   };
 };
 
-const readRewards = async (
-  { reader, head, session, stash }: Subject,
-  { memory, open, nowMs }: HealthQuery,
-): Promise<Part> => {
+const checkRewards = async (subject: Subject): Promise<Findings> => {
+  const { reader, head, stash, memory, open, nowMs } = subject;
+  const session = await reader.readSession(head.hash);
+  const { index, validators, paraValidators } = session;
+  if (!validators.includes(stash)) return outsideSet;
   // Aligned to the clock, so that the validators of a chain share one query.
-  const interval = Math.floor(nowMs / pointsIntervalMs);
-  const isSameSession = memory['session'] === undefined || memory['session'] === session.index;
-  if (memory['interval'] === interval && isSameSession) return describePoints(memory);
-  const points = await readPoints(reader, { hash: head.hash, session, stash }).catch(
-    logAndReturn('Reading the reward points', undefined),
-  );
-  if (points === undefined) return describePoints({ ...(isSameSession && memory), interval });
-  if (points === null) return describePoints({ interval });
+  const interval = `${index} ${Math.floor(nowMs / pointsIntervalMs)}`;
+  if (memory['interval'] === interval) return describePoints(memory);
+  const points = await readPoints(reader, { hash: head.hash, session, stash });
+  if (points === null) return { ...describePoints({}), memory: { interval, points: undefined } };
+  const kept = { interval, points: points.own, average: Math.round(points.average) };
   // Most points are for backing, which only parachain validators do.
-  const { paraValidators } = session;
   const isComparable = paraValidators.length === 0 || paraValidators.includes(stash);
   return {
-    ...describePoints({ interval, points: points.own, average: Math.round(points.average) }),
+    ...describePoints(kept),
     conditions: isComparable ? checkPoints(points, open) : { LowRewards: null },
+    memory: kept,
   };
 };
 
-const getStatus = (
-  isActive: boolean,
-  isNext: boolean | null,
-  isSlashed: boolean,
-): ValidatorStatus => {
-  if (!isActive) return isNext ? 'pending' : 'inactive';
-  return isSlashed ? 'slashed' : 'active';
-};
-
-const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
+const readHealth = async (query: HealthQuery): Promise<HealthReport> => {
   const { stash, genesisHash } = parseConfig(query.config.chain);
   const reader = new ChainReader(query.endpoint);
   const head = await reader.readHead(genesisHash);
-  const session = await reader.readSession(head.hash);
-  const subject = { reader, head, session, stash };
-  const isActive = session.validators.includes(stash);
-  const [bitfields, rewards, isNext, severity] = await Promise.all([
-    readBitfields(subject, query),
-    isActive ? readRewards(subject, query) : emptyPart,
-    readIsNext(subject, query.memory),
-    reader.readOffence(head, stash).catch(logAndReturn('Reading the offences', undefined)),
-  ]);
-  const outside = isNext ? 'joins the set next session' : 'not in the active set';
-  const leaving = isNext === false ? 'leaves the set next session' : undefined;
-  const notes = isActive ? [bitfields.summary, rewards.summary, leaving] : [outside];
-  return {
-    height: head.number,
-    status: getStatus(
-      isActive,
-      isNext,
-      severity === undefined ? query.open.has('Slashed') : Boolean(severity),
-    ),
-    summary: notes.filter((note) => note !== undefined).join('; '),
-    conditions: {
-      ...bitfields.conditions,
-      ...rewards.conditions,
-      ...checkSeat(isActive, isNext),
-      ...(severity !== undefined && checkOffence(severity)),
-    },
-    gauges: {
-      ...bitfields.gauges,
-      ...rewards.gauges,
-      ...(isNext !== null && { inNextSet: Number(isNext) }),
-    },
-    memory: {
-      ...bitfields.memory,
-      ...rewards.memory,
-      ...(isNext !== null && { session: session.index, next: Number(isNext) }),
-    },
-  };
+  const subject = { ...query, reader, head, stash };
+  const checks = await runChecks({
+    status: () => checkStatus(subject),
+    slashing: () => checkSlashing(subject),
+    duties: () => checkDuties(subject),
+    rewards: () => checkRewards(subject),
+    seat: () => checkSeat(subject),
+    network: () => checkNetwork(subject),
+  });
+  return { height: head.number, checks };
 };
 
 export const polkadotMonitor: ChainMonitor = { mainDuty: 'bitfield', readHealth, findValidator };

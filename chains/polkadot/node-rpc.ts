@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import type { RpcCall } from '../rpc.ts';
-import { disabledValidators, findSeverity } from './storage.ts';
 
 /** Typed queries to a Substrate RPC. Each throws if the response cannot be parsed. */
 
@@ -106,22 +105,6 @@ export const fetchStorage = async (
       signal,
     ),
   );
-
-/**
- * The severity of the offence for which this validator is disabled in this block's era, or null.
- */
-export const fetchOffenceSeverity = async (
-  call: RpcCall,
-  query: { url: string; hash: string; index: number },
-  signal: AbortSignal,
-): Promise<number | null> => {
-  const value = await fetchStorage(
-    call,
-    { url: query.url, key: disabledValidators, hash: query.hash },
-    signal,
-  );
-  return value === null ? null : findSeverity(value, query.index);
-};
 
 export const hasSessionKeys = async (
   call: RpcCall,

@@ -9,6 +9,7 @@ import {
 } from '../../test/system/chains/fakes/polkadot/relay-rpc.ts';
 import { getStash, ScriptedRelay } from '../../test/system/chains/fakes/polkadot/scripted-relay.ts';
 import type { PreviousProbe, ProbeReading, SignatureSearch } from '../probe.ts';
+import { RecentCache } from '../recent-cache.ts';
 import { SharedCache } from '../round-cache.ts';
 import { config } from './config.ts';
 import { polkadotProbe } from './probe.ts';
@@ -313,5 +314,63 @@ describe('the search for a signature', () => {
     missFrom(0);
     relay.refused.add('chain_getBlock');
     expect(await findAbove(head - 5)).toEqual(unsearched);
+  });
+});
+
+describe("in a watcher's rounds", () => {
+  let recent: RecentCache;
+  let reading: ProbeReading | null;
+  const round = async (blocks: number): Promise<string> => {
+    relay.finalized += blocks;
+    const endpoint = { ...relay.open(new SharedCache()), recent };
+    reading = await polkadotProbe.observe(
+      configure(own),
+      endpoint,
+      reading && after(reading, 5_000),
+    );
+    return getState(reading);
+  };
+  const losePeers = (): void => {
+    const answer = relay.answer.bind(relay);
+    const health = { peers: 0, isSyncing: false, shouldHavePeers: true };
+    relay.answer = (method, params) =>
+      method === 'system_health' ? health : answer(method, params);
+  };
+  beforeEach(async () => {
+    recent = new RecentCache();
+    reading = null;
+    await round(0);
+    relay.requests.length = 0;
+  });
+
+  test.each([
+    [0, 1],
+    [1, 5],
+  ])('%i new blocks take %i requests', async (blocks, requests) => {
+    expect([await round(blocks), relay.requests.length]).toEqual(['signing', requests]);
+  });
+
+  test('a failed request is not remembered', async () => {
+    relay.refused.add('chain_getBlock');
+    expect(await round(1)).toBe('unobservable');
+    relay.refused.clear();
+    expect(await round(0)).toBe('signing');
+  });
+
+  test('a new session has its own set', async () => {
+    missFrom(0);
+    expect(await round(2_400)).toBe('failing');
+  });
+
+  test('a node that has lost its peers accuses nobody', async () => {
+    losePeers();
+    missFrom(head + 1);
+    expect(await round(6)).toBe('unobservable');
+  });
+
+  test('a node that has lost its peers stops vouching for the validator', async () => {
+    losePeers();
+    await round(0);
+    expect([await round(0), await round(0)]).toEqual(['unobservable', 'unobservable']);
   });
 });

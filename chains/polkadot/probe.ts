@@ -1,5 +1,5 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { MonitoredConfig } from '../../core/config/config.ts';
+import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import {
   advancedHead,
@@ -27,6 +27,8 @@ import { parseConfig } from './config.ts';
 const maxBlocks = 12;
 /** A bitfield is gossiped once and has seconds to arrive, so a few missing ones mean nothing. */
 const minMissesInARow = 6;
+/** With a head that is unchanged for longer than a block, the vantage may have lost its peers. */
+const blockMs = 6_000;
 
 /** The height of the validator's newest duty in a block. A bitfield is signed for the parent. */
 const getSignedHeight = ({ height, authored, bitfield }: BlockDuties): number | null => {
@@ -139,7 +141,7 @@ const readSlashing = async (
   stash: string,
 ): Promise<Pick<ProbeResult, 'slashed' | 'offences'>> => {
   const severity = await reader.readOffence(head, stash);
-  if (severity === null || severity === 0) return {};
+  if (!severity) return {};
   return {
     slashed: `Disabled in this era for an offence (double signing, or a vote for an invalid candidate) of severity ${+(severity * 100).toFixed(6)} %.`,
     offences: [`${await reader.readEraName(head)} severity ${severity}`],
@@ -172,7 +174,8 @@ const observeNewBlocks = async (
     scanBlocks(reader, { head, from, stash }, (read) => !recalled && isConclusive(read)).catch(
       (error: unknown) => toFailedReading(error, previous),
     ),
-    readSlashing(reader, head, stash),
+    // It freezes the fleet. Without nodes, duty health is enough to report it.
+    hasNodes(config) ? readSlashing(reader, head, stash) : {},
   ]);
   // An offence is read from storage, so an unreadable block must not hide it.
   if (!Array.isArray(blocks)) return { ...blocks, result: { ...blocks.result, ...slashing } };
@@ -255,7 +258,12 @@ export const polkadotProbe: ChainProbe = {
   observe: async (config, endpoint, previous) => {
     const reader = new ChainReader(endpoint);
     try {
-      return await withTip(await observe(config, reader, previous), reader);
+      const reading = await observe(config, reader, previous);
+      const { observation, stillMs } = reading.memory;
+      if (observation === 'failing' || observation === 'halted' || stillMs > blockMs) {
+        await reader.checkNode(parseConfig(config.chain).genesisHash);
+      }
+      return await withTip(reading, reader);
     } catch (error) {
       return toFailedReading(error, previous);
     }

@@ -57,18 +57,18 @@ describe('what is stored', () => {
   ])('%.20s is rejected', (hex) => {
     expect(() => decodeAccounts(hex)).toThrow();
   });
-  test.each<[string, number, number | null]>([
+  test.each<[string, number, number | null | undefined]>([
     ['0x00', 7, null],
     ['0x0407000000a0860100', 7, 0.0001],
     ['0x0407000000a0860100', 8, null],
     ['0x080500000000ca9a3b0700000040420f00', 7, 0.001],
     ['0x080500000000ca9a3b0700000040420f00', 5, 1],
-    ['0x04070000000000000000000000', 7, null],
+    ['0x04070000000000000000000000', 7, undefined],
     ['0x040700000000000000', 7, 0],
     ['0x0407000000ffffffff', 7, 1],
     ['0x080500000007000000', 7, 1],
     ['0x080500000007000000', 6, null],
-    ['0x0407', 7, null],
+    ['0x0407', 7, undefined],
   ])('%s: the severity of %i is %s', (hex, index, severity) => {
     expect(findSeverity(hex, index)).toBe(severity);
   });

@@ -81,13 +81,14 @@ const maxSeverity = 1_000_000_000;
 /**
  * The severity of the offence for which the validator at this index is disabled, as a fraction in
  * [0, 1]. It is 0 for an offence that is not slashed, and 1 for older runtimes, which list only
- * indices. Null if the validator is not disabled, or the list has an unknown format.
+ * indices. Null if the validator is not disabled, and undefined if the list has an unknown format.
  */
-export const findSeverity = (hex: string, index: number): number | null => {
+export const findSeverity = (hex: string, index: number): number | null | undefined => {
   const bytes = fromHex(hex);
   const { value: count, at } = readCompact(bytes);
-  const width = count === 0 ? 0 : (bytes.length - at) / count;
-  if (width !== 4 && width !== 8) return null;
+  if (count === 0 && at === bytes.length) return null;
+  const width = (bytes.length - at) / count;
+  if (width !== 4 && width !== 8) return undefined;
   for (let offset = at; offset < bytes.length; offset += width) {
     if (bytes.readUInt32LE(offset) !== index) continue;
     return width === 4 ? 1 : Math.min(1, bytes.readUInt32LE(offset + 4) / maxSeverity);
