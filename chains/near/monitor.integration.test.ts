@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { listUnknownChecks } from '../../core/health/checks.ts';
 import { HealthReader } from '../../test/support/health-reader.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import {
@@ -106,6 +107,20 @@ describe('work', () => {
     const { conditions } = await reader.read(0);
     expect(conditions).not.toHaveProperty('PenaltyAhead');
     expect(conditions.MissingDuties).not.toBeNull();
+  });
+
+  test.each([
+    ['next_validators', ['seat']],
+    ['_endorsements', ['duties']],
+    ['epoch_length', ['penalty', 'rewards']],
+  ])('a response without %s leaves only %j unknown', async (field, unknown) => {
+    const chain = createNearChain({ pools: [{ name: 'amber', share: 0 }] });
+    const respond: typeof chain.respond = (...args) => ({
+      status: 200,
+      text: chain.respond(...args).text.replaceAll(field, 'other'),
+    });
+    const { checks } = await new HealthReader(nearMonitor, { ...chain, respond }).read(0);
+    expect(listUnknownChecks(checks ?? {})).toEqual(unknown);
   });
 
   test('100 pools need three requests', async () => {

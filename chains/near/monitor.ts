@@ -1,17 +1,14 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type {
-  Condition,
-  DutyResult,
-  HealthMemory,
-  HealthReading,
-} from '../../core/health/reading.ts';
+import type { Findings, HealthReport } from '../../core/health/checks.ts';
+import type { Condition, DutyResult, HealthMemory } from '../../core/health/reading.ts';
 import { formatPercent } from '../../core/view/format.ts';
 import { readNumber, readNumbers } from '../health-memory.ts';
 import type { ChainMonitor, HealthQuery } from '../monitor.ts';
+import { runChecks } from '../run-checks.ts';
 import { parseConfig } from './config.ts';
 import { findValidator } from './find-validator.ts';
 import { fetchSyncedStatus } from './node-rpc.ts';
-import { decodeProtocol, encodeProtocol, fetchProtocol } from './protocol.ts';
+import { decodeProtocol, encodeProtocol, fetchProtocol, type Protocol } from './protocol.ts';
 import {
   decodeTrend,
   encodeTrend,
@@ -22,11 +19,18 @@ import {
   type Interval,
   type Trend,
 } from './recent-work.ts';
-import { describeAbsence, describeLeaving, formatKickout, slashed } from './seat-health.ts';
+import {
+  describeAbsence,
+  describeLeaving,
+  formatKickout,
+  slashed,
+  type SeatInput,
+} from './seat-health.ts';
 import {
   fetchValidatorSet,
   findKickout,
   findMember,
+  isSlashing,
   sickNetworkShare,
   sumOthers,
   producedKinds,
@@ -35,7 +39,13 @@ import {
   type Tally,
   type ValidatorSet,
 } from './validators.ts';
-import { checkWork, type Trends } from './work-health.ts';
+import {
+  checkDuties,
+  checkPenalty,
+  checkRewards,
+  type Trends,
+  type WorkInput,
+} from './work-health.ts';
 
 /** NEAR's duty health: two requests a minute for any number of pools, and one more each epoch. */
 
@@ -58,18 +68,13 @@ const measureBlockMs = (memory: HealthMemory, blocks: number, nowMs: number): nu
   return sample > 0 ? Math.round(average + (sample - average) / 4) : average;
 };
 
-/** Reads the rules again in each epoch. If that fails, the last ones apply. */
+/** Reads the rules again in each epoch. */
 const readProtocol = async (
   { endpoint, memory }: HealthQuery,
-  epochStart: number,
-): Promise<HealthMemory> => {
-  const { rules, rulesAt } = memory;
-  const known = rules === undefined || rulesAt === undefined ? {} : { rules, rulesAt };
-  if (rulesAt === epochStart) return known;
-  return fetchProtocol(endpoint).then(
-    (protocol) => ({ rules: encodeProtocol(protocol), rulesAt: epochStart }),
-    logAndReturn('Reading the kick-out thresholds', known),
-  );
+  { epochStart }: ValidatorSet,
+): Promise<Protocol> => {
+  const known = memory['rulesAt'] === epochStart && decodeProtocol(readNumbers(memory, 'rules'));
+  return known || fetchProtocol(endpoint);
 };
 
 const getMissShare = (tally: Tally | null | undefined): number =>
@@ -122,7 +127,79 @@ const isStale = (set: ValidatorSet, account: string, memory: HealthMemory): bool
   });
 };
 
-const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
+const isInNextSet = ({ account, set }: SeatInput): boolean => {
+  if (!set.next?.length) throw new Error('validators: the response lists no next_validators');
+  return set.next.includes(account);
+};
+
+const checkWithoutSeat = (seat: SeatInput): Promise<HealthReport['checks']> => {
+  const isJoining = seat.set.next?.includes(seat.account);
+  const skip = (): Findings => ({ skipped: 'it has no seat in this epoch' });
+  return runChecks({
+    status: () => ({
+      status: isJoining ? 'pending' : 'inactive',
+      summary: isJoining ? 'has a seat in the next epoch' : (seat.kickout ?? 'has no seat'),
+      conditions: { NotInSet: describeAbsence(seat) },
+    }),
+    // Losing the seat does not undo a slashing, so an open alert stays.
+    slashing: () => (isSlashing(seat.kickout) ? { conditions: { Slashed: slashed } } : {}),
+    seat: () => ({
+      conditions: { LeavingSet: null },
+      gauges: { inNextSet: Number(isInNextSet(seat)) },
+    }),
+    duties: skip,
+    penalty: skip,
+    rewards: skip,
+  });
+};
+
+const checkMember = (
+  query: HealthQuery,
+  {
+    member,
+    seat,
+    work,
+    chainWide,
+  }: { member: Member; seat: SeatInput; work: WorkInput; chainWide: boolean },
+): Promise<HealthReport['checks']> => {
+  const { set } = seat;
+  const { trends, head, elapsed, blockMs } = work;
+  // The fields are optional, and without them a dead pool may seem to owe nothing.
+  const lacksEndorsements = set.total.endorsement.expected === 0 && set.total.chunk.expected > 0;
+  const protocol = readProtocol(query, set);
+  return runChecks({
+    status: () => ({
+      status: member.slashed ? 'slashed' : 'active',
+      conditions: { NotInSet: null },
+      gauges: { setRank: set.current.filter(({ stake }) => stake > member.stake).length + 1 },
+    }),
+    slashing: () => ({ conditions: { Slashed: member.slashed ? slashed : null } }),
+    seat: async () => {
+      if (isInNextSet(seat)) return { conditions: { LeavingSet: null }, gauges: { inNextSet: 1 } };
+      const endsInMs = await protocol.then(
+        ({ epochLength }) => (epochLength - elapsed) * blockMs,
+        logAndReturn("Reading the epoch's length", undefined),
+      );
+      return {
+        conditions: { LeavingSet: describeLeaving(seat, endsInMs) },
+        gauges: { inNextSet: 0 },
+      };
+    },
+    duties: () => ({
+      ...checkDuties(work),
+      ...(lacksEndorsements && { unknown: 'validators: the response counts no endorsements' }),
+      duties: listDuties(trends, head, chainWide),
+      memory: Object.fromEntries(workKinds.map((kind) => [kind, encodeTrend(trends[kind])])),
+    }),
+    penalty: async () => ({
+      ...checkPenalty({ ...work, protocol: await protocol }),
+      memory: { rules: encodeProtocol(await protocol), rulesAt: set.epochStart },
+    }),
+    rewards: async () => checkRewards({ ...work, protocol: await protocol }),
+  });
+};
+
+const readHealth = async (query: HealthQuery): Promise<HealthReport> => {
   const { endpoint, open, nowMs } = query;
   const { chainId, accountId: account } = parseConfig(query.config.chain);
   const head = (await fetchSyncedStatus(endpoint, chainId)).sync_info.latest_block_height;
@@ -133,8 +210,6 @@ const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
     throw new Error('its counters are behind the last reading');
   }
   const memory = isBehind || blocks < 0 ? {} : query.memory;
-  const rules = await readProtocol(query, set.epochStart);
-  const protocol = decodeProtocol(readNumbers(rules, 'rules'));
   const blockMs = measureBlockMs(memory, blocks, nowMs);
   const elapsed = Math.max(1, head - set.epochStart + 1);
   const interval = { elapsed, blocks, isSameEpoch: memory['epoch'] === set.epochStart };
@@ -145,18 +220,15 @@ const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
   );
 
   const member = findMember(set, account);
-  const isInNextSet = set.next?.includes(account);
   const listed = findKickout(set, account);
   // The chain lists the reason during the pool's last epoch, and no longer once it is out.
   const remembered = member ? undefined : query.memory['kickout']?.toString();
   const kickout = listed ? formatKickout(listed) : remembered;
   const seat = { account, set, kickout };
-  const common = {
+  const toReport = (checks: HealthReport['checks']): HealthReport => ({
     height: head,
-    conditions: { ChainDegraded: checkNetwork(network, query) },
-    gauges: isInNextSet === undefined ? {} : { inNextSet: Number(isInNextSet) },
+    checks: { ...checks, network: { conditions: { ChainDegraded: checkNetwork(network, query) } } },
     memory: {
-      ...rules,
       head,
       at: Math.round(nowMs / 1_000),
       epoch: set.epochStart,
@@ -164,44 +236,11 @@ const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
       network: encodeTrend(network),
       ...(kickout !== undefined && { kickout }),
     },
-  };
-  if (!member) {
-    const noWork = { MissingDuties: null, PenaltyAhead: null, LowRewards: null, LeavingSet: null };
-    return {
-      ...common,
-      status: isInNextSet ? 'pending' : 'inactive',
-      summary: isInNextSet ? 'has a seat in the next epoch' : (kickout ?? 'has no seat'),
-      conditions: { ...common.conditions, ...noWork, NotInSet: describeAbsence(seat) },
-    };
-  }
-
+  });
+  if (!member) return toReport(await checkWithoutSeat(seat));
   const { trends, chainWide } = trackWork(member, { memory, network, interval });
-  const work = checkWork({ trends, protocol, head, elapsed, blockMs, open });
-  const epochEndsInMs = protocol && (protocol.epochLength - elapsed) * blockMs;
-  return {
-    height: head,
-    status: member.slashed ? 'slashed' : 'active',
-    summary: work.summary,
-    conditions: {
-      ...common.conditions,
-      ...work.conditions,
-      NotInSet: null,
-      Slashed: member.slashed ? slashed : null,
-      ...(isInNextSet !== undefined && {
-        LeavingSet: isInNextSet ? null : describeLeaving(seat, epochEndsInMs),
-      }),
-    },
-    gauges: {
-      ...common.gauges,
-      ...work.gauges,
-      setRank: set.current.filter(({ stake }) => stake > member.stake).length + 1,
-    },
-    duties: listDuties(trends, head, chainWide),
-    memory: {
-      ...common.memory,
-      ...Object.fromEntries(workKinds.map((kind) => [kind, encodeTrend(trends[kind])])),
-    },
-  };
+  const work = { trends, head, elapsed, blockMs, open };
+  return toReport(await checkMember(query, { member, seat, work, chainWide }));
 };
 
 export const nearMonitor: ChainMonitor = { mainDuty: 'endorsement', readHealth, findValidator };

@@ -7,6 +7,7 @@ import { badResponses, rpcError, FakeRpc } from '../../test/support/chains/fake-
 import { chains } from '../index.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
+import { createRpc } from '../rpc.ts';
 import { probeSigning } from '../still-signing.ts';
 import { after, unsearched } from '../../test/support/chains/probe.ts';
 import { wording } from '../../test/support/message-matchers.ts';
@@ -242,6 +243,16 @@ describe('a probe', () => {
       () => (ownValidator().num_produced_blocks = 1_000),
       ['10354', '9441'],
     ],
+    [
+      'without a counter',
+      () =>
+        Object.assign(ownValidator(), {
+          num_expected_blocks: undefined,
+          num_produced_blocks: undefined,
+        }),
+      [],
+    ],
+    ['with an empty set', () => (replies.validators.current_validators = []), []],
     ['with an invalid count', () => (ownValidator().num_produced_blocks = -1), []],
     [
       'with a height as text',
@@ -305,6 +316,15 @@ describe('finding a signature', () => {
     replies.chunk = { author: 'node3' };
     expect(await findAbove(top - 2)).toEqual(unsearched);
   });
+});
+
+test('windows are read under the old name after HTTP 400', async () => {
+  const ask = createRpc(async (_, { body }) =>
+    JSON.stringify(body).includes('EXPERIMENTAL')
+      ? { status: 200, text: '{"jsonrpc":"2.0","id":"baton","result":[[1,2]]}' }
+      : { status: 400, text: '' },
+  );
+  expect(await fetchMaintenanceWindows({ url: world.url, account, ask }, signal)).toHaveLength(1);
 });
 
 describe('windows', () => {

@@ -1,5 +1,6 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { Policy, MonitoredConfig } from '../../core/config/config.ts';
+import { hasNodes, type Policy, type MonitoredConfig } from '../../core/config/config.ts';
+import type { DutyResult } from '../../core/health/reading.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
   advancedHead,
@@ -17,13 +18,16 @@ import {
 } from '../probe.ts';
 import { findBestWindow } from '../quiet-time.ts';
 import { cachedRpc, type Endpoint } from '../round-cache.ts';
+import { findApproval } from './approvals.ts';
 import { parseConfig, type NearChain } from './config.ts';
-import { fetchAuthors, fetchSyncedStatus } from './node-rpc.ts';
+import { fetchAuthors, fetchSyncedStatus, type Status } from './node-rpc.ts';
 import {
   fetchValidatorSet,
   findKickout,
   findMember,
   getStakeShare,
+  hasValidatorSet,
+  isSlashing,
   sickNetworkShare,
   sumOthers,
   sumTallies,
@@ -43,6 +47,9 @@ const maxBlocks = 8;
 /** Vantages differ by a block or two. Rounding the head makes them report the same duty. */
 const blocksPerDuty = 8;
 
+/** A little over a minute, so that the counters usually come with the monitor's request. */
+const maxUncountedBlocks = 110;
+
 /** The shortest block time. A caller that waits must check again afterwards. */
 const blockMs = 600;
 /** Three minutes, enough for neard to restart. */
@@ -51,6 +58,8 @@ const quietBlocks = 300;
 interface ProbeConfig {
   readonly chain: NearChain;
   readonly policy: Pick<Policy, 'haltAfterMs'>;
+  /** No failover depends on the probe, so an approval may stand in for the counters. */
+  readonly acceptsApprovals: boolean;
 }
 
 /** @throws Error if this vantage is unusable. */
@@ -74,7 +83,46 @@ const toCounts = ({ account, work }: Member, set: ValidatorSet): Counts => {
   };
 };
 
-const evaluate = (head: number, counts: Counts, previous: PreviousProbe | null): ProbeReading => {
+/**
+ * The share of the blocks since the last counters in which the validator was not seen approving.
+ * Its misses are attributed to those, or its earlier work would hide a failure for one more probe.
+ */
+const getUnseenShare = (head: number, counts: Counts, previous: PreviousProbe | null): number => {
+  const { approvedAt, countedAt = 0 } = previous?.memory.counts ?? {};
+  const from = Math.max(countedAt, counts['epochStart'] ?? 0);
+  return approvedAt === undefined || approvedAt <= from ? 1 : (head - approvedAt) / (head - from);
+};
+
+/**
+ * Vantages read the counters at different times. Spread over the blocks since `from`, the work that
+ * two of them report counts once. A pool that has stopped did its work first.
+ */
+const spreadDuty = (duty: DutyResult, from: number, hasStopped: boolean): DutyResult[] => {
+  const { at, done, missed } = duty;
+  const length = Math.max(
+    1,
+    Math.ceil(Math.min(at - from, 2 * maxUncountedBlocks) / blocksPerDuty),
+  );
+  const sumUpTo = (part: number): { done: number; missed: number } => {
+    const scale = (count: number): number => Math.round((count * part) / length);
+    if (!hasStopped) return { done: scale(done), missed: scale(missed) };
+    const due = scale(done + missed);
+    return { done: Math.min(done, due), missed: Math.max(0, due - done) };
+  };
+  return Array.from({ length }, (_, part) => ({
+    ...duty,
+    at: at - (length - 1 - part) * blocksPerDuty,
+    done: sumUpTo(part + 1).done - sumUpTo(part).done,
+    missed: sumUpTo(part + 1).missed - sumUpTo(part).missed,
+  }));
+};
+
+const evaluate = (
+  head: number,
+  counts: Counts,
+  previous: PreviousProbe | null,
+  unseenShare: number,
+): ProbeReading => {
   const before = previous?.memory.counts;
   // Counters reset with each epoch.
   const baseline = before?.['epochStart'] === counts['epochStart'] ? before : undefined;
@@ -99,7 +147,7 @@ const evaluate = (head: number, counts: Counts, previous: PreviousProbe | null):
   }
   // Nobody can endorse a chunk that is missing, and a move does not help with that.
   const chainWide = getAdded('othersMissed') > getAdded('othersDue') * sickNetworkShare;
-  const signed = missed <= produced || (chainWide && produced > 0);
+  const signed = missed <= (expected * unseenShare) / 2 || (chainWide && produced > 0);
   const { result, memory } = advancedHead(head, signed ? head : last, signed, message);
   const duty = {
     kind: 'endorsement',
@@ -109,7 +157,10 @@ const evaluate = (head: number, counts: Counts, previous: PreviousProbe | null):
     ...(chainWide && signed && { chainWide }),
   } as const;
   const isRecent = baseline?.['endorsed'] !== undefined && duty.done >= 0 && duty.missed >= 0;
-  return withCounts({ result: { ...result, ...(isRecent && { duties: [duty] }) }, memory }, counts);
+  if (!isRecent) return withCounts({ result, memory }, counts);
+  const { approvedAt, countedAt = head } = baseline;
+  const duties = approvedAt === undefined ? [duty] : spreadDuty(duty, countedAt, !signed);
+  return withCounts({ result: { ...result, duties }, memory }, counts);
 };
 
 const withSlashing = (
@@ -126,10 +177,37 @@ const observeInactive = (account: string, set: ValidatorSet, head: number): Prob
   if (reason === undefined)
     return notInSet(head, null, `${account} is not a validator in this epoch.`);
   const reading = notInSet(head, null, `${account} was kicked out in the last epoch: ${reason}.`);
-  // nearcore calls the reason `_UnusedSlashed` while slashing is off, and may keep that name once
-  // it is on.
-  return /^(_Unused)?Slashed$/.test(reason)
+  return isSlashing(reason)
     ? withSlashing(reading, `Kicked out: ${reason}.`, set.epoch - 1)
+    : reading;
+};
+
+const observeNewBlocks = async (
+  { chain: { accountId: account }, acceptsApprovals }: ProbeConfig,
+  endpoint: Endpoint,
+  { status, previous }: { readonly status: Status; readonly previous: PreviousProbe | null },
+): Promise<ProbeReading> => {
+  const head = status.sync_info.latest_block_height;
+  const before = previous?.memory;
+  const hasApproved =
+    acceptsApprovals &&
+    before?.observation === 'signing' &&
+    (await findApproval(endpoint, { status, account, above: before.head ?? head }).catch(
+      logAndReturn('Reading the approvals', false),
+    ));
+  const isCountDue = head - (before?.counts?.['countedAt'] ?? -Infinity) > maxUncountedBlocks;
+  if (hasApproved && !isCountDue && !hasValidatorSet(endpoint)) {
+    const reading = advancedHead(head, head, true, `It approved a new block, head ${head}.`);
+    return withCounts(reading, { ...before.counts, approvedAt: head });
+  }
+  const set = await fetchValidatorSet(endpoint);
+  const member = findMember(set, account);
+  if (!member) return observeInactive(account, set, head);
+  const counts = { ...toCounts(member, set), countedAt: head };
+  const unseenShare = hasApproved ? 1 : getUnseenShare(head, counts, previous);
+  const reading = evaluate(head, counts, previous, unseenShare);
+  return member.slashed
+    ? withSlashing(reading, 'The validator is marked as slashed.', set.epoch)
     : reading;
 };
 
@@ -139,9 +217,10 @@ const probe = {
     endpoint: Endpoint,
     previous: PreviousProbe | null,
   ): Promise<ProbeReading> => {
-    const { accountId } = config.chain;
+    const { accountId, chainId } = config.chain;
     try {
-      const head = await readHead(config, endpoint);
+      const status = await fetchSyncedStatus(endpoint, chainId);
+      const head = status.sync_info.latest_block_height;
       const previousHead = previous?.memory.head ?? null;
       if (previous !== null && previousHead !== null && head <= previousHead) {
         return await attributeHalt(
@@ -149,13 +228,7 @@ const probe = {
           async () => getStakeShare(await fetchValidatorSet(endpoint), accountId),
         );
       }
-      const set = await fetchValidatorSet(endpoint);
-      const member = findMember(set, accountId);
-      if (!member) return observeInactive(accountId, set, head);
-      const reading = evaluate(head, toCounts(member, set), previous);
-      return member.slashed
-        ? withSlashing(reading, 'The validator is marked as slashed.', set.epoch)
-        : reading;
+      return await observeNewBlocks(config, endpoint, { status, previous });
     } catch (error) {
       // Without the counters, the next probe would take the epoch's earlier work for a signature.
       return withCounts(probeFailed(error, previous), previous?.memory.counts);
@@ -212,9 +285,10 @@ const probe = {
   },
 };
 
-const toProbeConfig = ({ chain, policy }: MonitoredConfig): ProbeConfig => ({
-  chain: parseConfig(chain),
-  policy,
+const toProbeConfig = (config: MonitoredConfig): ProbeConfig => ({
+  chain: parseConfig(config.chain),
+  policy: config.policy,
+  acceptsApprovals: !hasNodes(config),
 });
 
 export const nearProbe: ChainProbe = withParsedConfig(toProbeConfig, probe);

@@ -13,8 +13,7 @@ export interface Tally {
   readonly expected: number;
 }
 
-const height = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-const count = height.prefault(0);
+const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 
 const validator = z.object({
   account_id: z.string(),
@@ -25,10 +24,10 @@ const validator = z.object({
     .prefault('0'),
   num_produced_blocks: count,
   num_expected_blocks: count,
-  num_produced_chunks: count,
-  num_expected_chunks: count,
-  num_produced_endorsements: count,
-  num_expected_endorsements: count,
+  num_produced_chunks: count.prefault(0),
+  num_expected_chunks: count.prefault(0),
+  num_produced_endorsements: count.prefault(0),
+  num_expected_endorsements: count.prefault(0),
 });
 const kickout = z.object({
   account_id: z.string(),
@@ -36,11 +35,11 @@ const kickout = z.object({
 });
 const accounts = z.array(z.object({ account_id: z.string() })).max(10_000);
 const response = z.object({
-  current_validators: z.array(validator).max(10_000),
+  current_validators: z.array(validator).min(1).max(10_000),
   next_validators: accounts.optional(),
   current_proposals: accounts.prefault([]),
-  epoch_height: count,
-  epoch_start_height: height,
+  epoch_height: count.prefault(0),
+  epoch_start_height: count,
   prev_epoch_kickout: z.array(kickout).max(10_000).prefault([]),
 });
 
@@ -98,14 +97,19 @@ const toKickout = ({ account_id: account, reason }: z.infer<typeof kickout>): Ki
   return { account, reason: name, details: reason[name] };
 };
 
-/** The validators of a round share the parsed response, which is about 250 KB on mainnet. */
+const cacheKey = 'validator set';
+
+/** Whether this round has already asked for the set, which then costs nothing more. */
+export const hasValidatorSet = ({ cache }: Endpoint): boolean => cache.has(cacheKey);
+
+/** The validators of a round share the parsed response, which is about 350 kB on mainnet. */
 export const fetchValidatorSet = ({
   url,
   signal,
   cache,
   request,
 }: Endpoint): Promise<ValidatorSet> =>
-  cache.once('validator set', async () => {
+  cache.once(cacheKey, async () => {
     const reply = response.parse(
       await createRpc(request)(url, { method: 'validators', params: [null] }, signal),
     );
@@ -131,6 +135,9 @@ export const findMember = ({ current }: ValidatorSet, account: string): Member |
 
 export const findKickout = ({ kickouts }: ValidatorSet, account: string): Kickout | undefined =>
   kickouts.find((entry) => entry.account === account);
+
+/** nearcore calls the reason `_UnusedSlashed` while slashing is off, and may keep that name. */
+export const isSlashing = (reason = ''): boolean => /^(_Unused)?Slashed$/.test(reason);
 
 export const getStakeShare = (set: ValidatorSet, account: string): number =>
   (findMember(set, account)?.stake ?? 0) / set.current.reduce((sum, { stake }) => sum + stake, 0);

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { QuietWindow } from '../quiet-time.ts';
+import { isTimeout } from '../request-policy.ts';
 import { callRpc, RpcRefused, type RpcCall } from '../rpc.ts';
 
 /** Finds times when a NEAR validator has nothing to produce, for planned work. */
@@ -27,7 +28,9 @@ export const fetchMaintenanceWindows = async (
   try {
     return ranges.parse(await call(options.url, { method: 'maintenance_windows', params }, signal));
   } catch (error) {
-    if (!(error instanceof RpcRefused) || error.code !== methodNotFound) throw error;
+    // A node may also refuse an unknown method with HTTP 400, which has no code here.
+    const isOtherRefusal = error instanceof RpcRefused && error.code !== methodNotFound;
+    if (isOtherRefusal || isTimeout(error)) throw error;
     // The method's name before nearcore 2.
     return ranges.parse(
       await call(options.url, { method: 'EXPERIMENTAL_maintenance_windows', params }, signal),

@@ -1,5 +1,6 @@
 import type { ConditionType } from '../../core/config/health.ts';
-import type { Condition, Conditions, HealthReading } from '../../core/health/reading.ts';
+import type { Findings } from '../../core/health/checks.ts';
+import type { Condition } from '../../core/health/reading.ts';
 import { formatDuration } from '../../core/format.ts';
 import { formatPercent } from '../../core/view/format.ts';
 import type { Protocol } from './protocol.ts';
@@ -23,8 +24,6 @@ export type Trends = Readonly<Record<WorkKind, Trend>>;
 
 export interface WorkInput {
   readonly trends: Trends;
-  /** Undefined until a vantage has reported it. */
-  readonly protocol: Protocol | undefined;
   readonly head: number;
   /** Blocks since the epoch began. */
   readonly elapsed: number;
@@ -149,7 +148,7 @@ const getAttainableReward = (input: EpochInput): number => {
   return online < minOnline ? 0 : (online - minOnline) / (maxOnline - minOnline);
 };
 
-const checkRewards = (reward: number, { trends, open }: WorkInput): Condition | null => {
+const describeLostReward = (reward: number, { trends, open }: WorkInput): Condition | null => {
   const hasEnoughMisses =
     getMissed(trends.block.total) + getMissed(trends.chunk.total) >= minMisses ||
     (reward === 0 && getMissed(trends.endorsement.total) >= minMisses);
@@ -171,10 +170,8 @@ const ratioGauges = {
   endorsement: 'endorsementRatio',
 } as const;
 
-export const checkWork = (
-  input: WorkInput,
-): Pick<HealthReading, 'conditions' | 'gauges' | 'summary'> => {
-  const { trends, protocol, head, blockMs } = input;
+export const checkDuties = (input: WorkInput): Findings => {
+  const { trends } = input;
   const ratios = workKinds
     .filter((kind) => trends[kind].total.expected > 0)
     .map((kind) => ({ kind, ratio: trends[kind].total.produced / trends[kind].total.expected }));
@@ -184,26 +181,27 @@ export const checkWork = (
   const summary =
     ratios.map(({ kind, ratio }) => `${kind}s ${formatPercent(ratio, 0)}`).join(', ') ||
     'no duty yet in this epoch';
-  const conditions: Conditions = { MissingDuties: checkMissing(input) };
-  if (!protocol) return { summary, gauges, conditions };
-  const epochInput = { ...input, protocol };
-  const kickout = findNextKickout(epochInput);
-  const reward = getAttainableReward(epochInput);
+  return { summary, gauges, conditions: { MissingDuties: checkMissing(input) } };
+};
+
+export const checkPenalty = (input: EpochInput): Findings => {
+  const kickout = findNextKickout(input);
+  if (!kickout) return { conditions: { PenaltyAhead: null } };
+  const { blocksLeft } = kickout;
+  const gauges = {
+    penaltyInSeconds: Math.round((blocksLeft * input.blockMs) / 1_000),
+    penaltyHeight: input.head + blocksLeft,
+  };
   return {
-    summary,
-    conditions: {
-      ...conditions,
-      PenaltyAhead: kickout ? describeKickout(kickout, epochInput) : null,
-      LowRewards: checkRewards(reward, input),
-    },
-    gauges: {
-      ...gauges,
-      rewardsRatio: +reward.toFixed(3),
-      ...(kickout &&
-        Number.isFinite(kickout.blocksLeft) && {
-          penaltyInSeconds: Math.round((kickout.blocksLeft * blockMs) / 1_000),
-          penaltyHeight: head + kickout.blocksLeft,
-        }),
-    },
+    conditions: { PenaltyAhead: describeKickout(kickout, input) },
+    ...(Number.isFinite(blocksLeft) && { gauges }),
+  };
+};
+
+export const checkRewards = (input: EpochInput): Findings => {
+  const reward = getAttainableReward(input);
+  return {
+    conditions: { LowRewards: describeLostReward(reward, input) },
+    gauges: { rewardsRatio: +reward.toFixed(3) },
   };
 };
