@@ -52,7 +52,7 @@ const cases: readonly LoadCase[] = [
   {
     name: 'Polkadot',
     create: networks['polkadot'],
-    limits: { requests: 83_000, verdictSeconds: 57 },
+    limits: { requests: 83_000, verdictSeconds: 56 },
   },
 ];
 

@@ -14,6 +14,7 @@ import {
   listCommandCases,
   listExceededLimits,
 } from './command-report.ts';
+import { benchLoad } from './load.ts';
 import { formatSection, plot, slopes, formatTable, type Row } from './report.ts';
 import type { Counted, Ready, FleetOptions } from './servers.ts';
 import type { WatcherResult } from './watcher.ts';
@@ -280,13 +281,15 @@ if (import.meta.main) {
     },
   });
   const { only } = values;
-  if (only !== undefined && only !== 'function' && only !== 'command') {
-    throw new Error(`--only is "${only}": expected function or command`);
+  if (only !== undefined && !['function', 'command', 'load'].includes(only)) {
+    throw new Error(`--only is "${only}": expected function, command or load`);
   }
   const options = { ...values, perChain: Number(values['per-chain']) };
-  const lambda = only === 'command' ? undefined : await benchFunction(options);
-  const command = only === 'function' ? undefined : await benchCommand(options);
-  const held = lambda?.held !== false && command?.held !== false;
-  print(JSON.stringify({ bench: 'watch', ...lambda, command, held }));
+  const isSelected = (part: string): boolean => only === undefined || only === part;
+  const lambda = isSelected('function') ? await benchFunction(options) : undefined;
+  const command = isSelected('command') ? await benchCommand(options) : undefined;
+  const load = isSelected('load') ? await benchLoad(options) : undefined;
+  const held = [lambda, command, load].every((part) => part?.held !== false);
+  print(JSON.stringify({ bench: 'watch', ...lambda, command, load, held }));
   if (!held) process.exitCode = 1;
 }
