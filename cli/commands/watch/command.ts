@@ -28,6 +28,7 @@ export const registerWatch = (program: Program, runOffline: RunOffline): void =>
     )
     .option('--rpc <url>', 'an endpoint of the chain, instead of a file; repeatable', collect)
     .option('--validator <address>', 'with --rpc: an address, key or name; repeatable', collect)
+    .option('--rpc-timeout <duration>', 'with --rpc: the limit for a request (default: up to 10s)')
     .option('--save [file]', 'with --rpc: add the validators to a file (default: validators.yaml)')
     .addOption(
       new Option('--once', 'report as soon as each validator has a verdict, and exit').conflicts([

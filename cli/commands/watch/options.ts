@@ -1,3 +1,4 @@
+import { vantageTimeout } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseDuration } from '../../../core/failover/limits/pause.ts';
 import { parseListenAddress, type ListenAddress } from '../../../core/listen-address.ts';
@@ -6,6 +7,7 @@ import type { DurationMs } from '../../../core/safety/time.ts';
 export interface WatchOptions {
   readonly rpc?: readonly string[];
   readonly validator?: readonly string[];
+  readonly rpcTimeout?: string;
   /** True without a file name. */
   readonly save?: string | true;
   readonly once?: boolean;
@@ -34,6 +36,9 @@ const findMistake = (file: string | undefined, options: WatchOptions): [string, 
   }
   if (save !== undefined && !rpc)
     return ['--save needs --rpc and --validator', `${oneLiner} --save`];
+  if (options.rpcTimeout !== undefined && !rpc) {
+    return ['--rpc-timeout needs --rpc', 'In a file, set timeoutMs on the vantage.'];
+  }
   if (timeout !== undefined && !once) return ['--timeout needs --once', 'Add --once.'];
   if (once && state) return ['--once keeps no state', 'Leave out --state.'];
   if (testAlert && alerts === undefined) {
@@ -62,4 +67,16 @@ export const parseOptions = (
     listen: listen === undefined ? undefined : parseListenAddress(listen, '--listen'),
     timeoutMs,
   };
+};
+
+/** @throws BatonError InputInvalid. */
+export const parseRpcTimeout = (text: string | undefined): DurationMs | undefined => {
+  if (text === undefined) return undefined;
+  const field = '--rpc-timeout';
+  const timeoutMs = parseDuration(text, field, '20s');
+  if (vantageTimeout.safeParse(timeoutMs).success) return timeoutMs;
+  throw new BatonError('InputInvalid', `${field} is ${text}: expected at most 30s`, {
+    field,
+    fix: 'An endpoint that is slower cannot follow a chain. Use another one.',
+  });
 };

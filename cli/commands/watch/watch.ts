@@ -2,9 +2,11 @@ import { resolve } from 'node:path';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { createConnect, createWatchChains, type Chains } from '../../../chains/index.ts';
 import { monitors } from '../../../chains/monitors.ts';
+import { lookupPolicy } from '../../../chains/request-policy.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { resolveFromEnv } from '../../../core/config/secret-reference.ts';
-import { listReferences, listVantageWarnings } from '../../../core/config/vantage.ts';
+import { listReferences } from '../../../core/config/vantage.ts';
+import { groupWarnings, listConfigWarnings } from '../../../core/config/warnings.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { DurationMs } from '../../../core/safety/time.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
@@ -14,7 +16,7 @@ import { discover, graceMs } from '../../operations/discovery/discover.ts';
 import { defaultFile, parseFleet, readFleet } from '../../operations/discovery/fleet.ts';
 import { findWatches, sendToWatch } from '../../operations/local-watch/client.ts';
 import { watchOnce } from './once.ts';
-import { parseOptions, type WatchOptions } from './options.ts';
+import { parseOptions, parseRpcTimeout, type WatchOptions } from './options.ts';
 import { formatTable, isTerminal } from './reporter.ts';
 import { runUntilStopped, type Target } from './run.ts';
 import { saveEntries } from '../../operations/discovery/save.ts';
@@ -40,14 +42,13 @@ const checkSecrets = async (fleet: readonly MonitoredConfig[]): Promise<void> =>
   }
 };
 
-const listFileWarnings = (fleet: readonly MonitoredConfig[]): string[] => [
-  ...new Set(fleet.flatMap(listVantageWarnings)),
-];
+const listFileWarnings = (fleet: readonly MonitoredConfig[]): string[] =>
+  groupWarnings(fleet.map((config) => ({ id: config.id, warnings: listConfigWarnings(config) })));
 
 const findTarget = async (
   output: Output,
   file: string | undefined,
-  { rpc: urls = [], validator: queries = [], save, json }: WatchOptions,
+  { rpc: urls = [], validator: queries = [], rpcTimeout, save, json }: WatchOptions,
 ): Promise<Target> => {
   if (urls.length === 0) {
     const fleet = await readFleet(file);
@@ -57,10 +58,15 @@ const findTarget = async (
   const isLive = isTerminal() && !json;
   if (isLive) output.progress('Looking for the validator on the chain...');
   const warnings: string[] = [];
-  const connect = createConnect({ clock, resolveSecret, urgent: true });
+  const connect = createConnect({ clock, resolveSecret, urgent: true, policy: lookupPolicy });
   const entries = await discover(
     { clock, connect, monitors, warn: (message) => warnings.push(message) },
-    { urls, queries, waitMs: save ? graceMs.saving : graceMs.watching },
+    {
+      urls,
+      queries,
+      waitMs: save ? graceMs.saving : graceMs.watching,
+      timeoutMs: parseRpcTimeout(rpcTimeout),
+    },
   );
   if (save === undefined) {
     const fleet = parseFleet({ version: 1, validators: entries });

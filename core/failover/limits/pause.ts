@@ -47,9 +47,9 @@ const durationText = z
   .refine((ms) => ms <= maxPauseMs, 'expected at most 30d');
 
 /** @throws BatonError InputInvalid. */
-export const parseDuration = (text: string, option: string): DurationMs =>
+export const parseDuration = (text: string, option: string, example = '2h'): DurationMs =>
   parseWith(durationText, text, {
     what: option,
     code: 'InputInvalid',
-    fix: `Give a length of time to ${option}, for example 2h.`,
+    fix: `Give a length of time to ${option}, for example ${example}.`,
   });
