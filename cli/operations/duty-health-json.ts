@@ -43,6 +43,11 @@ export const healthSummaryJson = z.object({
   duties: z.record(text, z.object({ done: count, missed: count })),
   gauges: z.record(text, z.number()),
   wouldHaveFailedOver: z.array(
-    z.object({ atMs: ms, head: z.number().nullable(), endedMs: ms.nullable() }),
+    z.object({
+      atMs: ms,
+      head: z.number().nullable(),
+      endedMs: ms.nullable(),
+      leftSet: z.literal(true).optional(),
+    }),
   ),
 }) satisfies z.ZodType<HealthSummary>;

@@ -88,6 +88,7 @@ const shadowFailover = z.object({
   head: z.number().nullable(),
   /** When the validator signed again, or left the set. */
   endedMs: z.number().optional(),
+  leftSet: z.literal(true).optional(),
 });
 export type ShadowFailover = z.infer<typeof shadowFailover>;
 

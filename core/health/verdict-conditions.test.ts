@@ -213,7 +213,8 @@ describe('a failover that Baton would have started', () => {
 
   test.each(['healthy', 'inactive'] as const)('ends when the validator is %s', (state) => {
     const { shadowFailovers } = apply(state, { shadowFailovers: [ended, ended, open] });
-    expect(shadowFailovers).toEqual([ended, ended, { ...open, endedMs: nowMs }]);
+    const leftSet = state === 'inactive' ? true : undefined;
+    expect(shadowFailovers).toEqual([ended, ended, { ...open, endedMs: nowMs, leftSet }]);
   });
 
   test.each(['failing', 'suspect', 'halted', 'unobservable'] as const)(

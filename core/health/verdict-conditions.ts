@@ -85,8 +85,8 @@ const updateShadowFailovers = (
   if (last === undefined || last.endedMs !== undefined) {
     return state === 'failing' ? [...failovers, { atMs, head }].slice(-maxShadowFailovers) : null;
   }
-  const isOver = state === 'healthy' || state === 'inactive';
-  return isOver ? failovers.with(-1, { ...last, endedMs: atMs }) : null;
+  if (state === 'inactive') return failovers.with(-1, { ...last, endedMs: atMs, leftSet: true });
+  return state === 'healthy' ? failovers.with(-1, { ...last, endedMs: atMs }) : null;
 };
 
 export const applyVerdict = (record: HealthRecord, probe: ProbeState): HealthRecord => {

@@ -59,6 +59,8 @@ export interface ShadowFailoverSummary {
   readonly head: number | null;
   /** When the validator signed again or left the set; null while it is down. */
   readonly endedMs: number | null;
+  /** It did not recover: it lost its duties, for example by being jailed. */
+  readonly leftSet?: true | undefined;
 }
 
 export interface HealthSummary {
@@ -137,9 +139,8 @@ const getLevel = (
   return isBlind || isUnread || listBlindChecks(checks).length > 0 ? 'unknown' : 'ok';
 };
 
-const summarizeFailover = ({ atMs, head, endedMs }: ShadowFailover): ShadowFailoverSummary => ({
-  atMs,
-  head,
+const summarizeFailover = ({ endedMs, ...rest }: ShadowFailover): ShadowFailoverSummary => ({
+  ...rest,
   endedMs: endedMs ?? null,
 });
 
@@ -180,17 +181,19 @@ export const summarizeHealth = (health: ValidatorHealth, nowMs: number): HealthS
 export const compareByLevel = (left: HealthSummary, right: HealthSummary): number =>
   healthLevels.indexOf(right.level) - healthLevels.indexOf(left.level);
 
-export const describeShadowFailover = (
-  { atMs, head, endedMs }: ShadowFailoverSummary,
+export const describeShadowOutcome = (
+  { atMs, endedMs, leftSet }: ShadowFailoverSummary,
   nowMs: number,
 ): string => {
-  const height = head === null ? '' : `, at height ${head}`;
-  const later = nowMs - atMs < 1_000 ? '' : `, ${formatDuration(nowMs - atMs)} later`;
-  const outcome =
-    endedMs === null
-      ? `It is still down${later}.`
-      : `It stayed down for another ${formatDuration(endedMs - atMs)}.`;
-  return `Baton would have started a failover at ${formatUtc(atMs)}${height}. ${outcome}`;
+  const duration = formatDuration((endedMs ?? nowMs) - atMs);
+  if (leftSet) return `It was still down when it left the active set, ${duration} later.`;
+  if (endedMs !== null) return `It stayed down for another ${duration}.`;
+  return nowMs - atMs < 1_000 ? 'It is still down.' : `It is still down, ${duration} later.`;
+};
+
+export const describeShadowFailover = (failover: ShadowFailoverSummary, nowMs: number): string => {
+  const height = failover.head === null ? '' : `, at height ${failover.head}`;
+  return `Baton would have started a failover at ${formatUtc(failover.atMs)}${height}. ${describeShadowOutcome(failover, nowMs)}`;
 };
 
 /** Completes "VALIDATOR is …" for a validator without duties. */

@@ -89,6 +89,7 @@ export const buildMonitoredStatus = (
     signer: 'not managed by Baton',
     outage: null,
     checks: [],
+    dutySavedMs: dutyHealth?.savedMs ?? null,
     term: null,
     phase: null,
     execution: null,

@@ -41,6 +41,8 @@ export interface ValidatorStatus extends Evaluation {
   readonly outage: string | null;
   /** What Watch observed during this outage, oldest first. */
   readonly checks: readonly Observation[];
+  /** When Watch saved the duties in `duty`. */
+  readonly dutySavedMs: number | null;
   readonly term: number | null;
   readonly phase: Phase | null;
   /** The running execution, or else the last known one. */
@@ -118,6 +120,7 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
     signer: describeSigner(snapshot),
     outage: isUnhealthy ? describeOutage(snapshot, atMs) : null,
     checks: isUnhealthy ? (getOngoingOutage(snapshot.outage)?.checks ?? []) : [],
+    dutySavedMs: snapshot.dutyHealth?.savedMs ?? null,
     term: lease?.term ?? null,
     phase: lease?.phase ?? null,
     execution: running[0] ?? snapshot.attempts[0]?.execution ?? last?.execution ?? null,

@@ -30,6 +30,27 @@ groups:
           summary: 'Vantage {{ $labels.vantage }} does not follow {{ $labels.chain }}'
           description: Repair the endpoint, or replace it in validators.yaml.
 
+      # The condition HealthUnknown is the warning. This names the check.
+      - alert: BatonCheckUnknown
+        expr: >-
+          max by (chain, check) (baton_validator_check{result="unknown", muted="false"}
+          unless on (instance, validator) baton_validator_paused == 1)
+        for: 20m
+        labels:
+          severity: info
+        annotations:
+          summary: 'The check {{ $labels.check }} cannot run on {{ $labels.chain }}'
+          description: The watcher's pages show why. Add a vantage that allows its queries.
+
+      - alert: BatonReloadFailed
+        expr: baton_watch_reload_failed == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The watcher at {{ $labels.instance }} has refused its files'
+          description: Its log names the mistake. Correct it and reload, because a restart would fail.
+
       - alert: BatonWatcherDown
         expr: up{job="baton-watch"} == 0
         for: 2m

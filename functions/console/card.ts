@@ -12,9 +12,9 @@ export const renderFinding = (mode: Mode, { text, command: line, concern }: Stat
     ${line !== null && html`<p>${command(line)}</p>`}
     <p class="dim">${runbookLink(mode, runbookByConcern[concern])}</p>`;
 
-/** How long signatures have been missing, and a strip of Watch's latest checks. */
+/** How long signatures have been missing, and a strip of Watch's latest probes. */
 const renderOutage = ({ outage, checks }: ValidatorStatus): Html => {
-  const label = `The last ${pluralize(checks.length, 'check')}, oldest first: ${checks.filter((check) => check === 'signing').length} saw a signature`;
+  const label = `The last ${pluralize(checks.length, 'probe')}, oldest first: ${checks.filter((check) => check === 'signing').length} saw a signature`;
   const dots = checks.map((check) => html`<i class="${check}"></i>`);
   return html`${outage !== null && html`<p>${outage}</p>`}
   ${checks.length > 0 && html`<p><span class="strip" aria-hidden="true">${dots}</span><small>${label}</small></p>`}`;

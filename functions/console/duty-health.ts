@@ -1,13 +1,17 @@
 import type { Severity, ValidatorStatus } from '../../core/health/reading.ts';
 import { isReadingOutdated } from '../../core/health/record.ts';
 import { formatUtc } from '../../core/safety/time.ts';
-import type {
-  ConditionSummary,
-  HealthLevel,
-  HealthSummary,
-  ShadowFailoverSummary,
+import { describeAge } from '../../core/view/duty-age.ts';
+import { checkLabels, groupChecks } from '../../core/view/duty-checks.ts';
+import {
+  describeShadowOutcome,
+  listBlindChecks,
+  type CheckSummary,
+  type ConditionSummary,
+  type HealthLevel,
+  type HealthSummary,
+  type ShadowFailoverSummary,
 } from '../../core/view/duty-health.ts';
-import { formatDuration } from '../../core/format.ts';
 import { formatCount, listDutyTotals, listFigures } from './duty-figures.ts';
 import { renderDutyLegend, renderDutyStrip } from './duty-strip.ts';
 import { html, type Html } from './html.ts';
@@ -36,6 +40,13 @@ const statusSigns: Readonly<Record<ValidatorStatus, Sign>> = {
   exited: ['–', 'dim'],
 };
 
+const checkSigns: Readonly<Record<CheckSummary['result'], Sign>> = {
+  passed: ['✓', 'good'],
+  failed: ['✕', 'bad'],
+  skipped: ['–', 'dim'],
+  unknown: ['?', 'warn'],
+};
+
 const dutiesInRow = 30;
 const dutiesOnPage = 60;
 
@@ -43,24 +54,26 @@ export const healthLevelTag = (level: HealthLevel | Severity): Html =>
   tag(...healthLevelSigns[level], level);
 
 export const statusTag = ({ status }: HealthSummary): Html =>
-  status === null ? tag('?', 'dim', 'not read yet') : tag(...statusSigns[status], status);
+  status === null ? tag('?', 'dim', 'unknown') : tag(...statusSigns[status], status);
 
 const conditionTag = ({ severity, title, muted }: ConditionSummary): Html =>
   muted ? tag('‖', 'dim', `${title} (muted)`) : tag(...healthLevelSigns[severity], title);
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-const renderOutdated = ({ readAtMs }: HealthSummary, nowMs: number): Html | false =>
-  readAtMs !== null &&
-  isReadingOutdated(readAtMs, nowMs) &&
-  html` <b>Outdated: read ${relativeTime(readAtMs, nowMs)}.</b>`;
+const renderReadingAge = ({ readAtMs }: HealthSummary, nowMs: number): Html | null => {
+  if (readAtMs === null || describeAge(readAtMs, nowMs) === null) return null;
+  return isReadingOutdated(readAtMs, nowMs)
+    ? html` <b>Outdated: read ${relativeTime(readAtMs, nowMs)}.</b>`
+    : html` <span class="dim num">(read ${relativeTime(readAtMs, nowMs)})</span>`;
+};
 
 /** What happened and what to do, for the inside of a card. */
 export const renderConditionText = (condition: ConditionSummary, nowMs: number): Html =>
   html`${condition.message.split('\n').map((line) => html`<p>${line}</p>`)}
     <p><b>Next:</b> ${condition.action}</p>
     <small
-      >Began
+      >${condition.type}, began
       ${relativeTime(condition.sinceMs, nowMs)}.${condition.muted && ' Muted: it sends no alert.'}</small
     >`;
 
@@ -89,7 +102,7 @@ const renderOverview = (health: HealthSummary, nowMs: number): Html =>
       <dt>Status on ${health.chain}</dt>
       <dd>
         ${statusTag(health)} <span class="dim">${health.summary}</span>
-        ${renderOutdated(health, nowMs)}
+        ${renderReadingAge(health, nowMs)}
       </dd>
     </div>
     ${
@@ -108,9 +121,9 @@ const renderOverview = (health: HealthSummary, nowMs: number): Html =>
     }
   </dl>`;
 
-const renderRecent = ({ recent }: HealthSummary): Html =>
+const renderRecent = ({ recent }: HealthSummary, age: string | null): Html =>
   html`<div class="recent">
-    <small>Recent duties, the newest on the right</small>
+    <small>Recent duties${age !== null && ` as of ${age}`}, the newest on the right</small>
     ${renderDutyStrip(recent, dutiesOnPage)}
     ${recent !== '' && html`<p class="key">${renderDutyLegend(recent)}</p>`}
   </div>`;
@@ -131,11 +144,24 @@ const renderFigures = (health: HealthSummary): Html | false => {
   );
 };
 
-const describeOutage = ({ atMs, head, endedMs }: ShadowFailoverSummary, nowMs: number): string => {
-  const outcome =
-    endedMs === null
-      ? `Still down, ${formatDuration(nowMs - atMs)} later.`
-      : `Stayed down for another ${formatDuration(endedMs - atMs)}.`;
+const renderChecks = ({ checks }: HealthSummary): Html | false =>
+  checks.length > 0 &&
+  html`<section aria-labelledby="bt-checks">
+    <h2 id="bt-checks">Checks</h2>
+    <dl class="recent incident">
+      ${groupChecks(checks).map(
+        ({ result, text }) =>
+          html`<div>
+            <dt>${tag(...checkSigns[result], checkLabels[result])}</dt>
+            <dd>${text}</dd>
+          </div>`,
+      )}
+    </dl>
+  </section>`;
+
+const describeOutage = (failover: ShadowFailoverSummary, nowMs: number): string => {
+  const { head } = failover;
+  const outcome = describeShadowOutcome(failover, nowMs);
   return head === null ? outcome : `At height ${formatCount(head)}. ${outcome}`;
 };
 
@@ -157,14 +183,19 @@ const renderShadowFailovers = (health: HealthSummary, nowMs: number): Html | fal
 };
 
 /** The sections for a validator's page. */
-export const renderDutyHealth = (health: HealthSummary, nowMs: number): Html => {
+export const renderDutyHealth = (
+  health: HealthSummary,
+  nowMs: number,
+  dutiesAtMs: number | null,
+): Html => {
   const totals = factsTable('Since Baton began to watch', listDutyTotals(health));
   return html`<section aria-labelledby="bt-duty">
       <h2 id="bt-duty">Duty health</h2>
       ${renderConditions(health, nowMs)}
       ${(health.status ?? health.verdict) !== null && renderOverview(health, nowMs)}
-      ${renderRecent(health)} ${renderFigures(health)}
+      ${renderRecent(health, describeAge(dutiesAtMs, nowMs))} ${renderFigures(health)}
     </section>
+    ${renderChecks(health)}
     <div class="cols">
       ${
         totals &&
@@ -180,9 +211,21 @@ export const renderDutyHealth = (health: HealthSummary, nowMs: number): Html => 
 export const renderRowStrip = ({ recent }: HealthSummary): Html =>
   renderDutyStrip(recent, dutiesInRow);
 
-/** The conditions as tags, above the chain's one-line summary. */
-export const renderRowConditions = (health: HealthSummary, nowMs: number): Html => {
-  const { conditions, summary } = health;
-  return html`${conditions.length > 0 && html`<span class="tags">${conditions.map(conditionTag)}</span>`}
-  ${summary !== null && html`<small>${truncate(summary)}${renderOutdated(health, nowMs)}</small>`}`;
+/** A tag for each condition, and one for the checks that could not run. */
+export const listProblemTags = ({ conditions, checks }: HealthSummary): Html[] => {
+  const blind = listBlindChecks(checks).map(({ name }) => name);
+  const tags = conditions.map(conditionTag);
+  if (blind.length === 0) return tags;
+  const label =
+    blind.length === checks.length ? 'no check could run' : `not checked: ${blind.join(', ')}`;
+  return [...tags, tag(...checkSigns.unknown, label)];
+};
+
+/** The problems, above the chain's one-line summary. Its age matters only while something is wrong. */
+export const renderRowDetails = (health: HealthSummary, nowMs: number): Html => {
+  const { level, verdict, summary } = health;
+  const tags = listProblemTags(health);
+  const age = (level !== 'ok' || verdict !== 'healthy') && renderReadingAge(health, nowMs);
+  return html`${tags.length > 0 && html`<span class="tags">${tags}</span>`}
+  ${summary !== null && html`<small>${truncate(summary)}${age}</small>`}`;
 };

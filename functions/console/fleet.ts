@@ -1,4 +1,3 @@
-import { formatUtc } from '../../core/safety/time.ts';
 import {
   needsAttention,
   getSeverityRank,
@@ -20,25 +19,26 @@ import {
   healthTag,
   levelTag,
   levelSigns,
+  pausedTag,
   tag,
   relativeTime,
 } from './parts.ts';
 import { renderDrains } from './drains.ts';
-import { renderRowConditions } from './duty-health.ts';
+import { listProblemTags } from './duty-health.ts';
 import { renderFinding, renderIncident } from './card.ts';
-import { renderVitals } from './vitals.ts';
-import { lazyRenderThreshold, matchesWords, renderSearchForm } from './search-form.ts';
+import { renderVitalCells, vitalNames } from './vitals.ts';
+import { lazyRenderThreshold, matchesWords, renderSearch } from './search-form.ts';
 import type { FleetFilter, FleetView } from '../../core/view/failover.ts';
 
-/**
- * Renders the fleet page: first the validators that need attention, then a table of all of them.
- */
+/** Renders the fleet page: a table of all validators, and cards for those that need attention. */
 
 /** Any others appear at the top of the table. */
 const maxCards = 12;
 const maxFindings = 3;
 
 const maxListed = 20;
+const maxRowsAboveCards = 20;
+/** A longer table leaves out the figures, so that it fits into a widget. */
 const maxRowsWithDuties = 200;
 
 const filters: Readonly<
@@ -81,58 +81,58 @@ const renderValidatorLink = (mode: Mode, { validator }: ValidatorStatus): Html =
   link(mode, { page: 'validator', validator }, validator);
 
 /** A card for several validators lists them, and shows the first as an example. */
-const renderCard = (mode: Mode, { title, members }: Card): Html => {
+const renderCard = (mode: Mode, { title, members }: Card, headline: string): Html => {
   const [row] = members;
   const others = members.length > maxListed && html`and ${members.length - maxListed} more`;
   return html`<li class="card ${levelSigns[row.level][1]}">
     <h3>${title ?? renderValidatorLink(mode, row)} ${levelTag(row.level)}</h3>
     ${title !== null && html`<p class="names">${members.slice(0, maxListed).map((member) => html`${renderValidatorLink(mode, member)} `)}${others}</p>`}
-    <p>${row.headline}</p>
-    ${renderIncident(mode, row)}
+    ${row.headline !== headline && html`<p>${row.headline}</p>`} ${renderIncident(mode, row)}
     ${row.remarks.slice(1, maxFindings).map((finding) => renderFinding(mode, finding))}
     ${row.remarks.length > maxFindings && html`<p class="dim">and ${row.remarks.length - maxFindings} more on its page</p>`}
   </li>`;
 };
 
-const renderAttention = (mode: Mode, { rows, drains }: FleetView): Html | null => {
-  const groups = buildCards(rows);
-  if (groups.length === 0) {
-    if (drains === null || drains.some(({ level }) => level !== 'note')) return null;
-    return html`<p class="rest">
-      <span class="t good"><i aria-hidden="true">✓</i>Nothing needs attention.</span>
-    </p>`;
-  }
-  const more = groups.slice(maxCards).flatMap(({ members }) => members).length;
-  return html`<section aria-labelledby="bt-need">
-    <h2 id="bt-need">Needs attention <b class="n">${rows.filter(needsAttention).length}</b></h2>
+const renderCards = (
+  mode: Mode,
+  cards: readonly Card[],
+  {
+    id,
+    title,
+    headline,
+  }: { readonly id: string; readonly title: string; readonly headline: string },
+): Html | null => {
+  if (cards.length === 0) return null;
+  const count = (group: readonly Card[]): number => group.flatMap(({ members }) => members).length;
+  const more = count(cards.slice(maxCards));
+  return html`<section aria-labelledby="${id}">
+    <h2 id="${id}">${title} <b class="n">${count(cards)}</b></h2>
     <ul class="cards wide">
-      ${groups.slice(0, maxCards).map((group) => renderCard(mode, group))}
+      ${cards.slice(0, maxCards).map((card) => renderCard(mode, card, headline))}
     </ul>
     ${more > 0 && html`<p class="dim">${more} more are at the top of the table.</p>`}
   </section>`;
 };
 
-const renderLastMove = (mode: Mode, { last, stage }: ValidatorStatus, atMs: number): Html => {
-  if (stage === 'watch') return html`<span class="dim">No nodes</span>`;
-  if (stage === 'prepare') return html`<span class="dim">Prepared</span>`;
-  if (!last) return html`<span class="dim">Never failed over</span>`;
-  const ago = link(
-    mode,
-    { page: 'failover', execution: last.execution },
-    relativeTime(last.atMs, atMs),
-  );
-  return html`<span class="k">Failed over </span>${ago}<small
-      >${formatUtc(last.atMs).slice(0, 10)}</small
-    >`;
+const renderAllClear = ({ rows, drains }: FleetView): Html | false =>
+  !rows.some(needsAttention) &&
+  drains?.every(({ level }) => level === 'note') === true &&
+  html`<p class="rest">${tag('✓', 'good', 'Nothing needs attention.')}</p>`;
+
+const renderLastMove = (
+  mode: Mode,
+  { last, stage }: ValidatorStatus,
+  atMs: number,
+): Html | string => {
+  if (stage === 'watch') return 'No nodes';
+  if (stage === 'prepare') return 'Prepared';
+  if (!last) return 'Never failed over';
+  const ago = relativeTime(last.atMs, atMs);
+  return html`Failed over ${link(mode, { page: 'failover', execution: last.execution }, ago)}`;
 };
 
-/** A long table shows only what is wrong, and no figures, so that it fits into a widget. */
-const renderDuties = (row: ValidatorStatus, atMs: number, isLarge: boolean): Html | null => {
-  const { duty } = row;
-  const conditions = duty?.conditions.length ? renderRowConditions(duty, atMs) : null;
-  if (isLarge && conditions === null) return null;
-  return html`<td role="cell" class="duty">${!isLarge && renderVitals(row)}${conditions}</td>`;
-};
+const renderHealth = ({ health, paused, waits, duty }: ValidatorStatus): Html =>
+  html`${healthTag(health)}${paused && pausedTag}${waits && tag('▲', 'wait', `needs ${waits.purpose}`)}${duty && listProblemTags(duty)}`;
 
 const renderRow = (
   mode: Mode,
@@ -143,7 +143,7 @@ const renderRow = (
     isLarge,
   }: { readonly atMs: number; readonly hidden: boolean; readonly isLarge: boolean },
 ): Html => {
-  const { couldMove, waits, last } = row;
+  const { couldMove, last } = row;
 
   const kinds = (Object.keys(filters) as FleetFilter['show'][])
     .filter((show) => filters[show][1](row))
@@ -162,28 +162,24 @@ const renderRow = (
         >${row.chain}</small
       >
     </th>
-
-    <td role="cell">
-      ${healthTag(row.health)}${row.paused && html` <span class="t dim"><i aria-hidden="true">‖</i>paused</span>`}
-    </td>
+    <td role="cell" class="tags">${renderHealth(row)}</td>
     <td role="cell">
       <span class="k">${signerLabel}: </span
       >${row.signer}${row.away && html`<small>away from ${row.away.preferred.name}</small>`}
-    </td>
-    <td role="cell" ${waits === null && html` class="none"`}>
-      ${waits ? html`${tag('▲', 'wait', waits.purpose)} ${command(waits.command)}` : html`<span class="dim">nothing</span>`}
+      <small>${renderLastMove(mode, row, atMs)}</small>
     </td>
     <td role="cell">
       <span class="k">Fail over </span>${readinessTag(couldMove)}
       <span class="dim">${truncate(couldMove.reason)}</span>
     </td>
-    <td role="cell">${renderLastMove(mode, row, atMs)}</td>
-    ${renderDuties(row, atMs, isLarge)}
+    ${!isLarge && renderVitalCells(row, atMs)}
   </tr> `;
 };
 
 const renderForm = (mode: Mode, rows: readonly ValidatorStatus[], filter: FleetFilter): Html =>
-  renderSearchForm(mode, filter, {
+  renderSearch(mode, filter, {
+    shown: rows.filter((row) => matchesFilter(row, filter)).length,
+    total: rows.length,
     show: Object.entries(filters).map(([show, [label, matches]]) => [
       show,
       `${label} (${rows.filter(matches).length})`,
@@ -207,17 +203,17 @@ const renderTable = (mode: Mode, view: FleetView, filter: FleetFilter): Html => 
   return html`<section aria-labelledby="bt-all">
     <h2 id="bt-all">Validators <b class="n">${view.rows.length}</b></h2>
     ${renderForm(mode, view.rows, filter)}
-    <p id="bt-count" class="dim" role="status">
-      Showing ${matching.length} of ${view.rows.length}.
-    </p>
-    <table class="fleet${rows.length > lazyRenderThreshold && ' long'}" role="table">
+    <table
+      class="fleet${isLarge && ' brief'}${rows.length > lazyRenderThreshold && ' long'}"
+      role="table"
+    >
       <caption>
         Each validator, its health and its open request
       </caption>
       <thead role="rowgroup">
         <tr role="row">
-          ${columns('Validator', 'Health', signerLabel, 'Waits for you', 'Could fail over now', 'Last failover')}
-          ${columns('Duty health')}
+          ${columns('Validator', 'Health', signerLabel, 'Could fail over now')}
+          ${!isLarge && columns(...vitalNames)}
         </tr>
       </thead>
       <tbody role="rowgroup">
@@ -225,6 +221,25 @@ const renderTable = (mode: Mode, view: FleetView, filter: FleetFilter): Html => 
       </tbody>
     </table>
   </section>`;
+};
+
+/** The table comes first, except for requests, which expire, and for cards that it would bury. */
+const renderSections = (mode: Mode, view: FleetView, filter: FleetFilter): Html => {
+  const { rows, headline } = view;
+  const requests = buildCards(rows.filter(({ waits }) => waits !== null));
+  const others = buildCards(rows.filter(({ waits }) => waits === null));
+  const attention = renderCards(mode, others, {
+    id: 'bt-need',
+    title: 'Needs attention',
+    headline,
+  });
+  const isLong = rows.length > maxRowsAboveCards;
+  return html`<div>
+      ${renderAllClear(view)}
+      ${renderCards(mode, requests, { id: 'bt-wait', title: 'Waiting for you', headline })}
+      ${isLong && attention} ${renderDrains(view)}
+    </div>
+    ${renderTable(mode, view, filter)} ${!isLong && attention}`;
 };
 
 /** The content of the `main` element. */
@@ -247,7 +262,7 @@ export const renderFleetBody = (mode: Mode, view: FleetView, filter: FleetFilter
     </p>`
   }
   ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
-  ${renderAttention(mode, view)} ${renderDrains(view)} ${renderTable(mode, view, filter)}`;
+  ${renderSections(mode, view, filter)}`;
 };
 
 export const getWorstLevel = (rows: readonly ValidatorStatus[]): Level =>

@@ -10,7 +10,7 @@ import {
 import { makeConfig, makeApproval } from '../../test/support/core.ts';
 import { findTexts } from '../../test/support/page-text.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { makeWatched } from '../../test/support/watched.ts';
+import { makeWatched, watchedStates } from '../../test/support/watched.ts';
 import { buildFailoverView } from './failover-view.ts';
 import { defaultFilter } from './search-form.ts';
 import { buildFleetView } from './fleet-view.ts';
@@ -169,21 +169,45 @@ describe('the fleet', () => {
     expect(Buffer.byteLength(renderWidget(fleet(worst), mode))).toBeLessThan(2_000_000);
   });
   test('shows the key figures of a healthy validator', () => {
-    const { record } = makeWatched('hub-1');
+    const { record } = makeWatched('hub-1', { atMs: nowMs });
     const snapshot = makeSnapshot({ dutyHealth: { record, savedMs: nowMs, chain: '' } });
     const text = renderWidget(fleet([snapshot]), mode);
     expect(findTexts(text, 'class="duty"')).toEqual([
-      wording('28,412,907', '99.88 %', 12, '10,000'),
+      wording('28,412,907'),
+      wording('99.88 %', 12, '10,000'),
+      wording(),
     ]);
     expect(/role="img"\s+aria-label="(.*?)"/.exec(text)?.[1]).toEqual(wording(29, 1));
   });
   test('does not pass off the duties from before a failure as recent', () => {
-    const { record } = makeWatched('hub-1');
+    const { record } = makeWatched('hub-1', { atMs: nowMs });
     const dutyHealth = { record, savedMs: nowMs, chain: '' };
     const render = (verdict: 'healthy' | 'failing') =>
       findTexts(renderWidget(fleet([makeSnapshot({ verdict, dutyHealth })]), mode), 'class="duty"');
     expect(render('failing')).not.toEqual(render('healthy'));
-    expect(render('failing')).toEqual([wording()]);
+    expect(render('failing')).toMatchSnapshot();
+  });
+  test.each([
+    ['that are a minute old', { atMs: nowMs - 55_000 }],
+    ['of a penalty that could not be checked', watchedStates.limited],
+    [
+      'of a jailed validator, whose window is reset',
+      { reading: { status: 'jailed', gauges: { windowBlocks: 100, windowMissedBlocks: 0 } } },
+    ],
+  ] as const)('qualifies the figures %s', (_, options) => {
+    const { record } = makeWatched('hub-1', { atMs: nowMs, ...options });
+    const dutyHealth = { record, savedMs: nowMs - 41_000, chain: '' };
+    const figures = findTexts(
+      renderWidget(fleet([makeSnapshot({ dutyHealth })]), mode),
+      'class="duty"',
+    );
+    expect(figures[0]).toContain('41 s');
+    expect(figures[1]).not.toContain('100 %');
+    expect(figures).toMatchSnapshot();
+  });
+  test('of one validator has its headline once', () => {
+    const view = buildFleetView([makeSnapshot({ verdict: 'failing' })], fleetFacts);
+    expect(renderWidget({ page: 'fleet', view }, mode).split(view.headline)).toHaveLength(2);
   });
   test('shows an incident on separate lines', () => {
     const page = renderWidget(fleet([makeSnapshot({ verdict: 'failing' })]), mode);

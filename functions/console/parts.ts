@@ -35,6 +35,7 @@ export const levelSigns: Readonly<
 export const tag = (sign: string, tone: string, label: string): Html =>
   html`<span class="t ${tone}"><i aria-hidden="true">${sign}</i>${label}</span>`;
 
+export const pausedTag: Html = tag('‖', 'dim', 'paused');
 export const healthTag = (health: DisplayHealth): Html => tag(...healthSigns[health], health);
 export const readinessTag = ({ answer }: CouldMove): Html => tag(...readinessSigns[answer], answer);
 export const levelTag = (level: Level): Html => tag(...levelSigns[level]);

@@ -23,7 +23,7 @@ const renderOptions = (selected: string, choices: Choices): Html[] =>
       html`<option value="${value}" ${value === selected && html` selected`}>${label}</option>`,
   );
 
-export const renderSearchForm = (
+const renderForm = (
   mode: Mode,
   filter: FleetFilter,
   choices: { readonly show: Choices; readonly sort: Choices },
@@ -59,3 +59,23 @@ export const renderSearchForm = (
     ${fields}<button type="submit">Show</button>
   </form>`;
 };
+
+/** The form and its count of rows. A single row needs neither, but a live update may add more. */
+export const renderSearch = (
+  mode: Mode,
+  filter: FleetFilter,
+  {
+    shown,
+    total,
+    ...choices
+  }: {
+    readonly show: Choices;
+    readonly sort: Choices;
+    readonly shown: number;
+    readonly total: number;
+  },
+): Html =>
+  html`<div ${total === 1 && shown === 1 && html` hidden`}>
+    ${renderForm(mode, filter, choices)}
+    <p id="bt-count" class="dim" role="status">Showing ${shown} of ${total}.</p>
+  </div>`;

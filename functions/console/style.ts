@@ -88,7 +88,6 @@ background:linear-gradient(var(--dim),var(--dim)) center/100% 1px no-repeat}
 .bt .incident>div{display:grid;grid-template-columns:150px minmax(0,1fr);gap:0 12px}
 .bt .incident dt{font-weight:600}
 .bt .incident dd{display:grid;gap:4px}
-.bt .vitals{width:100%;display:grid;grid-template-columns:2.15fr 1.4fr 1.9fr 2.75fr;gap:6px 24px}
 .bt .runbook{max-width:780px;display:grid;grid-template-columns:minmax(0,1fr);gap:10px;font-size:15px;overflow-wrap:anywhere}
 .bt .runbook h2{font-size:18px;margin:14px 0 0}
 .bt .runbook ul,.bt .runbook ol{padding-left:24px}
@@ -131,9 +130,9 @@ background:none}
 .bt .fleet caption,.bt .nodes caption,.bt .steps caption{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%);padding:0}
 .bt .fleet thead,.bt .fleet tbody,.bt .nodes thead,.bt .nodes tbody,.bt .steps thead,.bt .steps tbody{display:block}
 .bt .fleet tr,.bt .nodes tr,.bt .steps tr{display:grid;align-items:start}
-.bt .fleet tr{grid-template-columns:1.15fr 1fr 1.4fr 1.9fr 1.8fr .95fr}
-.bt .fleet thead th:nth-child(7){position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%);padding:0}
-.bt .fleet td.duty{grid-column:1/-1;display:flex;flex-wrap:wrap;gap:4px 12px;align-items:center;padding-top:0}
+.bt .fleet tr{grid-template-columns:1.1fr 1.35fr 1.4fr 1.75fr 1.3fr 1.3fr 1.25fr}
+.bt .fleet.brief tr{grid-template-columns:1fr 1.3fr 1.5fr 2.2fr}
+.bt .fleet td.tags{align-content:start}
 .bt .fleet.watched tr{grid-template-columns:1.3fr .9fr 1.1fr 1.6fr 2.6fr}
 .bt .nodes tr{grid-template-columns:1fr 1fr 3fr}
 .bt .steps tr{grid-template-columns:1.4fr .7fr .7fr 4fr}
@@ -180,9 +179,8 @@ body:has(>.bt){margin:0;background:light-dark(#f5f6f8,#0d1117);color-scheme:ligh
 .bt h2{margin-top:20px}
 .bt .k{display:inline}
 .bt .incident>div{grid-template-columns:minmax(0,1fr)}
-.bt .vitals{grid-template-columns:1fr 1fr;gap:6px 12px;padding-top:4px}
-.bt .find label:first-child{flex-basis:100%;max-width:none}
-.bt .find label{flex:1 1 120px;min-width:0}
+.bt .find{gap:8px}
+.bt .find label,.bt .find label:first-child{flex:1 1 90px;min-width:0;max-width:none}
 .bt .find input,.bt .find select{font-size:16px;min-height:44px}
 .bt button,.bt .btn a{min-height:44px;padding-block:9px}
 .bt .line{display:flex;align-items:center;justify-content:space-between}
@@ -192,14 +190,14 @@ body:has(>.bt){margin:0;background:light-dark(#f5f6f8,#0d1117);color-scheme:ligh
 .bt .card h3 span a{display:inline}
 .bt .fleet thead,.bt .nodes thead,.bt .steps thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 .bt .fleet tbody tr:first-child,.bt .nodes tbody tr:first-child,.bt .steps tbody tr:first-child{border-top:0}
-.bt .fleet tr,.bt .fleet.watched tr{grid-template-columns:minmax(0,1fr) auto;padding:9px 4px 9px 6px}
+.bt .fleet tr,.bt .fleet.brief tr,.bt .fleet.watched tr{grid-template-columns:repeat(6,minmax(0,1fr));padding:9px 4px 9px 6px}
 .bt .long tbody tr{contain-intrinsic-size:auto 108px}
 .bt .fleet th,.bt .fleet td{padding:2px 8px}
-.bt .fleet td:nth-child(2){grid-column:2;grid-row:1;text-align:right}
-.bt .fleet td:nth-child(3),.bt .fleet td:nth-child(4),.bt .fleet td:nth-child(5){grid-column:1/-1}
-.bt .fleet td:nth-child(6) small{display:inline;margin-left:6px}
-.bt .fleet td:nth-child(6){grid-column:1/-1;font-size:13px}
-.bt .fleet td.none{display:none}
+.bt .fleet td{grid-column:1/-1}
+.bt .fleet th,.bt .fleet td.tags,.bt .fleet td.half{grid-column:span 3}
+.bt .fleet td.tags{justify-content:end}
+.bt .fleet td.duty{grid-column:span 2;padding-right:0;font-size:13px}
+.bt .fleet td.duty .k{display:block;font-size:12px}
 .bt .nodes tr{grid-template-columns:repeat(auto-fill,minmax(140px,1fr));padding:9px 4px}
 .bt .nodes th,.bt .nodes td{padding:2px 8px}
 .bt .nodes th,.bt .nodes .wide,.bt .steps th,.bt .steps .wide{grid-column:1/-1}

@@ -195,7 +195,7 @@ const renderCommands = (view: ValidatorView): Html =>
   </section>`;
 
 const renderDuties = ({ row, atMs }: ValidatorView): Html | null =>
-  row.duty && renderDutyHealth(row.duty, atMs);
+  row.duty && renderDutyHealth(row.duty, atMs, row.dutySavedMs);
 
 const renderAway = ({ away, validator }: ValidatorStatus): Html | null =>
   away &&
@@ -214,13 +214,12 @@ const renderProtected = (mode: Mode, view: ValidatorView): Html =>
   html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
     ${renderFindings(mode, view.row)} ${renderAway(view.row)} ${renderSummary(mode, view.row)}
     ${view.row.duty && renderConditions(view.row.duty, view.atMs)}
-    <div class="recent">${renderVitals(view.row)}</div>
-    ${renderNodeTable(view.row.nodes)}
+    ${renderVitals(view.row, view.atMs)} ${renderNodeTable(view.row.nodes)}
     <section aria-labelledby="bt-moves">
       <h2 id="bt-moves">Failovers</h2>
       ${renderHistory(mode, view)}
     </section>
-    ${fold('duties', 'Duty details', view.row.duty && renderDutyHealth({ ...view.row.duty, conditions: [] }, view.atMs))}
+    ${fold('duties', 'Duty details and checks', view.row.duty && renderDutyHealth({ ...view.row.duty, conditions: [] }, view.atMs, view.row.dutySavedMs))}
     ${fold('gates', 'What a failover would do now', renderPreviews(view.supposed))}
     ${fold('commands', 'Commands', renderCommands(view))}
     ${fold('policy', 'Policy', factsTable('From validators.yaml', view.policy))}

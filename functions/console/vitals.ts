@@ -1,7 +1,5 @@
 import { formatDuration } from '../../core/format.ts';
-import { dutySymbols } from '../../core/health/record.ts';
-import type { HealthSummary } from '../../core/view/duty-health.ts';
-import type { Fact } from '../../core/view/failover.ts';
+import { describeAge, predatesOutage } from '../../core/view/duty-age.ts';
 import { formatPercent } from '../../core/view/format.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { formatCount } from './duty-figures.ts';
@@ -18,43 +16,90 @@ const formatHeight = ({ duty, nodes }: ValidatorStatus): string => {
   return heights.length === 0 ? 'unknown' : formatCount(Math.max(...heights));
 };
 
+interface Figure {
+  readonly value: Html | string;
+  readonly notes?: readonly (string | null)[];
+}
+
+const describeDuties = (row: ValidatorStatus, nowMs: number): Figure => {
+  const height = `height ${formatHeight(row)}`;
+  if (!row.duty?.recent) return { value: 'none seen yet', notes: [height] };
+  const age = describeAge(row.dutySavedMs, nowMs);
+  const until = age === null ? null : `as of ${age}`;
+  return {
+    value: renderRowStrip(row.duty),
+    notes: [predatesOutage(row) ? 'before the outage' : until, height],
+  };
+};
+
 /** Over the chain's slashing window if it has one, and else since Baton began to watch. */
-const formatUptime = (duty: HealthSummary | null): string => {
+const describeUptime = (row: ValidatorStatus, nowMs: number): Figure => {
+  const { duty, dutySavedMs, health } = row;
   const totals = Object.values(duty?.duties ?? {});
   const { windowBlocks, windowMissedBlocks } = duty?.gauges ?? {};
-  const missed = windowMissedBlocks ?? totals.reduce((sum, total) => sum + total.missed, 0);
-  const all = windowBlocks ?? totals.reduce((sum, total) => sum + total.done, missed);
-  if (all === 0) return 'not measured yet';
-  return `${formatPercent(1 - missed / all, 2)}, missed ${formatCount(missed)} of ${formatCount(all)}`;
+  // The chain resets its count of misses when it jails a validator.
+  const hasWindow =
+    windowBlocks !== undefined && windowMissedBlocks !== undefined && duty?.status === 'active';
+  const missed = hasWindow
+    ? windowMissedBlocks
+    : totals.reduce((sum, total) => sum + total.missed, 0);
+  const all = hasWindow ? windowBlocks : totals.reduce((sum, total) => sum + total.done, missed);
+  if (all === 0) return { value: 'not measured yet' };
+  const percent = formatPercent(1 - missed / all, 2);
+  if (predatesOutage(row) || (health === 'failing' && missed === 0)) {
+    return { value: 'not signing', notes: [`${percent} before the outage`] };
+  }
+  const age = describeAge(hasWindow ? duty.readAtMs : dutySavedMs, nowMs);
+  return {
+    value: percent,
+    notes: [`missed ${formatCount(missed)} of ${formatCount(all)}`, age && `as of ${age}`],
+  };
 };
 
-const formatPenalty = (duty: HealthSummary | null): string => {
-  if (!duty?.status) return 'not reported';
-  if (duty.status !== 'active') return `already ${duty.status}`;
-  const { penaltyInSeconds, windowAllowedMissedBlocks, windowMissedBlocks = 0 } = duty.gauges;
-  if (penaltyInSeconds !== undefined) return formatDuration(penaltyInSeconds * 1_000);
-  if (windowAllowedMissedBlocks === undefined) return 'none forecast';
+const describePenalty = ({ duty, health }: ValidatorStatus, nowMs: number): Figure => {
+  if (!duty?.status) return { value: 'not reported' };
+  if (duty.status !== 'active') return { value: `already ${duty.status}` };
+  const { penaltyInSeconds, windowAllowedMissedBlocks, windowMissedBlocks } = duty.gauges;
+  const age = describeAge(duty.readAtMs, nowMs);
+  const asOf = age && `as of ${age}`;
+  if (penaltyInSeconds !== undefined)
+    return { value: formatDuration(penaltyInSeconds * 1_000), notes: [asOf] };
+  if (duty.checks.some(({ name, result }) => name === 'penalty' && result === 'unknown')) {
+    return { value: 'unknown' };
+  }
+  const value = health === 'failing' ? 'no forecast yet' : 'none forecast';
+  if (windowAllowedMissedBlocks === undefined || windowMissedBlocks === undefined) return { value };
   const left = Math.max(0, windowAllowedMissedBlocks - windowMissedBlocks);
-  return `none forecast; can miss ${formatCount(left)} more`;
+  return { value, notes: [`can miss ${formatCount(left)} more`, asOf] };
 };
 
-export const listVitals = (row: ValidatorStatus): Fact[] => [
-  { name: 'Height', value: formatHeight(row) },
-  { name: 'Uptime', value: formatUptime(row.duty) },
-  { name: 'Time to penalty', value: formatPenalty(row.duty) },
-];
+const vitals = {
+  'Recent duties': describeDuties,
+  Uptime: describeUptime,
+  'Time to penalty': describePenalty,
+};
 
-/** The saved duties can be a minute old, so they may not show a new failure yet. */
-const describeStrip = ({ health, duty }: ValidatorStatus): string =>
-  health === 'failing' && duty?.recent.endsWith(dutySymbols.done)
-    ? 'Duties before the failure'
-    : 'Recent duties';
+export const vitalNames: readonly string[] = Object.keys(vitals);
 
-export const renderVitals = (row: ValidatorStatus): Html =>
-  html`<div class="vitals">
-    <div>
-      <small>${describeStrip(row)}</small
-      >${row.duty ? renderRowStrip(row.duty) : 'No duty seen yet'}
-    </div>
-    ${listVitals(row).map(({ name, value }) => html`<div><small>${name}</small>${value}</div>`)}
-  </div>`;
+const renderFigure = ({ value, notes = [] }: Figure): Html =>
+  html`${value}${notes.map((note) => note !== null && html`<small>${note}</small>`)}`;
+
+/** For the fleet's table. A narrow one has no headings, so each cell has a label. */
+export const renderVitalCells = (row: ValidatorStatus, nowMs: number): Html[] =>
+  Object.entries(vitals).map(
+    ([name, describe]) =>
+      html`<td role="cell" class="duty">
+        <span class="k">${name} </span>${renderFigure(describe(row, nowMs))}
+      </td>`,
+  );
+
+export const renderVitals = (row: ValidatorStatus, nowMs: number): Html =>
+  html`<dl class="sum">
+    ${Object.entries(vitals).map(
+      ([name, describe]) =>
+        html`<div>
+          <dt>${name}</dt>
+          <dd>${renderFigure(describe(row, nowMs))}</dd>
+        </div>`,
+    )}
+  </dl>`;

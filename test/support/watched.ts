@@ -33,6 +33,7 @@ export const makeWatched = (id: string, options: WatchedOptions = {}): Validator
     gauges: { windowBlocks: 10_000, windowMissedBlocks: 12, setRank: 31, setSeats: 180 },
     duties: [{ kind: 'vote', at: 28_412_907, done: 14_388, missed: 12 }],
     memory: {},
+    checks: { status: {}, duties: {}, penalty: {}, upgrade: {} },
     ...options.reading,
   };
   const read = applyReading(emptyHealthRecord, reading, {
@@ -113,6 +114,18 @@ export const watchedStates = {
     },
     recent: '',
   },
+  limited: {
+    reading: {
+      summary: 'rank 31 of 180',
+      gauges: { setRank: 31, setSeats: 180 },
+      checks: {
+        status: {},
+        duties: {},
+        penalty: { unknown: 'public: abci_query: HTTP 403' },
+        upgrade: { skipped: 'the chain has no upgrade module' },
+      },
+    },
+  },
   keys: {
     config: { chain: { kind: 'ethereum' }, health: { mute: ['MissingDuties'] } },
     recent: `${'+'.repeat(30)}oo${'+'.repeat(20)}${'~'.repeat(8)}`,
@@ -142,6 +155,11 @@ export const makeWatchView = (
   startedMs: atMs - 3_600_000,
   lastRoundMs: atMs,
   alerts: { sent: 3, failed: 1, pending: 1 },
-  pauses: new Map(),
+  pauses: new Map([
+    [
+      'slipping' as ValidatorId,
+      { by: 'alice', reason: 'new disk', atMs, untilMs: atMs + 3_600_000 },
+    ],
+  ]),
   hasReloadFailed: false,
 });

@@ -3,7 +3,9 @@ import type { PlannedMove } from '../../../core/failover/requests/planned-move.t
 import { maxHealthAgeMs } from '../../../core/health/stored.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
 import { formatDowntime } from '../../../core/view/downtime.ts';
-import { describeShadowFailover } from '../../../core/view/duty-health.ts';
+import { describeAge, predatesOutage } from '../../../core/view/duty-age.ts';
+import { formatChecks } from '../../../core/view/duty-checks.ts';
+import { describeShadowFailover, type HealthSummary } from '../../../core/view/duty-health.ts';
 import {
   type Card,
   buildCards,
@@ -18,7 +20,7 @@ import { formatPendingRequest } from '../../../core/view/pending-request.ts';
 import { describeAway, returnCommand, summarizeAway } from '../../../core/view/preferred.ts';
 import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../../core/view/status.ts';
-import { formatDuration, formatList } from '../../../core/format.ts';
+import { formatList } from '../../../core/format.ts';
 import { toOneLine } from '../../../core/safety/text.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { formatPlannedMove } from '../../operations/move/planned-move.ts';
@@ -61,7 +63,7 @@ const formatSummary = ({
   ...(checks.length === 0
     ? []
     : [
-        `  last checks: ${checks.map((check) => checkSymbols[check]).join('')}   (+ signed, x missed)`,
+        `  last probes: ${checks.map((check) => checkSymbols[check]).join('')}   (+ signed, x missed)`,
       ]),
   ...remarks.flatMap(({ text, command, concern }, index) => [
     ...(waits && concern === 'waiting for an answer' ? formatPendingRequest(waits) : [text]).map(
@@ -76,16 +78,28 @@ const formatSummary = ({
   ]),
 ];
 
-const formatDuties = ({ duty }: ValidatorStatus, nowMs: number): string[] => {
-  if (!duty) return [];
-  const { status, summary, readAtMs, recent, wouldHaveFailedOver } = duty;
-  const ageMs = nowMs - (readAtMs ?? nowMs);
-  const age = ageMs < maxHealthAgeMs ? '' : ` (outdated: read ${formatDuration(ageMs)} ago)`;
+const formatReading = ({ status, summary, readAtMs }: HealthSummary, nowMs: number): string[] => {
+  if (readAtMs === null) return [];
+  const age = describeAge(readAtMs, nowMs);
+  const outdated = nowMs - readAtMs < maxHealthAgeMs ? '' : 'outdated: ';
+  const text = [status ?? 'status unknown', summary].filter(Boolean).join('; ');
+  return [`  duty health: ${toOneLine(text)}${age === null ? '' : ` (${outdated}read ${age})`}`];
+};
+
+const formatDuties = (view: ValidatorStatus, nowMs: number): string[] => {
+  if (!view.duty) return [];
+  const { checks, recent, wouldHaveFailedOver } = view.duty;
+  const age = describeAge(view.dutySavedMs, nowMs);
+  const title = predatesOutage(view) ? 'duties before the outage' : 'recent duties';
   return [
-    ...(summary === null ? [] : [`  duty health: ${status}; ${toOneLine(summary)}${age}`]),
+    ...formatReading(view.duty, nowMs),
+    ...(checks.length === 0 ? [] : ['  checks:']),
+    ...formatChecks(checks).map((line) => `    ${toOneLine(line)}`),
     ...(recent === ''
       ? []
-      : [`  recent duties: ${recent}   (+ done, ~ partly, x missed, o missed by many)`]),
+      : [
+          `  ${title}${age === null ? '' : `, as of ${age}`}: ${recent}   (+ done, ~ partly, x missed, o missed by many)`,
+        ]),
     ...wouldHaveFailedOver
       .slice(-maxShadowFailovers)
       .map((failover) => `  ${describeShadowFailover(failover, nowMs)}`),

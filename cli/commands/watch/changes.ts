@@ -1,6 +1,11 @@
 import { toOneLine } from '../../../core/safety/text.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
-import { describeShadowFailover, type HealthSummary } from '../../../core/view/duty-health.ts';
+import { formatChecks } from '../../../core/view/duty-checks.ts';
+import {
+  describeShadowFailover,
+  listBlindChecks,
+  type HealthSummary,
+} from '../../../core/view/duty-health.ts';
 import { formatDuration } from '../../../core/format.ts';
 import type { ChangeEvent, WatchEvent } from './json.ts';
 
@@ -18,14 +23,30 @@ const listStateChanges = (before: HealthSummary | undefined, now: HealthSummary)
     changes.push({ event: 'verdict', message: `${now.verdict}. ${evidence}` });
   }
   if (now.status !== null && now.status !== before?.status) {
-    changes.push({ event: 'status', message: `status ${now.status} (${now.summary})` });
+    changes.push({
+      event: 'status',
+      message: `status ${now.status}${now.summary ? ` (${now.summary})` : ''}`,
+    });
   }
   return changes;
 };
 
+const listBlindNames = (health: HealthSummary | undefined): string =>
+  listBlindChecks(health?.checks ?? [])
+    .map(({ name }) => name)
+    .join();
+
+/** A reason may differ with each attempt, so only other names are a change. */
+const listCheckChanges = (before: HealthSummary | undefined, now: HealthSummary): Change[] => {
+  if (listBlindNames(before) === listBlindNames(now)) return [];
+  const [blind] = formatChecks(listBlindChecks(now.checks));
+  const message = blind === undefined ? 'the checks run again.' : `checks that ${blind}`;
+  return [{ event: 'checks', message }];
+};
+
 const listConditionChanges = (
   before: HealthSummary['conditions'],
-  now: HealthSummary['conditions'],
+  { conditions: now, verdict }: HealthSummary,
   nowMs: number,
 ): Change[] => [
   ...now
@@ -40,7 +61,7 @@ const listConditionChanges = (
     .map(({ type, title, sinceMs }): Change => ({
       event: 'cleared',
       condition: type,
-      message: `cleared after ${formatDuration(nowMs - sinceMs)}: ${title}.`,
+      message: `cleared after ${formatDuration(nowMs - sinceMs)}: ${title}.${verdict === 'inactive' ? ' It is outside the active set, and has no duties.' : ''}`,
     })),
 ];
 
@@ -54,9 +75,10 @@ const listFailoverChanges = (
   if (last === undefined || (last.atMs === known?.atMs && last.endedMs === known.endedMs))
     return [];
   const message = describeShadowFailover(last, nowMs);
+  const ending = last.leftSet ? 'it has not recovered' : 'the outage is over';
   return last.endedMs === null
     ? [{ event: 'would-fail-over', message }]
-    : [{ event: 'outage-ended', message: `the outage is over. ${message}` }];
+    : [{ event: 'outage-ended', message: `${ending}. ${message}` }];
 };
 
 export class ChangeLog {
@@ -69,7 +91,7 @@ export class ChangeLog {
     this.#previous = new Map(
       restored.map((summary) => [
         summary.validator,
-        { ...summary, verdict: null, status: null, conditions: [] },
+        { ...summary, verdict: null, status: null, checks: [], conditions: [] },
       ]),
     );
   }
@@ -85,7 +107,8 @@ export class ChangeLog {
       const before = this.#previous.get(validator);
       return [
         ...listStateChanges(before, health),
-        ...listConditionChanges(before?.conditions ?? [], health.conditions, atMs),
+        ...listCheckChanges(before, health),
+        ...listConditionChanges(before?.conditions ?? [], health, atMs),
         ...listFailoverChanges(before, health, atMs),
       ].map(({ event, ...change }) => ({ event, atMs, validator, ...change, health }));
     });

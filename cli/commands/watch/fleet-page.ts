@@ -12,19 +12,20 @@ import {
   healthLevelSigns,
   healthLevelTag,
   renderConditionText,
-  renderRowConditions,
+  renderRowDetails,
   renderRowStrip,
 } from '../../../functions/console/duty-health.ts';
 import { html, type Html } from '../../../functions/console/html.ts';
 import { link } from '../../../functions/console/links.ts';
-import { columns, healthTag, relativeTime } from '../../../functions/console/parts.ts';
+import { columns, healthTag, pausedTag, relativeTime } from '../../../functions/console/parts.ts';
 import {
   lazyRenderThreshold,
   matchesWords,
-  renderSearchForm,
+  renderSearch,
 } from '../../../functions/console/search-form.ts';
+import type { WatchedSummary } from './view.ts';
 
-/** The body of the watcher's fleet page: what needs attention, then a table of all validators. */
+/** The body of the watcher's fleet page: a table of all validators, then their conditions. */
 
 const mode = { kind: 'page' } as const;
 const maxCards = 6;
@@ -45,8 +46,8 @@ const comparators: Readonly<Record<FleetFilter['sort'], typeof byName>> = {
   last: (a, b) => getLastFailoverMs(b) - getLastFailoverMs(a) || byName(a, b),
 };
 
-const getSearchText = (row: HealthSummary): string =>
-  [row.validator, row.chain, row.level, row.verdict, row.status]
+const getSearchText = (row: WatchedSummary): string =>
+  [row.validator, row.chain, row.level, row.verdict, row.status, row.pause ? 'paused' : '']
     .concat(row.conditions.map(({ title }) => title))
     .join(' ')
     .toLowerCase();
@@ -114,7 +115,7 @@ const renderAttention = (rows: readonly HealthSummary[], nowMs: number): Html | 
 
 const rowClasses = { critical: 'act', warning: 'look', unknown: 'note', ok: 'calm' } as const;
 
-const renderRow = (row: HealthSummary, nowMs: number, isHidden: boolean): Html => {
+const renderRow = (row: WatchedSummary, nowMs: number, isHidden: boolean): Html => {
   const failoverMs = getLastFailoverMs(row);
   return html`<tr
     role="row"
@@ -126,21 +127,23 @@ const renderRow = (row: HealthSummary, nowMs: number, isHidden: boolean): Html =
     ${isHidden && html` hidden`}
   >
     <th role="rowheader" scope="row">${renderLink(row)}<small>${row.chain}</small></th>
-    <td role="cell">${healthLevelTag(row.level)}</td>
-    <td role="cell">
-      <span class="k">Signing </span>${healthTag(row.verdict ?? 'unknown')}
+    <td role="cell" class="tags">${healthLevelTag(row.level)}${row.pause && pausedTag}</td>
+    <td role="cell" class="half">
+      ${healthTag(row.verdict ?? 'unknown')}
       ${failoverMs > 0 && html`<small>Would have failed over ${relativeTime(failoverMs, nowMs)}</small>`}
     </td>
-    <td role="cell">${renderRowStrip(row)}</td>
-    <td role="cell">${renderRowConditions(row, nowMs)}</td>
+    <td role="cell" class="half">${renderRowStrip(row)}</td>
+    <td role="cell">${renderRowDetails(row, nowMs)}</td>
   </tr>`;
 };
 
-const renderTable = (rows: readonly HealthSummary[], filter: FleetFilter, nowMs: number): Html => {
-  const isShown = (row: HealthSummary): boolean =>
+const renderTable = (rows: readonly WatchedSummary[], filter: FleetFilter, nowMs: number): Html => {
+  const isShown = (row: WatchedSummary): boolean =>
     (filter.show !== 'attention' || needsAttention(row)) &&
     matchesWords(getSearchText(row), filter.find);
-  const form = renderSearchForm(mode, filter, {
+  const form = renderSearch(mode, filter, {
+    shown: rows.filter(isShown).length,
+    total: rows.length,
     show: [
       ['all', `All (${rows.length})`],
       ['attention', `Needs attention (${rows.filter(needsAttention).length})`],
@@ -154,9 +157,6 @@ const renderTable = (rows: readonly HealthSummary[], filter: FleetFilter, nowMs:
   return html`<section aria-labelledby="bt-all">
     <h2 id="bt-all">Validators <b class="n">${rows.length}</b></h2>
     ${form}
-    <p id="bt-count" class="dim" role="status">
-      Showing ${rows.filter(isShown).length} of ${rows.length}.
-    </p>
     <table class="fleet watched${rows.length > lazyRenderThreshold && ' long'}" role="table">
       <caption>
         Each validator and its health
@@ -175,13 +175,18 @@ const renderTable = (rows: readonly HealthSummary[], filter: FleetFilter, nowMs:
 
 /** Each part has a fixed place, so that a live update leaves the form and the table alone. */
 export const renderFleetBody = (
-  rows: readonly HealthSummary[],
+  rows: readonly WatchedSummary[],
   filter: FleetFilter,
   nowMs: number,
-): Html =>
-  html`<div>${renderAttention(rows, nowMs)}</div>
+): Html => {
+  const attention = renderAttention(rows, nowMs);
+  return html`<div>
+      ${attention && html`<p class="meta"><a href="#bt-need">What happened, and what to do</a></p>`}
+    </div>
     ${renderTable(rows, filter, nowMs)}
+    <div>${attention}</div>
     <p class="dim more">
       Baton only watches these validators: it holds no key and moves nothing.
       <a href="/metrics">Prometheus metrics</a>
     </p>`;
+};

@@ -9,7 +9,15 @@ import { count, ms, text, validator } from '../../io/json-fields.ts';
 const common = { atMs: ms, message: text };
 
 const changeEvent = z.object({
-  event: z.enum(['verdict', 'status', 'firing', 'cleared', 'would-fail-over', 'outage-ended']),
+  event: z.enum([
+    'verdict',
+    'status',
+    'checks',
+    'firing',
+    'cleared',
+    'would-fail-over',
+    'outage-ended',
+  ]),
   ...common,
   validator,
   /** With `firing` and `cleared`. */

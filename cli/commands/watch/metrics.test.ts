@@ -50,6 +50,26 @@ test('marks a muted condition', () => {
   );
 });
 
+test('reports the result of each check', () => {
+  expect(scrape(makeWatched('hub', watchedStates.limited))).toEqual(
+    expect.arrayContaining([
+      'baton_validator_health{level="unknown"} 1',
+      'baton_validator_check{check="status",result="passed",muted="false"} 1',
+      'baton_validator_check{check="penalty",result="unknown",muted="false"} 1',
+      'baton_validator_check{check="upgrade",result="skipped",muted="false"} 1',
+    ]),
+  );
+});
+
+test('a pause mutes missed duties, but not a coming penalty', () => {
+  const health = makeWatched('hub', { ...watchedStates.slipping, ...watchedStates.down });
+  const pauses = new Map([[health.config.id, { by: 'alice', reason: 'new disk', atMs: 0 }]]);
+  const text = formatWatchMetrics({ ...makeWatchView([health]), pauses }, watchedAtMs, '1');
+  expect(text).toMatch(/^baton_validator_paused\{.*\} 1$/m);
+  expect(text).toMatch(/"NotSigning".*muted="true"/);
+  expect(text).toMatch(/"PenaltyAhead".*muted="false"/);
+});
+
 test('has a metric for every gauge', () => {
   const gauges = Object.fromEntries(Object.keys(gaugeDescriptions).map((name) => [name, 0.125]));
   const samples = scrape(makeWatched('hub', { reading: { gauges } }));

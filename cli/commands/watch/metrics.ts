@@ -4,6 +4,7 @@ import {
   type GaugeName,
 } from '../../../core/health/reading.ts';
 import { isReadingOutdated } from '../../../core/health/record.ts';
+import { isHeldByPause } from '../../../core/health/stored.ts';
 import {
   buildInfo,
   formatMetrics,
@@ -13,7 +14,7 @@ import {
 } from '../../../core/prometheus.ts';
 import { healthLevels, type HealthSummary } from '../../../core/view/duty-health.ts';
 import { allVerdictStates } from '../../../core/watch/verdict.ts';
-import { isProbeOutdated, summarizeCurrent, type WatchView } from './view.ts';
+import { isProbeOutdated, summarizeCurrent, type WatchedSummary, type WatchView } from './view.ts';
 
 /** The metrics of `baton watch`. Their names and labels are public. */
 
@@ -32,6 +33,11 @@ export const watcherMetrics: readonly Metric<WatchView>[] = [
     name: 'baton_watch_validators',
     help: 'Validators that are watched.',
     read: ({ validators }) => validators.length,
+  },
+  {
+    name: 'baton_watch_reload_failed',
+    help: '1 if the last reload was refused, so that the files differ from what is watched.',
+    read: ({ hasReloadFailed }) => hasReloadFailed,
   },
   {
     name: 'baton_alert_deliveries_total',
@@ -54,7 +60,7 @@ const toGaugeMetric = (gauge: GaugeName): Metric<HealthSummary> => ({
   read: ({ gauges }) => gauges[gauge],
 });
 
-export const validatorMetrics: readonly Metric<HealthSummary>[] = [
+export const validatorMetrics: readonly Metric<WatchedSummary>[] = [
   {
     name: 'baton_validator_health',
     help: '1 for the current level: ok, unknown, warning or critical.',
@@ -73,11 +79,29 @@ export const validatorMetrics: readonly Metric<HealthSummary>[] = [
   {
     name: 'baton_validator_condition',
     help: '1 for each condition that holds; absent otherwise.',
-    read: ({ conditions }) =>
+    read: ({ conditions, pause }) =>
       conditions.map(({ type, severity, muted }) => ({
-        labels: { type, severity, muted: String(muted) },
+        labels: {
+          type,
+          severity,
+          muted: String(muted || (pause !== undefined && isHeldByPause(type))),
+        },
         value: 1,
       })),
+  },
+  {
+    name: 'baton_validator_check',
+    help: '1 for each check, with its result: passed, failed, skipped or unknown.',
+    read: ({ checks }) =>
+      checks.map(({ name, result, muted }) => ({
+        labels: { check: name, result, muted: String(muted) },
+        value: 1,
+      })),
+  },
+  {
+    name: 'baton_validator_paused',
+    help: '1 while baton pause holds back its alerts about missed duties.',
+    read: ({ pause }) => pause !== undefined,
   },
   {
     name: 'baton_duties_total',
@@ -122,7 +146,7 @@ export const validatorMetrics: readonly Metric<HealthSummary>[] = [
  * Prometheus stamps each value with the time of the scrape, so an old one is left out. Conditions
  * stay, because losing sight of a problem does not resolve it.
  */
-const dropOutdated = (summary: HealthSummary, nowMs: number): HealthSummary => ({
+const dropOutdated = (summary: WatchedSummary, nowMs: number): WatchedSummary => ({
   ...summary,
   ...(isProbeOutdated(summary, nowMs) && { verdict: null, vantages: {}, head: null }),
   ...(isReadingOutdated(summary.readAtMs, nowMs) && { status: null, gauges: {} }),
@@ -130,7 +154,7 @@ const dropOutdated = (summary: HealthSummary, nowMs: number): HealthSummary => (
 
 export const formatWatchMetrics = (view: WatchView, nowMs: number, version: string): string => {
   const validators = view.validators.map((health) => {
-    const subject = dropOutdated(summarizeCurrent(health, nowMs), nowMs);
+    const subject = dropOutdated(summarizeCurrent(view, health, nowMs), nowMs);
     return { subject, labels: { validator: subject.validator, chain: subject.chain } };
   });
   return [

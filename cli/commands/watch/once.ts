@@ -1,12 +1,12 @@
 import type { Chains } from '../../../chains/index.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
+import { hasDutyHealth } from '../../../core/health/checks.ts';
 import { dutySymbols, isActive, isFiring, type HealthRecord } from '../../../core/health/record.ts';
 import { durationMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
 import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
 import { formatDuration } from '../../../core/format.ts';
 import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { evaluateSample } from '../../../core/watch/verdict.ts';
-import { getMainDuty } from '../../../functions/watch/read-health.ts';
 import { Watcher } from './watcher.ts';
 
 /**
@@ -39,7 +39,7 @@ const hasSigned = ({ config, record: { probe, recent } }: ValidatorHealth): bool
 
 const hasReadHealth = ({ config, record }: ValidatorHealth, nowMs: number): boolean =>
   record.reading !== undefined ||
-  getMainDuty(config) === undefined ||
+  !hasDutyHealth(config) ||
   record.conditions.some(
     ({ type, sinceMs }) => type === 'HealthUnknown' && nowMs - sinceMs >= maxUnreadMs,
   );
@@ -137,7 +137,11 @@ export const watchOnce = async (
   return watcher.getView().validators.map((health) => {
     const entry = track(health);
     const summary = entry.result ?? summarizeFinal(health, clock.epochMs());
-    if (entry.result || summary.level !== 'ok') return summary;
+    const isExplained =
+      summary.level === 'warning' ||
+      summary.level === 'critical' ||
+      summary.verdict === 'unobservable';
+    if (entry.result || isExplained) return summary;
     const missing = isVerdictFinal(health, entry) ? 'reading of duty health' : 'final verdict';
     const details = `There was no ${missing} within ${formatDuration(timeoutMs)}; try a longer --timeout. ${summary.details ?? ''}`;
     return { ...summary, level: 'unknown', details: details.trim() };

@@ -1,18 +1,21 @@
 import { formatUtc } from '../../../core/safety/time.ts';
 import {
   compareByLevel,
+  listBlindChecks,
   type HealthLevel,
   type HealthSummary,
 } from '../../../core/view/duty-health.ts';
 import type { FleetFilter } from '../../../core/view/failover.ts';
 import type { Level } from '../../../core/view/findings.ts';
+import { describePause } from '../../../core/view/pause.ts';
 import { renderDutyHealth } from '../../../functions/console/duty-health.ts';
 import type { Page } from '../../../functions/console/frame.ts';
-import { html } from '../../../functions/console/html.ts';
+import { html, type Html } from '../../../functions/console/html.ts';
+import { command } from '../../../functions/console/parts.ts';
 import { defaultFilter } from '../../../functions/console/search-form.ts';
 import type { ServedPage } from '../../io/page-server.ts';
 import { renderFleetBody } from './fleet-page.ts';
-import { isStalled, summarizeCurrent, type WatchView } from './view.ts';
+import { isStalled, summarizeCurrent, type WatchedSummary, type WatchView } from './view.ts';
 
 /** The watcher's pages, in the console's frame. */
 
@@ -37,6 +40,9 @@ const describeValidator = (health: HealthSummary): string => {
     .filter(({ muted, severity }) => !muted && severity !== 'info')
     .map(({ title }) => title);
   if (titles.length > 0) return `${validator}: ${titles.join(', ')}.`;
+  if (health.verdict === 'healthy' && listBlindChecks(health.checks).length > 0) {
+    return `${validator} signs, but some checks could not run.`;
+  }
   return level === 'unknown'
     ? `The health of ${validator} is unknown.`
     : `${validator} is not in the active set.`;
@@ -57,8 +63,14 @@ const describeFleet = (rows: readonly HealthSummary[]): string => {
   return `${rows.length} validators: ${counts.map((entry) => entry.join(' ')).join(', ')}.`;
 };
 
+/** The error itself may quote a file, which this page must not show. */
+const reloadWarning = html`<p class="banner warn">
+  The last reload was refused, so the watch keeps its previous configuration. Its log names the
+  mistake.
+</p>`;
+
 const buildFleetPage = (view: WatchView, query: URLSearchParams, atMs: number): Page => {
-  const rows = view.validators.map((health) => summarizeCurrent(health, atMs));
+  const rows = view.validators.map((health) => summarizeCurrent(view, health, atMs));
   const sort = query.get('sort');
   const filter: FleetFilter = {
     find: query.get('find')?.slice(0, 80) ?? '',
@@ -71,17 +83,25 @@ const buildFleetPage = (view: WatchView, query: URLSearchParams, atMs: number): 
     headline: describeFleet(rows),
     level: pageLevels[rows.toSorted(compareByLevel)[0]?.level ?? 'unknown'],
     trail: null,
-    body: renderFleetBody(rows, filter, atMs),
+    body: html`<div>${view.hasReloadFailed && reloadWarning}</div>
+      ${renderFleetBody(rows, filter, atMs)}`,
   };
 };
 
-const buildValidatorPage = (health: HealthSummary, atMs: number): Page => ({
+const renderPause = ({ validator, pause }: WatchedSummary): Html | undefined =>
+  pause &&
+  html`<p class="banner">
+    Alerts about missed duties are ${describePause(pause)}
+    ${command(`baton resume ${validator} --watch`)}
+  </p>`;
+
+const buildValidatorPage = (health: WatchedSummary, atMs: number): Page => ({
   atMs,
   title: health.validator,
   headline: describeValidator(health),
   level: pageLevels[health.level],
   trail: html`<span aria-current="page">${health.validator}</span>`,
-  body: renderDutyHealth(health, atMs),
+  body: html`${renderPause(health)}${renderDutyHealth(health, atMs, health.probedAtMs)}`,
 });
 
 const buildNotFoundPage = (atMs: number): Page => ({
@@ -116,6 +136,6 @@ export const buildPage = (view: WatchView, address: URL, nowMs: number): ServedP
     ({ config }) => address.pathname === `/validator/${config.id}`,
   );
   if (!health) return { status: 404, page: buildNotFoundPage(nowMs) };
-  const page = buildValidatorPage(summarizeCurrent(health, nowMs), nowMs);
+  const page = buildValidatorPage(summarizeCurrent(view, health, nowMs), nowMs);
   return { status: 200, page: warnIfStalled(page, view) };
 };

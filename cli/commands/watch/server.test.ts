@@ -133,6 +133,7 @@ describe('the pages', () => {
       'jailed',
       'slipping',
       'blind',
+      'limited',
       'healthy',
       'keys',
     ]);
@@ -141,8 +142,8 @@ describe('the pages', () => {
   test('filter without a script', async () => {
     const { get } = await serve();
     const readCount = async (query: string) =>
-      linesWith(toText((await get(query)).body), /\b\d \w+ 6\b/);
-    expect(await readCount('/?show=attention')).toContain('4');
+      linesWith(toText((await get(query)).body), /\b\d \w+ 7\b/);
+    expect(await readCount('/?show=attention')).toContain('5');
     expect(await readCount('/?find=Upgrade+critical')).toContain('1');
   });
   test("show a validator's conditions, figures, duties and would-be failovers", async () => {
@@ -156,6 +157,18 @@ describe('the pages', () => {
     expect(readHeadline((await get('/validator/keys')).body)).toMatchSnapshot();
     expect(linesWith(toText((await get('/validator/down')).body), '1 min 30 s')).toMatchSnapshot();
   });
+  test('show each check with its reason, a pause, and a refused reload', async () => {
+    const { state, get } = await serve();
+    const { body } = await get('/validator/limited');
+    expect(body).toMatch(
+      /penalty \(public: abci_query: HTTP 403\).*status, duties.*no upgrade module/s,
+    );
+    expect(readHeadline(body)).toMatchSnapshot();
+    expect((await get('/validator/slipping')).body).toContain('new disk');
+    expect((await get('/')).body).not.toContain('class="banner');
+    state.view = { ...state.view, hasReloadFailed: true };
+    expect((await get('/')).body).toContain('class="banner');
+  });
   test('mark an old reading as outdated', async () => {
     const probe = { atMs: watchedAtMs };
     const { get } = await serve([makeWatched('hub', { atMs: watchedAtMs - 660_000, probe })]);
@@ -167,6 +180,7 @@ describe('the pages', () => {
     const markup = '<img src=x>';
     const reading = {
       summary: markup,
+      checks: { status: {}, penalty: { unknown: markup } },
       gauges: { upgradeTimestampSeconds: 1e19 },
       conditions: { UpgradePlanned: { severity: 'info', message: markup, action: markup } },
     } as const;

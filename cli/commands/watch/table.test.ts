@@ -1,12 +1,13 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../../core/safety/ids.ts';
-import type { HealthSummary } from '../../../core/view/duty-health.ts';
+import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
 import { formatTable } from './reporter.ts';
 import { renderFrame } from './screen.ts';
 import { detectStyle, measure, plainStyle } from '../../io/style.ts';
 import { renderTable } from './table.ts';
 import { linesWith } from '../../../test/support/cli/messages.ts';
+import { makeWatched, watchedAtMs, watchedStates } from '../../../test/support/watched.ts';
 
 const nowMs = Date.UTC(2026, 0, 1, 12);
 
@@ -22,6 +23,7 @@ const makeSummary = (id: string, change: Partial<HealthSummary> = {}): HealthSum
   status: 'active',
   summary: 'missed 12 of 10,000; rank 31 of 180',
   readAtMs: nowMs,
+  checks: [],
   conditions: [],
   recent: '+'.repeat(60),
   duties: {},
@@ -79,6 +81,22 @@ test('a printed table explains its symbols once a duty has been missed', () => {
   const legend = formatTable([makeFailing('a')], nowMs).at(-1);
   expect(legend).toMatchSnapshot();
   expect(formatTable([makeSummary('a')], nowMs)).not.toContain(legend);
+});
+
+test('a live table names the checks that could not run, and a printed one lists all', () => {
+  const fleet = [summarizeHealth(makeWatched('hub', watchedStates.limited), watchedAtMs)];
+  expect(render(fleet, 80, 24).join()).toMatch(/unknown +healthy +active +2\/3.*penalty.*HTTP 403/);
+  expect(render(fleet, 80, Infinity).join('\n')).toMatchSnapshot();
+});
+
+test('the summary of a failing validator shows its age', () => {
+  const fleet = [makeFailing('a'), makeSummary('b')].map((health) => ({
+    ...health,
+    readAtMs: nowMs - 47_000,
+  }));
+  expect(render(fleet, 160, 24).filter((line) => line.includes('47 s'))).toEqual([
+    expect.stringMatching(/^a /),
+  ]);
 });
 
 describe('a frame', () => {

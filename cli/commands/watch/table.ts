@@ -1,15 +1,12 @@
 import { dutySymbols } from '../../../core/health/record.ts';
 import {
   compareByLevel,
-  describeShadowFailover,
   healthLevels,
-  type ConditionSummary,
-  type HealthLevel,
   type HealthSummary,
 } from '../../../core/view/duty-health.ts';
-import { formatDuration, pluralize } from '../../../core/format.ts';
-import { describePause } from '../../../core/view/pause.ts';
-import { listVantages } from './changes.ts';
+import { pluralize } from '../../../core/format.ts';
+import { describeAge } from '../../../core/view/duty-age.ts';
+import { levelColors, listFindings, listOtherChecks, type AlertBlock } from './findings.ts';
 import type { PausesByValidator } from './pauses.ts';
 import { clip, measure, paint, paintDuties, wrap, type Color, type Style } from '../../io/style.ts';
 
@@ -23,14 +20,6 @@ export interface Layout {
   readonly nowMs: number;
 }
 
-const levelColors: Readonly<Record<HealthLevel | 'info', Color>> = {
-  ok: 'green',
-  info: 'cyan',
-  unknown: 'cyan',
-  warning: 'yellow',
-  critical: 'red',
-};
-
 interface Column {
   readonly title: string;
   readonly getText: (summary: HealthSummary) => string;
@@ -39,13 +28,28 @@ interface Column {
   readonly dropOrder?: number;
 }
 
+/** How many of the checks that apply have passed. */
+const countChecks = ({ checks }: HealthSummary): string => {
+  const applicable = checks.filter(({ result }) => result !== 'skipped');
+  const passed = applicable.filter(({ result }) => result === 'passed');
+  return applicable.length === 0 ? '-' : `${passed.length}/${applicable.length}`;
+};
+
+/** While something is wrong, the last reading may be from before it. */
+const withSummaryAge = (health: HealthSummary, nowMs: number): HealthSummary => {
+  const { level, verdict, summary, readAtMs } = health;
+  const age = level === 'ok' && verdict === 'healthy' ? null : describeAge(readAtMs, nowMs);
+  return age !== null && summary ? { ...health, summary: `${age}: ${summary}` } : health;
+};
+
 const textColumns: readonly Column[] = [
   { title: 'VALIDATOR', getText: ({ validator }) => validator },
   { title: 'CHAIN', getText: ({ chain }) => chain.split(' ').at(-1) ?? chain, dropOrder: 3 },
   { title: 'HEALTH', getText: ({ level }) => level, getColor: ({ level }) => levelColors[level] },
   { title: 'VERDICT', getText: ({ verdict }) => verdict ?? 'probing', dropOrder: 1 },
   { title: 'STATUS', getText: ({ status }) => status ?? '-', dropOrder: 2 },
-  { title: 'HEAD', getText: ({ head }) => String(head ?? '-'), dropOrder: 4 },
+  { title: 'CHECKS', getText: countChecks, dropOrder: 4 },
+  { title: 'HEAD', getText: ({ head }) => String(head ?? '-'), dropOrder: 5 },
 ];
 
 const gap = '  ';
@@ -80,9 +84,9 @@ const planColumns = (
     cells = cells.filter(({ column }) => column.dropOrder !== order);
   };
   const wanted = Math.min(summaryWidths.max, getWidth(shown.map(({ summary }) => summary ?? '')));
-  // Without a line of its own, the summary matters more than the head and the chain.
+  // Without a line of its own, the summary matters more than the head, the checks and the chain.
   const reserved = hasRoomBelow ? 0 : Math.min(wanted, summaryWidths.min) + gap.length;
-  for (const order of [4, 3]) if (getFree() < stripWidths.usual + reserved) drop(order);
+  for (const order of [5, 4, 3]) if (getFree() < stripWidths.usual + reserved) drop(order);
   for (const order of [2, 1]) if (getFree() < stripWidths.min) drop(order);
   const excess = Math.max(0, stripWidths.min - getFree());
   cells = cells.map((cell, index) =>
@@ -130,67 +134,6 @@ const renderRows = (
     return isBelow ? [row, `${gap}${clip(summary, columns - gap.length, style)}`] : [row];
   });
   return [paint(titles.join(gap).trimEnd().slice(0, columns), 'dim', style), ...rows];
-};
-
-interface AlertBlock {
-  readonly names: string[];
-  readonly title: string;
-  readonly color: Color;
-  readonly paragraphs: readonly string[];
-}
-
-const toFinding = (condition: ConditionSummary, nowMs: number): Omit<AlertBlock, 'names'> => {
-  const { title, severity, message, action, sinceMs, muted } = condition;
-  if (muted) return { title: `${title} (muted)`, color: 'dim', paragraphs: [] };
-  const age = nowMs - sinceMs < 60_000 ? '' : `, for ${formatDuration(nowMs - sinceMs)}`;
-  return {
-    title: `${title} (${severity}${age})`,
-    color: levelColors[severity],
-    paragraphs: [message, `Next: ${action}`],
-  };
-};
-
-/** Validators with the same finding share one entry. */
-const listFindings = (
-  summaries: readonly HealthSummary[],
-  pauses: PausesByValidator,
-  nowMs: number,
-): AlertBlock[] => {
-  const findings = new Map<string, AlertBlock>();
-  const add = (name: string, key: string, finding: Omit<AlertBlock, 'names'>): void => {
-    const known = findings.get(key) ?? { ...finding, names: [] };
-    known.names.push(name);
-    findings.set(key, known);
-  };
-  for (const [validator, pause] of pauses) {
-    const title = describePause(pause);
-    add(validator, title, { title, color: 'cyan', paragraphs: [] });
-  }
-  for (const { validator, level, verdict, details, conditions } of summaries) {
-    for (const condition of conditions) {
-      const { type, message, muted } = condition;
-      add(validator, `${type} ${muted || message}`, toFinding(condition, nowMs));
-    }
-    const isExplained = conditions.some(({ severity, muted }) => severity !== 'info' && !muted);
-    if (details !== null && !isExplained && (level !== 'ok' || verdict === 'suspect')) {
-      const title = level === 'unknown' ? 'cannot tell' : String(verdict);
-      add(validator, details, { title, color: 'cyan', paragraphs: [details] });
-    }
-  }
-  for (const { validator, wouldHaveFailedOver } of summaries) {
-    if (wouldHaveFailedOver.length === 0) continue;
-    const paragraphs = wouldHaveFailedOver.slice(-3).map((at) => describeShadowFailover(at, nowMs));
-    add(validator, paragraphs.join(), {
-      title: 'would have failed over',
-      color: 'bold',
-      paragraphs,
-    });
-  }
-  for (const { chain, vantage, up } of listVantages(summaries)) {
-    const title = `vantage ${vantage} does not follow the chain`;
-    if (!up) add(chain, `${chain} ${vantage}`, { title, color: 'cyan', paragraphs: [] });
-  }
-  return [...findings.values()];
 };
 
 const maxNames = 3;
@@ -254,7 +197,10 @@ export const renderTable = (
 ): string[] => {
   const { rows, columns, style, nowMs } = layout;
   const sorted = summaries.toSorted(compareByLevel);
-  const findings = listFindings(sorted, pauses, nowMs);
+  const findings = [
+    ...listFindings(sorted, pauses, nowMs),
+    ...(Number.isFinite(rows) ? [] : listOtherChecks(sorted)),
+  ];
   const heading = `${describeFleet(sorted)}: ${countLevels(sorted)}`;
   // The heading, an empty line and the titles take three lines. Findings get up to half the rest.
   const body = Math.max(1, rows - 3);
@@ -265,7 +211,11 @@ export const renderTable = (
   const table = [
     paint(clip(heading, columns, style), 'bold', style),
     '',
-    ...renderRows(shown, layout, maxLines),
+    ...renderRows(
+      shown.map((health) => withSummaryAge(health, nowMs)),
+      layout,
+      maxLines,
+    ),
     ...(hidden.length > 0
       ? [clip(`and ${hidden.length} more: ${countLevels(hidden)}`, columns, style)]
       : []),

@@ -1,3 +1,4 @@
+import type { Pause } from '../../../core/failover/limits/pause.ts';
 import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
 import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import type { PausesByValidator } from './pauses.ts';
@@ -25,10 +26,18 @@ export const isStalled = ({ lastRoundMs, startedMs }: WatchView, nowMs: number):
 export const isProbeOutdated = ({ probedAtMs }: HealthSummary, nowMs: number): boolean =>
   probedAtMs !== null && nowMs - probedAtMs > staleAfterMs;
 
+export interface WatchedSummary extends HealthSummary {
+  readonly pause: Pause | undefined;
+}
+
 /** An old probe, such as one that was saved before a restart, does not show that all is well. */
-export const summarizeCurrent = (health: ValidatorHealth, nowMs: number): HealthSummary => {
+export const summarizeCurrent = (
+  { pauses }: WatchView,
+  health: ValidatorHealth,
+  nowMs: number,
+): WatchedSummary => {
   const summary = summarizeHealth(health, nowMs);
-  return summary.level === 'ok' && isProbeOutdated(summary, nowMs)
-    ? { ...summary, level: 'unknown' }
-    : summary;
+  const level =
+    summary.level === 'ok' && isProbeOutdated(summary, nowMs) ? 'unknown' : summary.level;
+  return { ...summary, level, pause: pauses.get(summary.validator) };
 };

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { renderWidget } from '../../../functions/console/page.ts';
 import { makeFleet, nowMs, makeSnapshot, states } from '../../support/console.ts';
 import { birch, makeConfig } from '../../support/core.ts';
+import { makeEveryState } from '../../support/watched.ts';
 import { launch, saveScreenshot } from './chromium.ts';
 import {
   findAllViolations,
@@ -32,6 +33,25 @@ const away = [{}, { [birch]: 'drained' as const }].map((drains, index) => {
   return makeSnapshot({ validator: config.id, config: { ...config, nodes }, drains });
 });
 
+const withDuties = makeEveryState(nowMs - 40_000).map(({ config: { id }, record }) =>
+  makeSnapshot({
+    validator: id,
+    config: makeConfig({ id }),
+    verdict: record.probe?.state ?? null,
+    dutyHealth: { record, savedMs: nowMs - 40_000, chain: '' },
+  }),
+);
+
+test('every cell of the fleet is under its own heading', async () => {
+  const { page, context } = await openTab(browser, withDuties);
+  await page.goto(origin);
+  const edges = await page.evaluate<string[]>(
+    '[...document.querySelectorAll(".fleet tr")].map((row) => [...row.cells].map((cell) => cell.getBoundingClientRect().x).join())',
+  );
+  expect([edges.length, new Set(edges).size]).toEqual([withDuties.length + 1, 1]);
+  await context.close();
+});
+
 describe.each(appearances)('in $theme at $width px', (appearance: Appearance) => {
   const name = (pageName: string): string =>
     `console-${pageName}-${appearance.theme}-${appearance.width}`;
@@ -39,6 +59,8 @@ describe.each(appearances)('in $theme at $width px', (appearance: Appearance) =>
     ['fleet-1', makeFleet(1), '/'],
     ['fleet-12', makeFleet(12), '/'],
     ['fleet-states', everyState, '/'],
+    ['fleet-duties', withDuties, '/'],
+    ['validator-limited', withDuties, '/validator/limited'],
     ['fleet-drains', away, '/'],
     ['validator-drained', away, '/validator/hub-2'],
     ['failover-running', [], '/failover/hub-1.t1.9c2e'],

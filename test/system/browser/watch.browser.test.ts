@@ -68,6 +68,12 @@ describe.each([
   });
 });
 
+test('a phone shows the worst validators without scrolling', async () => {
+  const { page } = await openWatcher(makeEveryState(), { width: 360 });
+  await page.goto('/');
+  expect((await page.locator('tbody tr').nth(2).boundingBox())?.y).toBeLessThan(640);
+});
+
 test('a live update is announced, and keeps the filter, the focus and the other rows', async () => {
   const healthy = ['hub-1', 'hub-2', 'osmo-1'].map((id) => makeWatched(id));
   const { page, pageErrors, state } = await openWatcher(healthy);

@@ -53,6 +53,43 @@ tests:
               summary: Vantage dead does not follow c
               description: Repair the endpoint, or replace it in validators.yaml.
 
+  - name: a check that cannot run is named, unless it is muted or its validator is paused
+    interval: 1m
+    input_series:
+      - series: baton_validator_check{validator="a", chain="c", check="balance", result="unknown", muted="false"}
+        values: 1x25
+      - series: baton_validator_check{validator="a", chain="c", check="rewards", result="unknown", muted="true"}
+        values: 1x25
+      - series: baton_validator_check{validator="a", chain="c", check="upgrade", result="skipped", muted="false"}
+        values: 1x25
+      - series: baton_validator_check{validator="b", chain="c", check="status", result="unknown", muted="false"}
+        values: 1x25
+      - { series: 'baton_validator_paused{validator="a", chain="c"}', values: 0x25 }
+      - { series: 'baton_validator_paused{validator="b", chain="c"}', values: 1x25 }
+    alert_rule_test:
+      - { alertname: BatonCheckUnknown, eval_time: 15m }
+      - alertname: BatonCheckUnknown
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { chain: c, check: balance, severity: info }
+            exp_annotations:
+              summary: The check balance cannot run on c
+              description: The watcher's pages show why. Add a vantage that allows its queries.
+
+  - name: a refused reload alerts, unless it is corrected soon
+    interval: 1m
+    input_series:
+      - { series: 'baton_watch_reload_failed{instance="forgotten"}', values: 1x12 }
+      - { series: 'baton_watch_reload_failed{instance="corrected"}', values: 1x5 0x6 }
+    alert_rule_test:
+      - alertname: BatonReloadFailed
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { instance: forgotten, severity: warning }
+            exp_annotations:
+              summary: The watcher at forgotten has refused its files
+              description: Its log names the mistake. Correct it and reload, because a restart would fail.
+
   - name: a watcher or a guard that stays down alerts, and a restart does not
     interval: 1m
     input_series:
