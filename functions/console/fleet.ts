@@ -233,13 +233,14 @@ const renderSections = (mode: Mode, view: FleetView, filter: FleetFilter): Html 
     title: 'Needs attention',
     headline,
   });
+  const cards = html`${attention} ${renderDrains(view)}`;
   const isLong = rows.length > maxRowsAboveCards;
   return html`<div>
       ${renderAllClear(view)}
       ${renderCards(mode, requests, { id: 'bt-wait', title: 'Waiting for you', headline })}
-      ${isLong && attention} ${renderDrains(view)}
+      ${isLong && cards}
     </div>
-    ${renderTable(mode, view, filter)} ${!isLong && attention}`;
+    ${renderTable(mode, view, filter)} ${!isLong && cards}`;
 };
 
 /** The content of the `main` element. */

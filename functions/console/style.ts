@@ -130,10 +130,10 @@ background:none}
 .bt .fleet caption,.bt .nodes caption,.bt .steps caption{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%);padding:0}
 .bt .fleet thead,.bt .fleet tbody,.bt .nodes thead,.bt .nodes tbody,.bt .steps thead,.bt .steps tbody{display:block}
 .bt .fleet tr,.bt .nodes tr,.bt .steps tr{display:grid;align-items:start}
-.bt .fleet tr{grid-template-columns:1.1fr 1.35fr 1.4fr 1.75fr 1.3fr 1.3fr 1.25fr}
+.bt .fleet tr{grid-template-columns:1.1fr minmax(150px,1.65fr) 1.35fr minmax(120px,1.6fr) 1.25fr 1.25fr 1.15fr}
 .bt .fleet.brief tr{grid-template-columns:1fr 1.3fr 1.5fr 2.2fr}
 .bt .fleet td.tags{align-content:start}
-.bt .fleet.watched tr{grid-template-columns:1.3fr .9fr 1.1fr 1.6fr 2.6fr}
+.bt .fleet.watched tr{grid-template-columns:1.2fr minmax(120px,1fr) minmax(150px,1.5fr) 1.5fr 2.6fr}
 .bt .nodes tr{grid-template-columns:1fr 1fr 3fr}
 .bt .steps tr{grid-template-columns:1.4fr .7fr .7fr 4fr}
 .bt .fleet tbody tr,.bt .nodes tbody tr,.bt .steps tbody tr{border-top:1px solid var(--line);box-shadow:inset 3px 0 0 transparent}

@@ -129,7 +129,7 @@ const renderRow = (row: WatchedSummary, nowMs: number, isHidden: boolean): Html 
     <th role="rowheader" scope="row">${renderLink(row)}<small>${row.chain}</small></th>
     <td role="cell" class="tags">${healthLevelTag(row.level)}${row.pause && pausedTag}</td>
     <td role="cell" class="half">
-      ${healthTag(row.verdict ?? 'unknown')}
+      <span class="k">Signing </span>${healthTag(row.verdict ?? 'unknown')}
       ${failoverMs > 0 && html`<small>Would have failed over ${relativeTime(failoverMs, nowMs)}</small>`}
     </td>
     <td role="cell" class="half">${renderRowStrip(row)}</td>
@@ -149,7 +149,7 @@ const renderTable = (rows: readonly WatchedSummary[], filter: FleetFilter, nowMs
       ['attention', `Needs attention (${rows.filter(needsAttention).length})`],
     ],
     sort: [
-      ['attention', 'need'],
+      ['attention', 'urgency'],
       ['name', 'name'],
       ['last', 'would-be failover'],
     ],

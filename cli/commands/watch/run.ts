@@ -12,7 +12,7 @@ import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import type { WatchEvent, watchJson } from './json.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { getDefaultStatePath } from '../../operations/local-watch/paths.ts';
-import { describeAlerts } from './alerts.ts';
+import { describeAlerts, listRoutingWarnings } from './alerts.ts';
 import { formatEvent } from './changes.ts';
 import { createControlListener } from './control.ts';
 import { formatTable, openReporter, type Reporter } from './reporter.ts';
@@ -124,11 +124,15 @@ export const runUntilStopped = async (
   const warn = (message: string): void => emit('warning', message);
   const formatFooter = (notifier: Notifier | undefined): string =>
     `Ctrl-C stops. ${describeSetup(notifier, server)}`;
+  const warnOfSetup = (setup: Setup & Pick<Target, 'warnings'>): void => {
+    const routing = listRoutingWarnings(setup.notifier, setup.fleet);
+    for (const message of [...setup.warnings, ...routing]) warn(message);
+    void warnOfOtherNetworks(deps, setup.fleet, warn, signals.stopped);
+  };
   const loadSetup = async (): Promise<Setup> => {
     const setup = await deps.readFiles();
     reporter?.report([], { footer: formatFooter(setup.notifier) });
-    for (const message of setup.warnings) warn(message);
-    void warnOfOtherNetworks(deps, setup.fleet, warn, signals.stopped);
+    warnOfSetup(setup);
     return setup;
   };
   try {
@@ -164,8 +168,8 @@ export const runUntilStopped = async (
     if (reporter.isLive) void drawFirstRound(clock, session, reporter, signals.stopped);
     else reporter.report([started]);
     for (const message of target.notes) emit('note', message);
-    for (const message of [...target.warnings, ...(warning ? [warning] : [])]) warn(message);
-    void warnOfOtherNetworks(deps, fleet, warn, signals.stopped);
+    warnOfSetup({ ...target, notifier: alerts });
+    if (warning) warn(warning);
 
     await session.run(signals.stopped);
     const stopped = { event: 'stopped', atMs: clock.epochMs(), message: 'Stopped.' } as const;

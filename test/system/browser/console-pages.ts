@@ -37,7 +37,8 @@ export const makeFailoverPage = (running: boolean): PageView => ({
 export const buildPage = (snapshots: readonly ValidatorSnapshot[], address: URL): PageView => {
   const wanted = parsePageRequest(address);
   if (wanted.page === 'fleet') {
-    const drains = snapshots.some((snapshot) => snapshot.drains) ? makeDrainViews() : [];
+    const hasDrains = snapshots.some((snapshot) => Object.keys(snapshot.drains ?? {}).length > 0);
+    const drains = hasDrains ? makeDrainViews() : [];
     const view = buildFleetView(snapshots, { ...fleetFacts, drains });
     return { page: 'fleet', view, filter: wanted.filter };
   }

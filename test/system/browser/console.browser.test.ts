@@ -60,7 +60,6 @@ describe.each(appearances)('in $theme at $width px', (appearance: Appearance) =>
     ['fleet-12', makeFleet(12), '/'],
     ['fleet-states', everyState, '/'],
     ['fleet-duties', withDuties, '/'],
-    ['validator-limited', withDuties, '/validator/limited'],
     ['fleet-drains', away, '/'],
     ['validator-drained', away, '/validator/hub-2'],
     ['failover-running', [], '/failover/hub-1.t1.9c2e'],

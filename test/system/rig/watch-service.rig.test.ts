@@ -25,7 +25,7 @@ const prepare = `set -e; cd /root
   touch chat
   systemd-run --quiet node /opt/baton/test/system/rig/watch-services.ts`;
 
-test('the service serves /healthz, and keeps its state over a restart and a crash', async () => {
+test('the service serves /healthz, reloads, pauses, and keeps its state over a restart and a crash', async () => {
   expect(findMissingRequirement()).toBeNull();
   const machine = await RigMachine.boot({
     rootfs: rootfs(),
@@ -41,7 +41,7 @@ test('the service serves /healthz, and keeps its state over a restart and a cras
   const readJournal = (): Promise<string> => sh('journalctl -u baton-watch -o cat');
   const countReports = async (): Promise<number> =>
     (await readJournal()).split('CRITICAL not signing').length - 1;
-  const countAlerts = (): Promise<string> => sh('grep -c "hub-0: not signing" /root/chat');
+  const countAlerts = (): Promise<string> => sh('grep -c "hub-0.*: not signing" /root/chat');
 
   const [, commands = ''] =
     /## Run it as a service.*?```sh\n(.*?)journalctl/s.exec(read('docs/guides/watch.md')) ?? [];
@@ -57,6 +57,16 @@ test('the service serves /healthz, and keeps its state over a restart and a cras
     .poll(() => sh('curl -s 127.0.0.1:9750/metrics'), poll)
     .toMatch(/^baton_validator_verdict\{.*"failing".*\} 1$/m);
   expect(await sh('curl -so /dev/null -w "%{http_code}" 127.0.0.1:9750/healthz')).toBe('200');
+
+  await sh('systemctl reload baton-watch');
+  await expect.poll(readJournal, poll).toContain('Reloaded');
+  const pause = 'baton pause hub-0 --for 1h --watch --json';
+  expect(await sh(`runuser -u nobody -- ${pause}`)).toContain('AccessDenied');
+  expect(await sh(pause)).toContain('"paused":true');
+  await sh('systemctl restart baton-watch');
+  await expect
+    .poll(() => sh('curl -s 127.0.0.1:9750/metrics'), poll)
+    .toMatch(/^baton_validator_paused\{.*\} 1$/m);
   await sh('systemctl stop baton-watch');
   expect(await sh('systemctl show -p Result --value baton-watch')).toBe('success');
   expect(await countAlerts()).toBe('1');
