@@ -1,10 +1,10 @@
 import type { ConditionType } from '../../core/config/health.ts';
-import type { Conditions, DutyResult, HealthMemory } from '../../core/health/reading.ts';
+import type { HealthMemory } from '../../core/health/reading.ts';
 import type { SolanaChain } from './config.ts';
 import type { Epoch } from './node-rpc.ts';
 import type { VoteAccount } from './vote-accounts.ts';
 
-/** What each of Solana's health checks receives and returns. */
+/** What each of Solana's health checks receives. */
 
 export interface CheckInput {
   readonly chain: SolanaChain;
@@ -13,11 +13,4 @@ export interface CheckInput {
   readonly slotMs: number;
   readonly memory: HealthMemory;
   readonly open: ReadonlySet<ConditionType>;
-}
-
-export interface CheckResult {
-  readonly conditions?: Conditions;
-  /** Changes to the memory. Undefined removes an entry. */
-  readonly memory?: Readonly<Record<string, number | string | undefined>>;
-  readonly duties?: readonly DutyResult[];
 }

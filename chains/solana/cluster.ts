@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { cachedRpc, type Endpoint } from '../round-cache.ts';
+import type { Endpoint } from '../round-cache.ts';
 import { createRpc } from '../rpc.ts';
 import { fetchVoteAccounts, largeResponse, sumStake, type VoteAccount } from './vote-accounts.ts';
 
@@ -108,59 +108,3 @@ export const fetchAccounts = async (
     byAddress: new Map(addresses.map((address, index) => [address, value[index] ?? null])),
   };
 };
-
-/** Feature gates, as in agave's feature-set crate. */
-export const featureIds = {
-  alpenglow: 'a1penGLz8Vm2QHYB3JPefBiU4BY3Z6JkW2k3Scw5GWP',
-  admission: 'VAT9huvhPjRN9cyrPytq9rwvEJ3J4ADtjdncgZRyANJ',
-} as const;
-
-/** The ticket falls with the slot time. Without any of these gates, it costs the most. */
-const maxTicketLamports = 1_600_000_000;
-export const ticketsByFeature: Readonly<Record<string, number>> = {
-  iBRL5RuWhw4yqaAZu96RUULHckHTZAoe2b77qaV38JZ: 1_400_000_000,
-  iBRLL3k18HST852F1Mf3Lv83waTNQmmqvKDxvYGwQFL: 1_200_000_000,
-  iBRLMc81UjRa8fn8A6eE8bJTnRbgQoPTynM51akENCV: 1_000_000_000,
-  iBRLjhJnkmDZgNoZRDMW11d8ZV7HvsL3vAyRjZB5npW: 800_000_000,
-};
-const voteAccountBytes = 3_762;
-const featureData = z.tuple([z.string(), z.literal('base64')]);
-
-/** What a vote account needs when the epoch ends, to be admitted again. */
-export interface AdmissionRules {
-  readonly needsBlsKey: boolean;
-  /** 0 before Alpenglow. */
-  readonly ticketLamports: number;
-  /** It must remain in the account after the ticket is paid. */
-  readonly rentLamports: number;
-}
-
-export const fetchAdmissionRules = (
-  endpoint: Endpoint,
-  isAlpenglow: boolean,
-): Promise<AdmissionRules> =>
-  endpoint.cache.once('admission rules', async () => {
-    const ids = [...Object.values(featureIds), ...Object.keys(ticketsByFeature)];
-    const rentQuery = { method: 'getMinimumBalanceForRentExemption', params: [voteAccountBytes] };
-    const [{ byAddress }, rent] = await Promise.all([
-      fetchAccounts(endpoint, ids, 'base64'),
-      cachedRpc(endpoint)(endpoint.url, rentQuery, endpoint.signal),
-    ]);
-    // A gate's account holds an optional slot. Without one, it activates when the epoch ends.
-    const getState = (id: string): 'absent' | 'pending' | 'active' => {
-      const [data = ''] = featureData.safeParse(byAddress.get(id)?.data).data ?? [];
-      const [tag] = Buffer.from(data, 'base64');
-      if (tag === undefined) return 'absent';
-      return tag === 1 ? 'active' : 'pending';
-    };
-    const needsBlsKey = isAlpenglow || getState(featureIds.admission) !== 'absent';
-    const needsTicket = isAlpenglow || (needsBlsKey && getState(featureIds.alpenglow) !== 'absent');
-    const tickets = Object.entries(ticketsByFeature).flatMap(([id, lamports]) =>
-      getState(id) === 'active' ? [lamports] : [],
-    );
-    return {
-      needsBlsKey,
-      ticketLamports: needsTicket ? Math.min(maxTicketLamports, ...tickets) : 0,
-      rentLamports: count.parse(rent),
-    };
-  });

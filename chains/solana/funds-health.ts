@@ -1,9 +1,11 @@
 import * as z from 'zod';
+import type { Findings } from '../../core/health/checks.ts';
 import type { Condition } from '../../core/health/reading.ts';
 import { formatDuration } from '../../core/format.ts';
 import { readNumbers } from '../health-memory.ts';
-import type { CheckInput, CheckResult } from './check.ts';
-import { median, type AccountStates, type AdmissionRules } from './cluster.ts';
+import type { CheckInput } from './check.ts';
+import { median, type AccountStates } from './cluster.ts';
+import type { AdmissionRules } from './feature-gates.ts';
 
 /** Checks that a Solana validator can pay for its votes, and for its next admission. */
 
@@ -27,9 +29,8 @@ const formatSol = (lamports: number): string => `${+(lamports / 1e9).toFixed(3)}
  */
 export const checkBalance = (
   { chain, account, slotMs, memory, open }: CheckInput,
-  { slot, byAddress }: AccountStates,
-): CheckResult => {
-  const lamports = byAddress.get(chain.identity)?.lamports ?? 0;
+  { slot, lamports }: { readonly slot: number; readonly lamports: number },
+): Findings => {
   const [knownSlot = slot, knownLamports = lamports] = readNumbers(memory, 'balance');
   const slots = slot - knownSlot;
   // Without votes, anything that leaves the account is a withdrawal.
@@ -57,9 +58,8 @@ export const checkBalance = (
   };
 };
 
-/** Under Alpenglow, votes are free. */
-export const noVoteFees: CheckResult = {
-  conditions: { LowBalance: null },
+export const noVoteFees: Findings = {
+  skipped: 'votes are free under Alpenglow',
   memory: { balance: undefined, spent: undefined, lasts: undefined },
 };
 
@@ -73,15 +73,17 @@ export const checkAdmission = (
   { chain, epoch, slotMs }: CheckInput,
   { byAddress }: AccountStates,
   { needsBlsKey, ticketLamports, rentLamports }: AdmissionRules,
-): CheckResult => {
+): Findings => {
   const state = byAddress.get(chain.voteAccount);
-  if (!state) return {};
+  if (!state) return { unknown: 'getMultipleAccounts lacks the vote account' };
   const blsKey = voteState.safeParse(state.data).data?.parsed.info.blsPubkeyCompressed;
   const needed = ticketLamports + rentLamports;
   const lacksKey = needsBlsKey && blsKey === null;
   const lacksMoney = ticketLamports > 0 && state.lamports < needed;
   if (!lacksKey && !lacksMoney) {
-    return needsBlsKey && blsKey === undefined ? {} : { conditions: { LowTicket: null } };
+    return needsBlsKey && blsKey === undefined
+      ? { unknown: 'its client is too old to show BLS keys' }
+      : { conditions: { LowTicket: null } };
   }
   const leftMs = (epoch.end - epoch.head) * slotMs;
   const problems = [

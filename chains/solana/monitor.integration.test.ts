@@ -9,6 +9,7 @@ import { HealthReader } from '../../test/support/health-reader.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { during, minutes, toAddress } from '../../test/system/watch/rpc-network.ts';
 import {
+  alpenglowGates,
   createSolanaChain,
   epochEndMs,
   type Operator,
@@ -53,7 +54,7 @@ describe('votes', () => {
     reader.limited = ['getBlockProduction', 'getMultipleAccounts', 'getLeaderSchedule'];
     const { conditions } = await reader.follow(0, 10);
     expect(reader.changes).toEqual(['3 amber Delinquent critical', '6 amber Delinquent over']);
-    expect(Object.keys(conditions)).not.toContain('LowBalance');
+    expect(conditions.LowBalance).toBeNull();
     expect(Object.keys(conditions)).not.toContain('HighSkipRate');
   });
 
@@ -223,6 +224,26 @@ describe('funds', () => {
     const { conditions } = await watch({ troubles: trouble(0, 900, kind) }, { consensus }).read(at);
     expect(conditions.LowTicket?.severity).toBe(severity);
   });
+});
+
+test.each(Object.entries(alpenglowGates))(
+  'the gate of agave %s announces Alpenglow, and its ticket',
+  async (_, pendingGate) => {
+    const reader = watch({ troubles: trouble(0, 900, { voteSol: 1 }) }, { pendingGate });
+    await reader.follow(0, 1);
+    expect(reader.changes).toEqual(['0 amber LowTicket warning', '0 amber UpgradePlanned info']);
+  },
+);
+
+test('a check of the survey that could not run is repeated alone, until it has run', async () => {
+  const reader = watch({});
+  reader.limited = ['getBlockProduction'];
+  expect((await reader.follow(0, 1)).checks?.['proposals']).toHaveProperty('unknown');
+  reader.limited = [];
+  reader.calls.length = 0;
+  expect((await reader.follow(2, 4)).checks?.['proposals']).toEqual({});
+  const surveyed = reader.calls.filter((method) => /Production|Multiple/.test(method));
+  expect(surveyed).toEqual(['getBlockProduction']);
 });
 
 test('100 validators stay within a public endpoint’s limits', async () => {

@@ -1,7 +1,8 @@
+import type { Findings } from '../../core/health/checks.ts';
 import { readNumbers } from '../health-memory.ts';
 import { cachedRpc, type Endpoint } from '../round-cache.ts';
 import { takeTurn } from './batch.ts';
-import type { CheckInput, CheckResult } from './check.ts';
+import type { CheckInput } from './check.ts';
 import { fetchLeaderSlots } from './node-rpc.ts';
 
 /**
@@ -13,18 +14,10 @@ const maxTurns = 6;
 /** The others get their turn in the next minutes. */
 const maxSchedulesPerRound = 10;
 
-export const findNextLeaderSlot = (
-  memory: CheckInput['memory'],
-  head: number,
-): number | undefined => {
-  const [until = 0, ...offsets] = readNumbers(memory, 'leads');
-  return offsets.map((offset) => until - offset).find((slot) => slot > head);
-};
-
-export const readLeaderTurns = async (
+const readLeaderTurns = async (
   endpoint: Endpoint,
   { chain, epoch, memory }: CheckInput,
-): Promise<CheckResult> => {
+): Promise<Findings> => {
   const { url, signal } = endpoint;
   const [knownUntil = 0] = readNumbers(memory, 'leads');
   if (knownUntil > epoch.head) return {};
@@ -38,4 +31,18 @@ export const readLeaderTurns = async (
   const turns = current.length > 0 ? current : await fetchTurns(epoch.end);
   const until = turns.at(-1) ?? epoch.end;
   return { memory: { leads: [until, ...turns.map((slot) => until - slot)].join() } };
+};
+
+export const checkSchedule = async (
+  endpoint: Endpoint,
+  input: CheckInput,
+  nowMs: number,
+): Promise<Findings> => {
+  const { head } = input.epoch;
+  const findings = await readLeaderTurns(endpoint, input);
+  const [until = 0, ...offsets] = readNumbers(findings.memory ?? input.memory, 'leads');
+  const next = offsets.map((offset) => until - offset).find((slot) => slot > head);
+  if (next === undefined) return findings;
+  const nextProposalTimestampSeconds = Math.round((nowMs + (next - head) * input.slotMs) / 1_000);
+  return { ...findings, gauges: { nextProposalTimestampSeconds } };
 };

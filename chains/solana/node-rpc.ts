@@ -25,23 +25,29 @@ export const fetchSlot = async (
 const noSuchMethod = -32601;
 const noLeaderSlots = -32022;
 const onRpcError =
-  (code: number, value: unknown) =>
-  (error: unknown): unknown => {
+  <const T>(code: number, value: T) =>
+  (error: unknown): T => {
     if (error instanceof RpcRefused && error.code === code) return value;
     throw error;
   };
 
 /** A cluster has this certificate once it has migrated to Alpenglow. */
-export const fetchConsensus = async (
+export const fetchCertifiedConsensus = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<SolanaConsensus> => {
-  const certificate = await call(url, { method: 'getAgGenesisCert' }, signal).catch(
-    onRpcError(noSuchMethod, null),
-  );
+  const certificate = await call(url, { method: 'getAgGenesisCert' }, signal);
   return z.object({}).nullable().parse(certificate) === null ? 'tower' : 'alpenglow';
 };
+
+/** For a node with `--full-rpc-api`, which lacks the method only if it predates Alpenglow. */
+export const fetchConsensus = (
+  call: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<SolanaConsensus> =>
+  fetchCertifiedConsensus(call, url, signal).catch(onRpcError(noSuchMethod, 'tower'));
 
 const samples = z.tuple([z.object({ numSlots: slot.min(1), samplePeriodSecs: slot.min(1) })]);
 

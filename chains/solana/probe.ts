@@ -19,7 +19,6 @@ import { cachedRpc, type Endpoint } from '../round-cache.ts';
 import { parseConfig, type SolanaChain } from './config.ts';
 import {
   fetchBalance,
-  fetchConsensus,
   fetchEpoch,
   fetchLeaderSlots,
   fetchSlot,
@@ -27,6 +26,7 @@ import {
   requireCluster,
 } from './node-rpc.ts';
 import {
+  detectConsensus,
   fetchStakeShare,
   fetchVoteAccount,
   queueVoteAccount,
@@ -125,9 +125,8 @@ const evaluate = async (
   // Under Alpenglow a vote is not a transaction, so it costs the identity nothing.
   if (
     lamports < chain.minBalanceLamports &&
-    (await fetchConsensus(cachedRpc(endpoint), url, signal).catch(
-      logAndReturn('Reading the consensus kind', 'tower'),
-    )) === 'tower'
+    (await detectConsensus(endpoint).catch(logAndReturn('Reading the consensus kind', 'tower'))) ===
+      'tower'
   ) {
     const message = `LowBalance: ${chain.identity} has ${lamports} lamports left to pay for votes. Send SOL to it; a failover would not help.`;
     return withCounts(notInSet(head, account.lastVote, message));

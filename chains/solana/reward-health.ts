@@ -1,7 +1,8 @@
+import type { Findings } from '../../core/health/checks.ts';
 import type { Condition } from '../../core/health/reading.ts';
 import { formatPercent } from '../../core/view/format.ts';
 import { readNumbers } from '../health-memory.ts';
-import type { CheckInput, CheckResult } from './check.ts';
+import type { CheckInput } from './check.ts';
 import { median, type BlockProduction, type ClusterVotes, type LeaderTally } from './cluster.ts';
 import type { VoteAccount } from './vote-accounts.ts';
 
@@ -47,7 +48,7 @@ export const checkCredits = (
   input: CheckInput,
   cluster: ClusterVotes,
   production?: BlockProduction,
-): CheckResult => {
+): Findings => {
   const { account, epoch, open } = input;
   const stake = production && trackStake(input);
   const getScore = (entry: VoteAccount, lamports: number): number | null => {
@@ -92,7 +93,7 @@ export const checkSkips = (
   { chain, memory, open }: CheckInput,
   { firstSlot, lastSlot, total, byIdentity }: BlockProduction,
   chainWide: boolean,
-): CheckResult => {
+): Findings => {
   const own = byIdentity.get(chain.identity) ?? { slots: 0, blocks: 0 };
   const [knownSlot, knownSlots = 0, knownBlocks = 0, knownRun = 0, knownExcused = 0] = readNumbers(
     memory,

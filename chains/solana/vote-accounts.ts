@@ -1,10 +1,12 @@
 import * as z from 'zod';
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { HttpLimits } from '../http.ts';
 import { cachedRpc, type Endpoint } from '../round-cache.ts';
 import { createRpc, type RpcCall } from '../rpc.ts';
 import { joinBatch } from './batch.ts';
+import { fetchCertifiedConsensus } from './node-rpc.ts';
+import type { SolanaConsensus } from './saved-votes.ts';
 
 /** Reads `getVoteAccounts`, for one account or for the whole cluster. */
 
@@ -23,6 +25,7 @@ const account = z.object({
   activatedStake: amount,
   epochVoteAccount: z.boolean().prefault(true),
   lastVote: slot,
+  rootSlot: slot.prefault(0),
   /** An entry of 2^64 - 1 marks the migration to Alpenglow. */
   epochCredits: z.array(z.tuple([amount, amount, amount])).max(100),
 });
@@ -34,6 +37,7 @@ const response = z.object({
 export interface VoteAccount {
   readonly address: string;
   readonly lastVote: number;
+  readonly rootSlot: number;
   readonly node: string;
   /** In lamports. */
   readonly stake: number;
@@ -58,6 +62,7 @@ const fetchList = async (
   return [...current, ...delinquent].map((entry, index) => ({
     address: entry.votePubkey,
     lastVote: entry.lastVote,
+    rootSlot: entry.rootSlot,
     node: entry.nodePubkey,
     stake: entry.activatedStake,
     admitted: entry.epochVoteAccount,
@@ -92,6 +97,23 @@ export const fetchVoteAccounts = (
 ): Promise<VoteAccount[]> =>
   endpoint.cache.once(`vote accounts within ${limits?.requestMs}`, () =>
     fetchList(createRpc(endpoint.request, limits), endpoint, {}),
+  );
+
+/** A tower's root is below its votes, whereas Alpenglow can root the slot of the last vote. */
+export const showsAlpenglow = ({ lastVote, rootSlot }: VoteAccount): boolean =>
+  lastVote > 0 && rootSlot >= lastVote;
+
+/** A vantage without `--full-rpc-api` serves no certificate, under either consensus. */
+export const detectConsensus = (
+  endpoint: Endpoint,
+  limits?: HttpLimits,
+): Promise<SolanaConsensus> =>
+  fetchCertifiedConsensus(cachedRpc(endpoint), endpoint.url, endpoint.signal).catch(
+    async (error: unknown) => {
+      logFailure("Reading Alpenglow's certificate", error);
+      const accounts = await fetchVoteAccounts(endpoint, limits);
+      return accounts.some(showsAlpenglow) ? 'alpenglow' : 'tower';
+    },
   );
 
 /** Call this before reading the head, and the function that it returns afterwards. */

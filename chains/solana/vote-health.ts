@@ -1,9 +1,10 @@
+import type { Findings } from '../../core/health/checks.ts';
 import type { Condition } from '../../core/health/reading.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { formatDuration } from '../../core/format.ts';
 import { formatPercent } from '../../core/view/format.ts';
 import { readNumber } from '../health-memory.ts';
-import type { CheckInput, CheckResult } from './check.ts';
+import type { CheckInput } from './check.ts';
 import type { ClusterVotes } from './cluster.ts';
 import type { SolanaChain } from './config.ts';
 import type { VoteAccount } from './vote-accounts.ts';
@@ -84,7 +85,7 @@ const checkDelinquent = (input: CheckInput, cluster?: ClusterVotes): Condition |
 };
 
 /** The lag counts only beyond the cluster's, so it is unknown without `cluster`. */
-export const checkVotes = (input: CheckInput, cluster?: ClusterVotes): CheckResult => {
+export const checkVotes = (input: CheckInput, cluster?: ClusterVotes): Findings => {
   const { account, epoch, slotMs, memory, open } = input;
   const Delinquent = checkDelinquent(input, cluster);
   const limit = open.has('VoteLag') ? lagSlots.clear : lagSlots.raise;
@@ -113,7 +114,7 @@ export const checkCluster = (
   { open }: Pick<CheckInput, 'open'>,
   { delinquentShare }: ClusterVotes,
   skipRate: number | undefined,
-): CheckResult => {
+): Findings => {
   const level = open.has('ChainDegraded') ? 'clear' : 'raise';
   const findings = [
     delinquentShare >= delinquentShares[level] &&

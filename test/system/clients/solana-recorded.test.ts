@@ -9,6 +9,7 @@ import { tempDirForTest } from '../../support/temp-dir.ts';
 import { SolanaCluster } from '../chains/fakes/solana/server.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { agave } from './solana-build.ts';
+import { alpenglowGates } from '../watch/solana-chain.ts';
 import { checkHealth } from './solana-health.ts';
 import { noting, runQueries, type SolanaExchange, type SolanaRecording } from './solana-queries.ts';
 
@@ -65,13 +66,21 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
   });
 
   test('the monitor tells a healthy, a delinquent and an unadmitted validator apart', async () => {
-    const call: RpcCall = async (_, { method, params }) => {
+    const recorded: RpcCall = async (_, { method, params }) => {
       const { result, error } =
         recording.health.find(
           (exchange) => exchange.method === method && isDeepStrictEqual(exchange.params, params),
         ) ?? expect.fail(`${method} ${JSON.stringify(params)} was not recorded`);
       if (error) throw new RpcRefused(error.code, 'as recorded');
       return result;
+    };
+    // The recorded version predates this gate, so its cluster had no such account.
+    const call: RpcCall = async (url, query) => {
+      const [addresses, options] = (query.params ?? []) as [string[]?, unknown?];
+      if (addresses?.[0] !== alpenglowGates['4.4']) return recorded(url, query, signal);
+      const params = [addresses.slice(1), options];
+      const result = (await recorded(url, { ...query, params }, signal)) as { value: unknown[] };
+      return { ...result, value: [null, ...result.value] };
     };
     const target = { ...recording, consensus, url: 'http://recorded.invalid' };
     await expect(checkHealth(call, target, signal)).resolves.toBeUndefined();

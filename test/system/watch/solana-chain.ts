@@ -1,4 +1,3 @@
-import { featureIds } from '../../../chains/solana/cluster.ts';
 import type { SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
 import type { SimulatedNetwork } from './network.ts';
 import {
@@ -26,6 +25,21 @@ const blockReward = 25_000_000;
 /** Under Alpenglow: each block's inflation, in lamports. */
 const slotReward = 280_000_000;
 const genesisHash = '5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d';
+const admissionGate = 'VAT9huvhPjRN9cyrPytq9rwvEJ3J4ADtjdncgZRyANJ';
+export const alpenglowGates = {
+  '4.2': 'a1penGLz8Vm2QHYB3JPefBiU4BY3Z6JkW2k3Scw5GWP',
+  '4.4': 'A1pengvuM6JEcyNuTnMqepBKhwHE3N6PmUrdATGawhJS',
+};
+/** Those of agave's `Minimal` API that are simulated. */
+const minimalMethods = [
+  'getBalance',
+  'getEpochInfo',
+  'getGenesisHash',
+  'getHealth',
+  'getLeaderSchedule',
+  'getSlot',
+  'getVoteAccounts',
+];
 
 export interface Trouble extends Period {
   /** It neither votes nor leads. */
@@ -61,6 +75,10 @@ export interface SolanaScript {
   /** A quarter of the other validators is down. */
   readonly massOutage?: Period;
   readonly halt?: Period;
+  /** A feature gate that activates when the epoch ends, together with that of the admission. */
+  readonly pendingGate?: string;
+  /** The node runs without `--full-rpc-api`. */
+  readonly minimalApi?: boolean;
 }
 
 interface Validator extends Operator {
@@ -221,7 +239,10 @@ export const createSolanaChain = (
     address: string,
     slot: number,
   ): { lamports: number; data: unknown } | null => {
-    if (isAlpenglow && Object.values<string>(featureIds).includes(address)) {
+    if (script.pendingGate && [script.pendingGate, admissionGate].includes(address)) {
+      return { lamports: 953_520, data: ['AAAAAAAAAAAA', 'base64'] };
+    }
+    if (isAlpenglow && [alpenglowGates['4.4'], admissionGate].includes(address)) {
       return { lamports: 953_520, data: ['AQAAAAAAAAAA', 'base64'] };
     }
     const validator = byAddress.get(address);
@@ -230,7 +251,7 @@ export const createSolanaChain = (
       return { lamports: getLamports(validator, slot), data: ['', 'base64'] };
     }
     const { noBlsKey, voteSol = 20 } = getTrouble(validator, slot);
-    const hasKey = isAlpenglow && !noBlsKey;
+    const hasKey = (isAlpenglow || script.pendingGate) && !noBlsKey;
     const info = {
       nodePubkey: validator.identity,
       blsPubkeyCompressed: hasKey ? toAddress(address).repeat(2).slice(0, 66) : null,
@@ -292,7 +313,7 @@ export const createSolanaChain = (
         return { context, value: { byIdentity, range } };
       },
     };
-    return methods[method]?.();
+    return script.minimalApi && !minimalMethods.includes(method) ? undefined : methods[method]?.();
   };
 
   return {
