@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { parseJsonResponse, joinUrl, type HttpLimits } from '../http.ts';
+import { describeVantageError } from '../probe.ts';
 import { fetchJson, type Endpoint } from '../round-cache.ts';
 import { loadBatched, loadInChunks } from './batch.ts';
 
@@ -138,13 +139,25 @@ export interface EpochQuery {
   readonly indices: readonly number[];
 }
 
+interface Reply {
+  readonly status: number;
+  readonly text: string;
+}
+
 const limits = { requestMs: durationMs(4_000), maxBytes: 8_000_000 };
 /** A node computes the rewards of the whole network before it filters them. */
 const rewardLimits = { ...limits, requestMs: durationMs(10_000) };
-/** As many public keys as fit in a URL. */
-export const maxKeysPerUrl = 40;
-/** How a node or a gateway refuses a route that it does not offer. */
-const unsupportedStatuses = new Set([400, 403, 404, 405, 413, 415, 501]);
+/** Lodestar 1.44 refuses more. */
+const maxIdsPerUrl = 20;
+
+/** Names the path in any error of `read`, so that an operator knows which route to allow. */
+export const namePath = async <T>(path: string, read: () => Promise<T>): Promise<T> => {
+  try {
+    return await read();
+  } catch (cause) {
+    throw new Error(`${path.split('?')[0]}: ${describeVantageError(cause)}`, { cause });
+  }
+};
 
 /** Fetches and parses once per vantage and round. */
 export const fetchCached = <S extends z.ZodType>(
@@ -152,26 +165,31 @@ export const fetchCached = <S extends z.ZodType>(
   path: string,
   schema: S,
 ): Promise<z.output<S>> =>
-  endpoint.cache.once(path, async () => schema.parse(await fetchJson(endpoint, path)));
+  endpoint.cache.once(path, () =>
+    namePath(path, async () => schema.parse(await fetchJson(endpoint, path))),
+  );
 
 /** Sends an uncached request. */
 export const send = (
   { url, signal, request }: Endpoint,
   path: string,
   options: { readonly body?: unknown; readonly limits?: HttpLimits } = {},
-): Promise<{ status: number; text: string }> =>
-  request(joinUrl(url, path), { limits, ...options }, signal);
+): Promise<Reply> => request(joinUrl(url, path), { limits, ...options }, signal);
 
-const postIndices = async (
+const postIndices = <S extends z.ZodType>(
   endpoint: Endpoint,
-  path: string,
+  { path, schema, ...options }: { path: string; schema: S; limits?: HttpLimits },
   indices: readonly number[],
-  requestLimits = limits,
-): Promise<unknown> => {
+): Promise<z.output<S>> => {
   // Prysm assumes this order if the list happens to hold every validator.
   const body = indices.toSorted((a, b) => a - b).map(String);
-  return parseJsonResponse(await send(endpoint, path, { body, limits: requestLimits }));
+  return namePath(path, async () =>
+    schema.parse(parseJsonResponse(await send(endpoint, path, { ...options, body }))),
+  );
 };
+
+/** How a node or a gateway refuses a request that another form of it may replace. */
+const refusals = new Set([400, 403, 404, 405, 413, 414, 415, 501]);
 
 /**
  * @param ids public keys or indices. Unknown ones are left out of the result.
@@ -183,23 +201,25 @@ export const fetchValidators = async (
   statuses?: readonly string[],
 ): Promise<Validator[]> => {
   const path = '/eth/v1/beacon/states/head/validators';
-  if (ids.length > maxKeysPerUrl) {
-    const reply = await send(endpoint, path, { body: { ids, ...(statuses && { statuses }) } });
-    if (!unsupportedStatuses.has(reply.status)) {
-      return validators.parse(parseJsonResponse(reply)).data;
-    }
-  }
-  return loadInChunks(ids, maxKeysPerUrl, async (chunk) => {
-    const reply = await send(endpoint, `${path}?${chunk.map((id) => `id=${id}`).join('&')}`);
-    return validators.parse(parseJsonResponse(reply)).data;
+  const get = (chunk: readonly string[]): Promise<Reply> =>
+    send(endpoint, `${path}?${chunk.map((id) => `id=${id}`).join('&')}`);
+  const parse = (reply: Reply): Validator[] => validators.parse(parseJsonResponse(reply)).data;
+  if (ids.length === 0) return [];
+  return namePath(path, async () => {
+    // Older nodes and some gateways have no POST, so a list that fits in a URL is sent there.
+    const short = ids.length <= maxIdsPerUrl ? await get(ids) : null;
+    if (short && !refusals.has(short.status)) return parse(short);
+    const posted = await send(endpoint, path, { body: { ids, ...(statuses && { statuses }) } });
+    if (short || !refusals.has(posted.status)) return parse(posted);
+    return loadInChunks(ids, maxIdsPerUrl, async (chunk) => parse(await get(chunk)));
   });
 };
 
 const sumReward = (entry: { head: number; source: number; target: number }): number =>
   entry.head + entry.source + entry.target;
 
-const parseRewards = (response: unknown): AttestationReward[] => {
-  const { ideal_rewards: ideal, total_rewards: total } = rewards.parse(response).data;
+const parseRewards = ({ data }: z.infer<typeof rewards>): AttestationReward[] => {
+  const { ideal_rewards: ideal, total_rewards: total } = data;
   const ideals = new Map(ideal.map((entry) => [entry.effective_balance, sumReward(entry)]));
   return total.map((entry) => ({
     index: entry.validator_index,
@@ -208,6 +228,31 @@ const parseRewards = (response: unknown): AttestationReward[] => {
     isMissed: entry.source < 0 && entry.target < 0,
     ideals,
   }));
+};
+
+const parseBlock = (reply: Reply, slot: number): BeaconBlock => {
+  const { message } = block.parse(parseJsonResponse(reply)).data;
+  if (message.slot !== slot)
+    throw new Error(`requested block ${slot}, but received block ${message.slot}`);
+  return message;
+};
+
+/**
+ * A blinded block lacks the transactions, which are most of a block. Its 404 may only mean that the
+ * route is not offered.
+ */
+const fetchBlock = async (endpoint: Endpoint, slot: number): Promise<BeaconBlock | null> => {
+  const blindedPath = `/eth/v1/beacon/blinded_blocks/${slot}`;
+  const blinded = await namePath(blindedPath, async () => {
+    const reply = await send(endpoint, blindedPath);
+    return reply.status === 200 || reply.status === 429 ? parseBlock(reply, slot) : null;
+  });
+  if (blinded) return blinded;
+  const path = `/eth/v2/beacon/blocks/${slot}`;
+  return namePath(path, async () => {
+    const reply = await send(endpoint, path);
+    return reply.status === 404 ? null : parseBlock(reply, slot);
+  });
 };
 
 export const beacon = {
@@ -255,9 +300,10 @@ export const beacon = {
     loadBatched(endpoint, {
       name: `duties ${epoch}`,
       ids: indices,
-      load: async (ids) =>
-        duties.parse(await postIndices(endpoint, `/eth/v1/validator/duties/attester/${epoch}`, ids))
-          .data,
+      load: async (ids) => {
+        const path = `/eth/v1/validator/duties/attester/${epoch}`;
+        return (await postIndices(endpoint, { path, schema: duties }, ids)).data;
+      },
       getId: (duty) => duty.validator_index,
     }),
   /** An epoch's rewards are known once the epoch after it has ended. */
@@ -267,26 +313,15 @@ export const beacon = {
       ids: indices,
       load: async (ids) => {
         const path = `/eth/v1/beacon/rewards/attestations/${epoch}`;
-        return parseRewards(await postIndices(endpoint, path, ids, rewardLimits));
+        return parseRewards(
+          await postIndices(endpoint, { path, schema: rewards, limits: rewardLimits }, ids),
+        );
       },
       getId: ({ index }) => index,
     }),
   /** The block of a slot; null if the slot is empty. */
   block: (endpoint: Endpoint, slot: number): Promise<BeaconBlock | null> =>
-    endpoint.cache.once(`block ${slot}`, async () => {
-      // A blinded block lacks the transactions, which are most of a block. Its 404 may only mean
-      // that the route is not offered.
-      const blinded = await send(endpoint, `/eth/v1/beacon/blinded_blocks/${slot}`);
-      const reply =
-        blinded.status === 200 || blinded.status === 429
-          ? blinded
-          : await send(endpoint, `/eth/v2/beacon/blocks/${slot}`);
-      if (reply.status === 404) return null;
-      const { message } = block.parse(parseJsonResponse(reply)).data;
-      if (message.slot !== slot)
-        throw new Error(`requested block ${slot}, but received block ${message.slot}`);
-      return message;
-    }),
+    endpoint.cache.once(`block ${slot}`, () => fetchBlock(endpoint, slot)),
   /**
    * The sizes of a slot's committees, by index. Without `epoch`, nodes respond for the head's
    * epoch.
@@ -309,7 +344,8 @@ export const beacon = {
   },
   /**
    * Those of the validators that the node has seen sign in the epoch, by any route. Best effort: a
-   * node that has just started has seen none. Null if the request fails, as on Teku by default.
+   * node that has just started has seen none, and Nimbus sees only its own subnets. So it never shows
+   * a miss. Null if the request fails, as on Teku by default.
    */
   live: async (
     endpoint: Endpoint,
@@ -319,9 +355,10 @@ export const beacon = {
       const entries = await loadBatched(endpoint, {
         name: `liveness ${epoch}`,
         ids: indices,
-        load: async (ids) =>
-          liveness.parse(await postIndices(endpoint, `/eth/v1/validator/liveness/${epoch}`, ids))
-            .data,
+        load: async (ids) => {
+          const path = `/eth/v1/validator/liveness/${epoch}`;
+          return (await postIndices(endpoint, { path, schema: liveness }, ids)).data;
+        },
         getId: ({ index }) => index,
       });
       return new Set(entries.filter((entry) => entry.is_live).map(({ index }) => index));

@@ -101,6 +101,12 @@ const isCommitteeAbsent = (
   return positions.filter(hasVoted).length < (size * 2) / 3;
 };
 
+/** A gateway that hides the route with a 404 would otherwise look like a chain without blocks. */
+export const requireHeadBlock = async (endpoint: Endpoint, head: number): Promise<void> => {
+  if ((await beacon.block(endpoint, head)) !== null) return;
+  throw new Error(`/eth/v2/beacon/blocks/${head}: it lacks the block of its head`);
+};
+
 /** What the next blocks show about the keys' duties of one slot. */
 export const readSlotOutcome = async (
   endpoint: Endpoint,
@@ -120,7 +126,36 @@ export const readSlotOutcome = async (
     if ((await findLastSigned(endpoint, { ...options, block })) !== null) return 'signed';
     blocks.push(block);
   }
-  if (blocks.length === 0) return 'excused';
+  if (blocks.length === 0) {
+    await requireHeadBlock(endpoint, head);
+    return 'excused';
+  }
   const voters = await readVoters(endpoint, { ...options, blocks });
   return [...voters].every((entry) => isCommitteeAbsent(...entry)) ? 'excused' : 'missed';
+};
+
+/**
+ * The keys whose votes for one slot are not in the next blocks. After a gap in the chain, the first
+ * block that follows decides.
+ */
+export const readAbsentKeys = async (
+  endpoint: Endpoint,
+  options: { slot: number; head: number; duties: readonly AttesterDuty[]; slotsPerEpoch: number },
+): Promise<number[]> => {
+  const { slot, head, slotsPerEpoch } = options;
+  let { duties } = options;
+  let hasBlock = false;
+  for (let next = slot + 1; next <= head && duties.length > 0; next += 1) {
+    if (hasBlock && next > slot + inclusionSlots) break;
+    const block = await beacon.block(endpoint, next);
+    if (block === null) {
+      if (!hasBlock && next === Math.min(head, slot + inclusionSlots))
+        await requireHeadBlock(endpoint, head);
+      continue;
+    }
+    hasBlock = true;
+    const voters = await readVoters(endpoint, { blocks: [block], duties, slotsPerEpoch });
+    duties = duties.filter((duty) => !voters.get(duty)?.(duty.validator_committee_index));
+  }
+  return duties.map((duty) => duty.validator_index);
 };

@@ -1,7 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Endpoint } from '../round-cache.ts';
 import { beacon, type AttesterDuty, type Sync } from './beacon.ts';
-import { inclusionDelay, inclusionSlots, readSlotOutcome } from './inclusion.ts';
+import { inclusionDelay, inclusionSlots, readAbsentKeys, readSlotOutcome } from './inclusion.ts';
 import { toEpoch } from './watermark.ts';
 
 /**
@@ -18,6 +18,8 @@ const maxInspectedSlots = 6;
 const maxRequiredKeys = 4;
 /** How unlikely a run of misses must be, for a set in which some keys were already missing. */
 const maxChance = 1e-6;
+/** How much of a set's recent past is read from blocks, where liveness leaves a doubt. */
+const recount = { slots: 10, duties: 20 };
 /** A chain that has not finalized for more epochs than this is itself unhealthy. */
 const maxFinalityLag = 4;
 
@@ -94,6 +96,38 @@ const isExplainedByEarlierMisses = (slots: readonly DueSlot[]): boolean => {
   return missed >= 2 && (missed / duties) ** listKeys(slots.slice(0, runLength)).length > maxChance;
 };
 
+/** The first slots, until they hold enough duties. */
+const takeSample = (slots: readonly DueSlot[]): DueSlot[] =>
+  slots
+    .slice(0, recount.slots)
+    .filter((_, at) => listKeys(slots.slice(0, at)).length < recount.duties);
+
+/**
+ * Whether only a part of the set is down. Liveness can rule that out. But Teku has none by default,
+ * and Nimbus overlooks most votes, so the blocks decide: the newest, and those at the last live key.
+ */
+const isPartlyDown = async (
+  endpoint: Endpoint,
+  { sync, slotsPerEpoch }: DutyQuery,
+  slots: readonly DueSlot[],
+): Promise<boolean> => {
+  const lastLive = slots.findIndex(({ live }) => live);
+  if (lastLive !== -1 && !isExplainedByEarlierMisses(slots)) return false;
+  const sample = [
+    ...takeSample(slots),
+    ...(lastLive === -1 ? [] : takeSample(slots.slice(lastLive))),
+  ];
+  const counted = slots.map(async (due): Promise<DueSlot> => {
+    if (!sample.includes(due)) return { ...due, live: null };
+    if (due.live === due.duties.length) return due;
+    const absent = await readAbsentKeys(endpoint, { ...due, head: sync.headSlot, slotsPerEpoch });
+    return { ...due, live: Math.max(due.live ?? 0, due.duties.length - absent.length) };
+  });
+  return isExplainedByEarlierMisses(
+    await Promise.all(counted).catch(logAndReturn('Reading earlier attestations', slots)),
+  );
+};
+
 /** The misses since the last signature, as far back as is needed to call the keys stopped. */
 const readRun = async (
   endpoint: Endpoint,
@@ -127,9 +161,10 @@ const didAllMiss = async (
 /** @returns why the run of misses shows that the keys have stopped, or why it does not. */
 const classifyRun = async (
   endpoint: Endpoint,
-  { sync, indices, slotsPerEpoch }: DutyQuery,
+  query: DutyQuery,
   run: { missed: readonly DueSlot[]; lastSigned: number | null; slots: readonly DueSlot[] },
 ): Promise<Pick<DutyFinding, 'state' | 'message'>> => {
+  const { sync, indices, slotsPerEpoch } = query;
   const { missed, lastSigned, slots } = run;
   const missedKeys = listKeys(missed);
   const missedSlots = missed.map(({ slot }) => slot).reverse();
@@ -139,7 +174,8 @@ const classifyRun = async (
     message: `${what}, which can happen to a healthy validator.`,
   } as const;
   const isLongEnough = isRunLongEnough(missedKeys, missed.length, indices.length);
-  if (isLongEnough ? isExplainedByEarlierMisses(slots) : lastSigned !== null) return ordinary;
+  if (isLongEnough ? await isPartlyDown(endpoint, query, slots) : lastSigned !== null)
+    return ordinary;
   const epoch = toEpoch(sync.nowSlot, slotsPerEpoch);
   const { finalized } = await beacon.finality(endpoint);
   if (epoch - finalized > maxFinalityLag) {

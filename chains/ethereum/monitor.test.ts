@@ -120,6 +120,14 @@ describe('attestations', () => {
     },
   );
 
+  test('that Nimbus has not heard are found in blocks', async () => {
+    const outages = [down([101], 0, 9)];
+    const reader = new Reader({ client: 'nimbus', watched: listKeys(100, 4), outages });
+    const { conditions } = await reader.readUntil(3);
+    expect(conditions.MissingDuties).toMatchObject({ severity: 'warning', message: wording(101) });
+    expect(reader.count('attestation')).toEqual({ done: 13, missed: 3 });
+  });
+
   test('name the last of a thousand keys', async () => {
     const reader = new Reader({ watched: listKeys(0, 1_000), outages: [down([999], -9, 9)] });
     expect((await reader.readUntil(1)).conditions.MissingDuties?.message).toContain('Key 999 ');
@@ -154,9 +162,9 @@ describe('attestations', () => {
   test('stay as they were while their queries fail, and that is reported', async () => {
     const reader = new Reader({ watched: keys64, outages: [down([140], -9, 1)] });
     await reader.readUntil(0);
-    reader.node.refuse = (path) => /rewards|liveness/.test(path) && 429;
-    await reader.readUntil(6);
-    expect(reader.changes).toEqual(['+MissingDuties', '+HealthUnknown']);
+    reader.node.refuse = (path) => /rewards|liveness|blocks/.test(path) && 429;
+    expect((await reader.readUntil(6)).checks?.['duties']?.unknown).toContain('blocks/');
+    expect(reader.changes).toEqual(['+MissingDuties']);
   });
 
   test('are not blamed on another key after the set has changed', async () => {
@@ -334,6 +342,19 @@ describe('findValidator', () => {
     });
   });
 
+  test.each(['GET', 'POST'])(
+    'finds 21 keys on Lodestar, behind a gateway that refuses %s',
+    async (method) => {
+      const lodestar = new MainnetNode({ client: 'lodestar', watched: [1] });
+      lodestar.refuse = (path, body) =>
+        path.includes('/validators') && (body ? 'POST' : 'GET') === method && 405;
+      expect(await find('0-20', lodestar.request)).toEqual({
+        chain: toChainConfig(listKeys(0, 21)),
+      });
+      expect(await find('7', lodestar.request)).toEqual({ chain: toChainConfig([7]) });
+    },
+  );
+
   test('returns null for another chain, and throws if the endpoint does not serve', async () => {
     expect(await find('name', async () => ({ status: 404, text: '' }))).toBe(null);
     expect(await find('name', async () => ({ status: 200, text: '<html>' }))).toBe(null);
@@ -347,9 +368,10 @@ test('responses recorded from Prysm name the stopped key', async () => {
     chain: (await ethereumMonitor.findValidator(endpoint, recorded.query))?.chain,
   });
   const query = { config, endpoint, memory: {}, open: new Set<ConditionType>(), nowMs: 0 };
-  const { conditions, gauges, duties = [] } = await readMonitor(ethereumMonitor, query);
+  const { conditions, gauges, checks, duties = [] } = await readMonitor(ethereumMonitor, query);
   expect(gauges).toMatchObject({ activeKeys: 4, failingKeys: 1, syncCommitteeKeys: 4 });
-  expect(conditions.MissingDuties?.message).toMatch(`Key ${recorded.stoppedKey} `);
+  // The rewards show two misses. For the third, the recording has only liveness, which proves none.
+  expect(checks?.['duties']?.unknown).toContain('/duties/attester/12');
   expect(conditions.MissingSyncDuties?.message).toMatch(`Key ${recorded.stoppedKey} `);
   expect(duties.findLast(({ kind }) => kind === 'attestation')).toMatchObject({
     done: 3,

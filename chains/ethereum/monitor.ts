@@ -1,17 +1,17 @@
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { hashJson } from '../../core/canonical.ts';
-import type { HealthReading } from '../../core/health/reading.ts';
+import type { Findings, HealthReport } from '../../core/health/checks.ts';
 import { healthIntervalMs } from '../../core/health/record.ts';
 import type { ChainMonitor, HealthQuery } from '../monitor.ts';
+import { runChecks, type Check } from '../run-checks.ts';
 import { beacon, readSync } from './beacon.ts';
 import { parseConfig } from './config.ts';
 import { isEarning } from './key-status.ts';
 import { checkAttestations } from './monitor/attestations.ts';
-import { getEpochMs, type CheckContext, type CheckResult } from './monitor/check.ts';
+import { getEpochMs, type CheckContext, type SpecContext } from './monitor/check.ts';
 import { findValidator } from './monitor/find-validator.ts';
 import { checkProposals } from './monitor/proposals.ts';
 import { fetchSpec } from './monitor/queries.ts';
-import { checkStatuses, getStatus } from './monitor/statuses.ts';
+import { checkExits, checkSlashings, checkStatus } from './monitor/statuses.ts';
 import { checkSyncDuties } from './monitor/sync-duties.ts';
 import { toEpoch } from './watermark.ts';
 
@@ -20,7 +20,8 @@ import { toEpoch } from './watermark.ts';
 /** The statuses of a thousand keys are half a megabyte, so larger sets are read less often. */
 const maxKeysEachMinute = 100;
 
-const checkFinality = ({ epoch, finalized, spec, open }: CheckContext): CheckResult => {
+const checkFinality = async ({ endpoint, open }: HealthQuery, epoch: number): Promise<Findings> => {
+  const [{ finalized }, spec] = await Promise.all([beacon.finality(endpoint), fetchSpec(endpoint)]);
   const lag = epoch - finalized;
   // A healthy chain lags by two epochs.
   if (lag <= (open.has('ChainDegraded') ? 2 : spec.leakEpochs)) {
@@ -32,57 +33,50 @@ const checkFinality = ({ epoch, finalized, spec, open }: CheckContext): CheckRes
     action:
       "Read your clients' announcements, and check that your nodes follow the same fork as the network.",
   } as const;
-  return { conditions: { ChainDegraded }, notes: ['chain not finalizing'] };
+  return { conditions: { ChainDegraded }, summary: 'chain not finalizing' };
 };
 
-const merge = <T extends object>(parts: readonly (T | undefined)[]): T =>
-  Object.assign({}, ...parts) as T;
-
-const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
+const readHealth = async (query: HealthQuery): Promise<HealthReport> => {
   const { endpoint, open } = query;
   const chain = parseConfig(query.config.chain);
-  const { publicKeys } = chain;
+  const { publicKeys, slotsPerEpoch } = chain;
   const { headSlot: head } = await readSync(chain, endpoint);
-  const [spec, finality, keys] = await Promise.all([
-    fetchSpec(endpoint),
-    beacon.finality(endpoint),
-    beacon.validators(endpoint, publicKeys),
-  ]);
-  if (spec.slotsPerEpoch !== chain.slotsPerEpoch) {
-    throw new Error(
-      `its epochs have ${spec.slotsPerEpoch} slots, but chain.slotsPerEpoch is ${chain.slotsPerEpoch}`,
-    );
-  }
+  const epoch = toEpoch(head, slotsPerEpoch);
   // The memory refers to keys by their position.
   const set = hashJson(publicKeys).slice(0, 6);
   const memory = query.memory['set'] === set ? query.memory : { set };
-  const context: CheckContext = {
-    ...{ endpoint, open, memory, spec, publicKeys, keys, head, ...finality },
-    active: keys.filter(isEarning),
-    epoch: toEpoch(head, spec.slotsPerEpoch),
-  };
-  const unknown: CheckResult = {};
-  const results = [
-    ...checkStatuses(context),
-    ...(await Promise.all([
-      checkAttestations(context),
-      checkProposals(context).catch(logAndReturn('Reading proposals', unknown)),
-      checkSyncDuties(context).catch(logAndReturn('Reading sync committee duties', unknown)),
-    ])),
-    checkFinality(context),
-  ];
-  const intervalMs = healthIntervalMs * (publicKeys.length > maxKeysEachMinute ? 3 : 1);
-  return {
-    height: head,
-    status: getStatus(context),
-    summary: results.flatMap(({ notes = [] }) => notes).join('; '),
-    conditions: merge(results.map(({ conditions }) => conditions)),
-    gauges: merge(results.map(({ gauges }) => gauges)),
-    duties: results.flatMap(({ duties = [] }) => duties),
-    memory: merge([memory, ...results.map((result) => result.memory)]),
-    // Every epoch's proposers must be seen.
-    nextInMs: Math.min(intervalMs, getEpochMs(spec) / 2),
-  };
+  const shared = { endpoint, open, memory, publicKeys, slotsPerEpoch, head, epoch };
+  const context = beacon
+    .validators(endpoint, publicKeys)
+    .then((keys): CheckContext => ({ ...shared, keys, active: keys.filter(isEarning) }));
+  // Either failure is reported by the checks that need the response.
+  const [settled] = await Promise.allSettled([fetchSpec(endpoint), context]);
+  const spec = settled.status === 'fulfilled' ? settled.value : undefined;
+  if (spec && spec.slotsPerEpoch !== slotsPerEpoch) {
+    throw new Error(
+      `its epochs have ${spec.slotsPerEpoch} slots, but chain.slotsPerEpoch is ${slotsPerEpoch}`,
+    );
+  }
+  const withSpec =
+    (check: (context: SpecContext) => ReturnType<Check>): Check =>
+    async () =>
+      check({ ...(await context), spec: await fetchSpec(endpoint) });
+  const checks = await runChecks({
+    status: () => context.then(checkStatus),
+    slashing: withSpec(checkSlashings),
+    seat: withSpec(checkExits),
+    duties: () => context.then(checkAttestations),
+    proposals: withSpec(checkProposals),
+    sync: withSpec(checkSyncDuties),
+    network: () => checkFinality(query, epoch),
+  });
+  const isLarge = publicKeys.length > maxKeysEachMinute && checks.slashing?.unknown === undefined;
+  // Every epoch's proposers must be seen.
+  const nextInMs = Math.min(
+    healthIntervalMs * (isLarge ? 3 : 1),
+    spec ? getEpochMs(spec) / 2 : Infinity,
+  );
+  return { height: head, checks, memory, nextInMs };
 };
 
 export const ethereumMonitor: ChainMonitor = { mainDuty: 'attestation', readHealth, findValidator };

@@ -113,6 +113,36 @@ describe('a set that stops', () => {
   });
 });
 
+describe.each(['nimbus', 'teku'] as const)(
+  'through %s, whose liveness shows few votes or none',
+  (client) => {
+    const watched = listKeys(10, 64);
+
+    test('a set that stops fails as soon as elsewhere', async () => {
+      const from = epochSlot(1) + 9;
+      const node = new MainnetNode({ client, watched, outages: stopped(watched, from) });
+      expect(findFailure(await probeSlots(node, { from: from + 7, to: from + 8 }))).toBe(from + 7);
+    });
+
+    test('half of a set that stops is no failure of the holder', async () => {
+      const node = new MainnetNode({
+        client,
+        watched,
+        outages: stopped(listKeys(10, 32), epochSlot(-3)),
+      });
+      const results = await probeSlots(node, { from: epochSlot(0), to: epochSlot(1) });
+      expect(findFailure(results)).toBeUndefined();
+    });
+  },
+);
+
+test('a gateway that hides the blocks excuses no miss', async () => {
+  const node = new MainnetNode({ watched: [10], outages: stopped([10], epochSlot(-5)) });
+  node.refuse = (path) => path.includes('blocks') && 404;
+  const results = await probeSlots(node, { from: epochSlot(1) - 1, to: epochSlot(1) });
+  expect(listStates(results)).toEqual(['unobservable']);
+});
+
 describe('some keys of a set', () => {
   test.each([
     [1, 2],

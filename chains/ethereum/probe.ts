@@ -13,7 +13,7 @@ import {
   type ProbeResult,
 } from '../probe.ts';
 import type { Endpoint } from '../round-cache.ts';
-import { beacon, maxKeysPerUrl, readSync, type Sync, type Validator } from './beacon.ts';
+import { beacon, readSync, type Sync, type Validator } from './beacon.ts';
 import { parseConfig, type EthereumConfig } from './config.ts';
 import { describeKeys, isEarning, listSlashed } from './key-status.ts';
 import { evaluateLatestDuties, type DutyFinding } from './latest-duties.ts';
@@ -27,14 +27,15 @@ import { searchSignature } from './signature-search.ts';
 
 /** Statuses are read at least this often, even if no duty falls due. */
 const recheckSlots = 5;
+const sampleSize = 40;
 /** A slashed key has one of these for 36 days. */
 const slashedStatuses = ['active_slashed', 'exited_slashed'];
 
 /** Evenly spread. A sample can show that the set signs, and nothing else. */
 const sampleKeys = ({ publicKeys }: EthereumConfig): string[] => {
-  const step = Math.max(1, publicKeys.length / maxKeysPerUrl);
+  const step = Math.max(1, publicKeys.length / sampleSize);
   return Array.from(
-    { length: Math.min(maxKeysPerUrl, publicKeys.length) },
+    { length: Math.min(sampleSize, publicKeys.length) },
     (_, index) => publicKeys[Math.floor(index * step)] ?? '',
   );
 };
@@ -99,7 +100,7 @@ const probeKeys = async (
   let keys = await beacon.validators(endpoint, sampleKeys(chain));
   let finding = await evaluateKeys(endpoint, chain, sync, keys);
   let checked = head;
-  if (chain.publicKeys.length > maxKeysPerUrl) {
+  if (chain.publicKeys.length > sampleSize) {
     const lastChecked = previous?.counts?.['checked'] ?? -recheckSlots;
     if (finding?.state !== 'signing') {
       keys = await beacon.validators(endpoint, chain.publicKeys);

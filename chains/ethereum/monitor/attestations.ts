@@ -1,18 +1,26 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import type { Findings } from '../../../core/health/checks.ts';
 import type { Condition, DutyResult } from '../../../core/health/reading.ts';
+import { readNumber } from '../../health-memory.ts';
+import { runCheck } from '../../run-checks.ts';
 import { beacon, type AttestationReward, type Validator } from '../beacon.ts';
-import { inclusionSlots } from '../inclusion.ts';
+import { inclusionSlots, readAbsentKeys } from '../inclusion.ts';
 import { describeKeys } from '../key-status.ts';
-import { getEpochMs, recallNumber, type CheckContext, type CheckResult } from './check.ts';
+import type { CheckContext } from './check.ts';
 import { MissHistory } from './miss-history.ts';
 
 /**
- * Every key's attestations, with two requests in each epoch. Liveness covers the epoch that has just
- * ended. The rewards are exact and come an epoch later, and then correct it. Either is enough alone.
+ * Every key's attestations. The rewards are exact and take one request, but come an epoch late. So
+ * the epoch that has just ended is read from blocks if it may change the alert, or if the node serves
+ * no rewards.
  */
 
 /** Among more keys than this, three misses in a row happen by chance every few weeks. */
 const largeSet = 100;
+const getRunLength = (active: readonly Validator[]): number => (active.length > largeSet ? 4 : 3);
+
+/** A key's place in the history. */
+type GetPosition = (key: Validator) => number;
 
 interface EpochResult {
   readonly epoch: number;
@@ -53,53 +61,55 @@ const readRewards = async (context: CheckContext, epoch: number): Promise<EpochR
   const rewards = new Map(list.map((reward) => [reward.index, reward]));
   if (rewards.size < due.length) throw new Error(`the rewards of epoch ${epoch} lack some keys`);
   const rewardsRatio = getRewardsRatio(due, rewards);
+  const missed = due.filter(({ index }) => rewards.get(index)?.isMissed);
   return {
     epoch,
     due,
-    missed: due.filter(({ index }) => rewards.get(index)?.isMissed),
-    isChainWide: context.finalized < epoch,
+    missed,
+    isChainWide: missed.length > 0 && (await beacon.finality(context.endpoint)).finalized < epoch,
     ...(rewardsRatio !== undefined && { rewardsRatio }),
   };
 };
 
-const readLiveness = async (context: CheckContext, epoch: number): Promise<EpochResult | null> => {
+/** Liveness only spares the blocks of the keys that the node has seen. */
+const readInclusions = async (context: CheckContext, epoch: number): Promise<EpochResult> => {
+  const { endpoint, head, slotsPerEpoch } = context;
   const due = listDue(context, epoch);
-  const live = await beacon.live(context.endpoint, {
-    epoch,
-    indices: due.map(({ index }) => index),
-  });
-  if (live === null) return null;
-  const missed = due.filter(({ index }) => !live.has(index));
-  return { epoch, due, missed, isChainWide: context.justified < epoch };
+  const all = due.map(({ index }) => index);
+  const live = await beacon.live(endpoint, { epoch, indices: all });
+  const indices = all.filter((index) => !live?.has(index));
+  const unseen = await beacon.duties(endpoint, { epoch, indices });
+  if (unseen.length < indices.length)
+    throw new Error(`the duties of epoch ${epoch} lack some keys`);
+  const absent: number[] = [];
+  for (const [slot, duties] of Map.groupBy(unseen, (duty) => duty.slot)) {
+    absent.push(...(await readAbsentKeys(endpoint, { slot, head, duties, slotsPerEpoch })));
+  }
+  const missed = due.filter(({ index }) => absent.includes(index));
+  const isChainWide = missed.length > 0 && (await beacon.finality(endpoint)).justified < epoch;
+  return { epoch, due, missed, isChainWide };
 };
 
-/** The epochs that are ready and have not been read, oldest first. */
-const readNewEpochs = async (
-  context: CheckContext,
-  history: MissHistory,
-): Promise<{ exact: EpochResult[]; provisional: EpochResult | null }> => {
-  const { head, memory, spec } = context;
-  // The last votes of an epoch are included in the first blocks of the next.
-  const ended = Math.floor((head - inclusionSlots) / spec.slotsPerEpoch) - 1;
-  const exact: EpochResult[] = [];
+/** The rewards before the epoch `ended` that have not been read, oldest first. */
+const readNewRewards = async (context: CheckContext, ended: number): Promise<EpochResult[]> => {
+  const results: EpochResult[] = [];
   // Older states are expensive for a node to restore. Epoch 0 has no rewards.
-  const first = Math.max(1, ended - 2, (recallNumber(memory, 'rewarded') ?? 0) + 1);
+  const first = Math.max(1, ended - 2, (readNumber(context.memory, 'rewarded') ?? 0) + 1);
   for (let epoch = first; epoch < ended; epoch += 1) {
     const result = await readRewards(context, epoch).catch(
       logAndReturn('Reading attestation rewards', null),
     );
-    if (result) exact.push(result);
+    if (result) results.push(result);
   }
-  const isNew = ended > Math.max(0, history.epoch) && ended === context.epoch - 1;
-  return { exact, provisional: isNew ? await readLiveness(context, ended) : null };
+  return results;
 };
 
 const describeFailing = (
   { active, open, publicKeys }: CheckContext,
   history: MissHistory,
-  getPosition: (key: Validator) => number,
+  getPosition: GetPosition,
 ): Condition | null => {
-  const inARow = active.length > largeSet ? 4 : 3;
+  const inARow = getRunLength(active);
   const isFailing = (position: number): boolean =>
     history.countOwnMisses(position, inARow) === inARow ||
     (history.countOwnMisses(position) >= 5 && history.countMisses(position, 2) === 2) ||
@@ -129,45 +139,65 @@ const toDuty = ({ epoch, due, missed, isChainWide }: EpochResult): DutyResult =>
   chainWide: isChainWide,
 });
 
-/** The verdict covers a set that stops altogether, but nothing else covers single keys. */
-const describeBlindness = (context: CheckContext, history: MissHistory): Condition | null => {
-  if (context.epoch - Math.max(0, history.epoch) <= 4) return null;
-  return {
-    severity: 'warning',
-    message:
-      'The vantage serves neither attestation rewards nor liveness, so failing keys go unnoticed.',
-    action: 'List a beacon node that serves rewards or liveness first under vantages.',
-    forMs: 3 * getEpochMs(context.spec),
+/** Adds the new epochs to the history. */
+const updateHistory = async (
+  context: CheckContext,
+  history: MissHistory,
+  getPosition: GetPosition,
+): Promise<Findings> => {
+  const { active, memory, open, head, slotsPerEpoch } = context;
+  const record = (result: EpochResult): DutyResult => {
+    history.record(result.epoch, new Set(result.missed.map(getPosition)), result.isChainWide);
+    return toDuty(result);
   };
+  // The last votes of an epoch are included in the first blocks of the next.
+  const ended = Math.floor((head - inclusionSlots) / slotsPerEpoch) - 1;
+  const exact = await readNewRewards(context, ended);
+  const duties = exact.map(record);
+  const rewarded = exact.at(-1)?.epoch ?? readNumber(memory, 'rewarded') ?? 0;
+  const hasRewards = rewarded > 0 && ended - rewarded <= 3;
+  const ratio = exact.at(-1)?.rewardsRatio ?? readNumber(memory, 'ratio');
+  const outcome = await runCheck('duties', async () => {
+    if (ended <= Math.max(0, history.epoch)) return {};
+    const isRewarded = hasRewards && rewarded === ended - 1;
+    // Nodes serve duties only as far back as the previous epoch.
+    if (ended < context.epoch - 1) {
+      return isRewarded
+        ? {}
+        : { unknown: `it serves no attestation rewards for epoch ${ended - 1}` };
+    }
+    const isSuspect = (key: Validator): boolean =>
+      history.countMisses(getPosition(key), 2) === Math.min(2, history.length);
+    if (isRewarded && !open.has('MissingDuties') && !active.some(isSuspect)) return {};
+    const duty = record(await readInclusions(context, ended));
+    // A vote may still be included late, so this counts only if no rewards follow to correct it.
+    if (!hasRewards) duties.push(duty);
+    return {};
+  });
+  return { ...outcome, duties, memory: { rewarded, ratio: hasRewards ? ratio : undefined } };
 };
 
-export const checkAttestations = async (context: CheckContext): Promise<CheckResult> => {
+export const checkAttestations = async (context: CheckContext): Promise<Findings> => {
   const { active, memory, publicKeys } = context;
-  if (active.length === 0) return { conditions: { MissingDuties: null } };
+  if (active.length === 0) return { skipped: 'no key is active' };
   const positions = new Map(publicKeys.map((key, position) => [key, position]));
-  const getPosition = ({ validator }: Validator): number => positions.get(validator.pubkey) ?? -1;
+  const getPosition: GetPosition = ({ validator }) => positions.get(validator.pubkey) ?? -1;
   const history = new MissHistory(memory, publicKeys.length);
-  const { exact, provisional } = await readNewEpochs(context, history);
-  const results = provisional ? [...exact, provisional] : exact;
-  for (const { epoch, missed, isChainWide } of results) {
-    history.record(epoch, new Set(missed.map(getPosition)), isChainWide);
-  }
-  const HealthUnknown = describeBlindness(context, history);
-  if (history.epoch < 0) return { conditions: { HealthUnknown } };
-  const latest = exact.at(-1);
-  const rewardsRatio = latest?.rewardsRatio ?? recallNumber(memory, 'ratio');
-  const rewarded = latest?.epoch ?? recallNumber(memory, 'rewarded');
-  const failingKeys = active.filter((key) => history.countMisses(getPosition(key), 1) > 0).length;
+  const update = await updateHistory(context, history, getPosition);
+  if (history.length === 0) return update;
+  const countAbsent = (epochs: number): number =>
+    active.filter((key) => history.countMisses(getPosition(key), epochs) === epochs).length;
+  const failingKeys = countAbsent(1);
+  const rewardsRatio = readNumber(update.memory ?? {}, 'ratio');
+  const isUndecided = history.length < getRunLength(active) && countAbsent(history.length) > 0;
   return {
-    conditions: { MissingDuties: describeFailing(context, history, getPosition), HealthUnknown },
-    // Liveness is counted only if no rewards follow to correct it.
-    duties: (history.epoch - (rewarded ?? -Infinity) > 3 ? results : exact).map(toDuty),
+    ...(isUndecided && {
+      unknown: `a key missed epoch ${history.epoch}, and too few earlier epochs are known`,
+    }),
+    ...update,
+    conditions: { MissingDuties: describeFailing(context, history, getPosition) },
     gauges: { failingKeys, ...(rewardsRatio !== undefined && { rewardsRatio }) },
-    notes: failingKeys > 0 ? [`${failingKeys} missed epoch ${history.epoch}`] : [],
-    memory: {
-      ...history.toMemory(),
-      ...(rewarded !== undefined && { rewarded }),
-      ...(rewardsRatio !== undefined && { ratio: rewardsRatio }),
-    },
+    ...(failingKeys > 0 && { summary: `${failingKeys} missed epoch ${history.epoch}` }),
+    memory: { ...history.toMemory(), ...update.memory },
   };
 };

@@ -1,5 +1,5 @@
 import type { ConditionType } from '../../../core/config/health.ts';
-import type { HealthMemory, HealthReading } from '../../../core/health/reading.ts';
+import type { HealthMemory } from '../../../core/health/reading.ts';
 import type { Endpoint } from '../../round-cache.ts';
 import type { Validator } from '../beacon.ts';
 import type { Spec } from './queries.ts';
@@ -9,7 +9,7 @@ export interface CheckContext {
   readonly endpoint: Endpoint;
   readonly memory: HealthMemory;
   readonly open: ReadonlySet<ConditionType>;
-  readonly spec: Spec;
+  readonly slotsPerEpoch: number;
   readonly publicKeys: readonly string[];
   /** The configured keys that the chain knows. */
   readonly keys: readonly Validator[];
@@ -18,22 +18,11 @@ export interface CheckContext {
   readonly head: number;
   /** The head's epoch. */
   readonly epoch: number;
-  readonly justified: number;
-  readonly finalized: number;
 }
 
-/** One check's part of the reading. Its memory is merged into the previous one. */
-export interface CheckResult extends Partial<
-  Pick<HealthReading, 'conditions' | 'gauges' | 'duties' | 'memory'>
-> {
-  /** Phrases for the summary. */
-  readonly notes?: readonly string[];
+export interface SpecContext extends CheckContext {
+  readonly spec: Spec;
 }
-
-export const recallNumber = (memory: HealthMemory, name: string): number | undefined => {
-  const value = memory[name];
-  return typeof value === 'number' ? value : undefined;
-};
 
 export const recallText = (memory: HealthMemory, name: string): string =>
   String(memory[name] ?? '');

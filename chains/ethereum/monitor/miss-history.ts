@@ -1,6 +1,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { HealthMemory } from '../../../core/health/reading.ts';
-import { recallNumber, recallText } from './check.ts';
+import { readNumber } from '../../health-memory.ts';
+import { recallText } from './check.ts';
 
 const depth = 8;
 
@@ -13,13 +14,16 @@ const countBits = (bits: number): number => bits.toString(2).replaceAll('0', '')
 export class MissHistory {
   /** The newest epoch, or -1. */
   epoch: number;
+  /** How many epochs it holds. */
+  length: number;
   /** The epochs that much of the network missed. */
   #chainWide: number;
   readonly #keys: Uint8Array;
 
   constructor(memory: HealthMemory, keys: number) {
-    this.epoch = recallNumber(memory, 'epoch') ?? -1;
-    this.#chainWide = recallNumber(memory, 'chainWide') ?? 0;
+    this.epoch = readNumber(memory, 'epoch') ?? -1;
+    this.length = readNumber(memory, 'epochs') ?? (this.epoch < 0 ? 0 : depth);
+    this.#chainWide = readNumber(memory, 'chainWide') ?? 0;
     this.#keys = new Uint8Array(keys);
     const stored = recallText(memory, 'misses');
     if (stored === '') return;
@@ -29,8 +33,10 @@ export class MissHistory {
   /** Adds a newer epoch, or corrects one that is there. @param missed the positions of keys. */
   record(epoch: number, missed: ReadonlySet<number>, isChainWide: boolean): void {
     const shift = epoch > this.epoch ? 1 : 0;
+    this.length = Math.min(depth, this.length + shift);
     this.epoch = Math.max(epoch, this.epoch);
     if (this.epoch - epoch >= depth) return;
+    this.length = Math.max(this.length, this.epoch - epoch + 1);
     const bit = 1 << (this.epoch - epoch);
     const update = (bits: number, isSet: boolean): number =>
       (((bits << shift) & ~bit) | (isSet ? bit : 0)) & 0xff;
@@ -50,6 +56,6 @@ export class MissHistory {
 
   toMemory(): HealthMemory {
     const misses = this.#keys.some(Boolean) ? deflateRawSync(this.#keys).toString('base64') : '';
-    return { epoch: this.epoch, chainWide: this.#chainWide, misses };
+    return { epoch: this.epoch, epochs: this.length, chainWide: this.#chainWide, misses };
   }
 }

@@ -1,8 +1,11 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import type { Findings } from '../../../core/health/checks.ts';
 import type { Condition, DutyResult } from '../../../core/health/reading.ts';
+import { readNumber } from '../../health-memory.ts';
+import { runCheck } from '../../run-checks.ts';
 import { beacon } from '../beacon.ts';
 import { formatKey } from '../key-status.ts';
-import { recallText, recallNumber, type CheckContext, type CheckResult } from './check.ts';
+import { recallText, type SpecContext } from './check.ts';
 import { fetchHeader, fetchProposers, type ProposerDuty } from './queries.ts';
 
 /** Missed and coming proposals. The schedule is remembered, because past epochs are costly to query. */
@@ -29,7 +32,7 @@ const decode = (text: string): ProposerDuty[] =>
  * whose parent is older than the slot. Null if no block follows soon: the chain itself has a gap.
  */
 const wasProposed = async (
-  { endpoint, head }: CheckContext,
+  { endpoint, head }: SpecContext,
   slot: number,
 ): Promise<boolean | null> => {
   if ((await fetchHeader(endpoint, slot)) !== null) return true;
@@ -44,10 +47,15 @@ const wasProposed = async (
   return null;
 };
 
-const describeMiss = (
-  { keys, head, spec }: CheckContext,
-  miss?: ProposerDuty,
-): Condition | null => {
+const readProposal = async (context: SpecContext, slot: number): Promise<DutyResult> => {
+  const isDone = await wasProposed(context, slot);
+  if (isDone) return { kind: 'proposal', at: slot, done: 1, missed: 0 };
+  const { justified } = await beacon.finality(context.endpoint);
+  const chainWide = isDone === null || justified < context.epoch - 1;
+  return { kind: 'proposal', at: slot, done: 0, missed: 1, chainWide };
+};
+
+const describeMiss = ({ keys, head, spec }: SpecContext, miss?: ProposerDuty): Condition | null => {
   const key = keys.find(({ index }) => index === miss?.validator_index);
   if (!miss || !key || head - miss.slot > holdEpochs * spec.slotsPerEpoch) return null;
   return {
@@ -58,14 +66,14 @@ const describeMiss = (
   };
 };
 
-export const checkProposals = async (context: CheckContext): Promise<CheckResult> => {
+export const checkProposals = async (context: SpecContext): Promise<Findings> => {
   const { endpoint, memory, active, head, epoch, spec } = context;
   const own = new Set(active.map(({ index }) => index));
   const readOwn = async (dutyEpoch: number): Promise<ProposerDuty[]> =>
     own.size === 0
       ? []
       : (await fetchProposers(endpoint, dutyEpoch)).filter((duty) => own.has(duty.validator_index));
-  const checked = recallNumber(memory, 'proposed') ?? 0;
+  const checked = readNumber(memory, 'proposed') ?? 0;
   const firstSlot = epoch * spec.slotsPerEpoch;
   const pending = [
     // After a long pause, a node may no longer have the blocks.
@@ -78,22 +86,16 @@ export const checkProposals = async (context: CheckContext): Promise<CheckResult
   const duties: DutyResult[] = [];
   let [lastMiss] = decode(recallText(memory, 'missed'));
   let proposed = checked;
-  for (const duty of pending.filter(({ slot }) => slot <= head - settleSlots)) {
-    const isDone = await wasProposed(context, duty.slot).catch(
-      logAndReturn('Reading a block header', undefined),
-    );
-    if (isDone === undefined) break;
-    const chainWide = isDone === null || context.justified < epoch - 1;
-    duties.push({
-      kind: 'proposal',
-      at: duty.slot,
-      done: Number(isDone),
-      missed: Number(!isDone),
-      chainWide,
-    });
-    if (!isDone && !chainWide) lastMiss = duty;
-    proposed = duty.slot;
-  }
+  // After a failure, the schedule is still remembered, so that a later reading can continue.
+  const outcome = await runCheck('proposals', async () => {
+    for (const duty of pending.filter(({ slot }) => slot <= head - settleSlots)) {
+      const result = await readProposal(context, duty.slot);
+      duties.push(result);
+      if (result.missed > 0 && !result.chainWide) lastMiss = duty;
+      proposed = duty.slot;
+    }
+    return {};
+  });
 
   // Before Fulu the next epoch's proposers may still change, so they are only shown.
   const coming =
@@ -102,12 +104,13 @@ export const checkProposals = async (context: CheckContext): Promise<CheckResult
   const genesisSeconds = await beacon.genesisSeconds(endpoint);
   const MissedProposal = describeMiss(context, lastMiss);
   return {
+    ...outcome,
     conditions: { MissedProposal },
     duties,
     gauges: coming
       ? { nextProposalTimestampSeconds: genesisSeconds + (coming.slot * spec.slotMs) / 1_000 }
       : {},
-    notes: coming ? [`proposes in slot ${coming.slot}`] : [],
+    ...(coming && { summary: `proposes in slot ${coming.slot}` }),
     memory: {
       proposed,
       proposals: encode(pending.filter(({ slot }) => slot > proposed).slice(0, maxPending)),

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { parseJsonResponse } from '../../http.ts';
 import type { Endpoint } from '../../round-cache.ts';
-import { count, fetchCached, root, send } from '../beacon.ts';
+import { count, fetchCached, namePath, root, send } from '../beacon.ts';
 
 /** The queries of duty health and planned moves. All validators of a chain share the responses. */
 
@@ -46,19 +46,26 @@ export const fetchSpec = async (endpoint: Endpoint): Promise<Spec> =>
 
 /** Version 1 is deprecated, but Prysm 7.1.2 has no other. */
 export const fetchProposers = (endpoint: Endpoint, epoch: number): Promise<ProposerDuty[]> =>
-  endpoint.cache.once(`proposers ${epoch}`, async () => {
+  endpoint.cache.once(`proposers ${epoch}`, () => {
     const path = `validator/duties/proposer/${epoch}`;
-    const first = await send(endpoint, `/eth/v1/${path}`);
-    const isRemoved = first.status === 404 || first.status === 410;
-    const reply = isRemoved ? await send(endpoint, `/eth/v2/${path}`) : first;
-    return proposers.parse(parseJsonResponse(reply)).data;
+    return namePath(`/eth/v1/${path}`, async () => {
+      const first = await send(endpoint, `/eth/v1/${path}`);
+      const isRemoved = first.status === 404 || first.status === 410;
+      const reply = isRemoved ? await send(endpoint, `/eth/v2/${path}`) : first;
+      return proposers.parse(parseJsonResponse(reply)).data;
+    });
   });
 
 /** @param id a slot or a block root. @returns null if the node has no such block. */
 export const fetchHeader = (endpoint: Endpoint, id: number | string): Promise<Header | null> =>
-  endpoint.cache.once(`header ${id}`, async () => {
-    const reply = await send(endpoint, `/eth/v1/beacon/headers/${id}`);
-    return reply.status === 404 ? null : header.parse(parseJsonResponse(reply)).data.header.message;
+  endpoint.cache.once(`header ${id}`, () => {
+    const path = `/eth/v1/beacon/headers/${id}`;
+    return namePath(path, async () => {
+      const reply = await send(endpoint, path);
+      return reply.status === 404
+        ? null
+        : header.parse(parseJsonResponse(reply)).data.header.message;
+    });
   });
 
 /**

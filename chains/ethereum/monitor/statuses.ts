@@ -1,8 +1,10 @@
+import type { Findings } from '../../../core/health/checks.ts';
 import type { Condition, ValidatorStatus } from '../../../core/health/reading.ts';
+import { readNumber } from '../../health-memory.ts';
 import { dayMs } from '../../../core/safety/time.ts';
 import type { Validator } from '../beacon.ts';
 import { describeKeys, formatSome, hasExited, listSlashed, shortenKey } from '../key-status.ts';
-import { getEpochMs, recallNumber, type CheckContext, type CheckResult } from './check.ts';
+import { getEpochMs, type CheckContext, type SpecContext } from './check.ts';
 
 /**
  * The keys' statuses. A slashing or an exit is final, so it alerts for a day and is then only shown.
@@ -12,7 +14,7 @@ import { getEpochMs, recallNumber, type CheckContext, type CheckResult } from '.
 const isPending = ({ status }: Validator): boolean => status.startsWith('pending');
 const isExiting = ({ status }: Validator): boolean => status === 'active_exiting';
 
-export const getStatus = ({ keys, active, publicKeys }: CheckContext): ValidatorStatus => {
+const getStatus = ({ keys, active, publicKeys }: CheckContext): ValidatorStatus => {
   if (active.length > 0) return 'active';
   if (keys.length === 0) return 'inactive';
   if (keys.some(isPending) || keys.length < publicKeys.length) return 'pending';
@@ -29,12 +31,12 @@ interface EventCount {
  * @param event.estimate the epoch of the last event, for the first reading.
  */
 const trackEvents = (
-  { memory, epoch, spec }: CheckContext,
+  { memory, epoch, spec }: SpecContext,
   { name, count, estimate }: { name: string; count: number; estimate: number },
 ): EventCount => {
-  const known = recallNumber(memory, name);
+  const known = readNumber(memory, name);
   if (count === 0 && !known) return { isRecent: false, memory: { [name]: 0 } };
-  let lastEpoch = recallNumber(memory, `${name}At`) ?? epoch;
+  let lastEpoch = readNumber(memory, `${name}At`) ?? epoch;
   if (known === undefined) lastEpoch = Math.min(epoch, estimate);
   else if (count > known) lastEpoch = epoch;
   return {
@@ -43,7 +45,7 @@ const trackEvents = (
   };
 };
 
-const checkSlashings = (context: CheckContext): CheckResult => {
+export const checkSlashings = (context: SpecContext): Findings => {
   const { keys, publicKeys, spec } = context;
   const slashed = listSlashed(keys);
   const estimate = (slashed[0]?.validator.withdrawable_epoch ?? 0) - spec.slashingEpochs;
@@ -62,7 +64,7 @@ const checkSlashings = (context: CheckContext): CheckResult => {
   return { conditions: { Slashed: isRecent ? Slashed : null }, memory };
 };
 
-const checkExits = (context: CheckContext): CheckResult => {
+export const checkExits = (context: SpecContext): Findings => {
   const { keys, publicKeys, epoch, spec } = context;
   const exiting = keys.filter(isExiting);
   const left = keys.filter((key) => hasExited(key) && !key.validator.slashed);
@@ -103,7 +105,8 @@ const describeNotInSet = (context: CheckContext): Condition | null => {
       };
 };
 
-const countStatuses = ({ keys, active, publicKeys }: CheckContext): CheckResult => {
+export const checkStatus = (context: CheckContext): Findings => {
+  const { keys, active, publicKeys } = context;
   const slashed = listSlashed(keys).length;
   const counts = {
     slashed,
@@ -114,17 +117,12 @@ const countStatuses = ({ keys, active, publicKeys }: CheckContext): CheckResult 
   };
   const others = Object.entries(counts).filter(([, count]) => count > 0);
   return {
+    status: getStatus(context),
+    conditions: { NotInSet: describeNotInSet(context) },
     gauges: { keys: publicKeys.length, activeKeys: active.length, slashedKeys: slashed },
-    notes: [
+    summary: [
       `${active.length} of ${publicKeys.length} keys active`,
       ...others.map(([name, count]) => `${count} ${name}`),
-    ],
+    ].join('; '),
   };
 };
-
-export const checkStatuses = (context: CheckContext): CheckResult[] => [
-  countStatuses(context),
-  checkSlashings(context),
-  checkExits(context),
-  { conditions: { NotInSet: describeNotInSet(context) } },
-];

@@ -1,7 +1,10 @@
+import type { Findings } from '../../../core/health/checks.ts';
 import type { Condition, DutyResult } from '../../../core/health/reading.ts';
+import { readNumber } from '../../health-memory.ts';
 import { beacon, isBitSet, type Validator } from '../beacon.ts';
+import { requireHeadBlock } from '../inclusion.ts';
 import { describeKeys } from '../key-status.ts';
-import { getEpochMs, recallNumber, type CheckContext, type CheckResult } from './check.ts';
+import { getEpochMs, type SpecContext } from './check.ts';
 import { fetchSyncCommittee } from './queries.ts';
 
 /** Sync committee duties, from the newest blocks. Blocks are read only while a key is a member. */
@@ -18,7 +21,7 @@ interface SyncBlock {
 }
 
 const readBlocks = async (
-  { endpoint, head, epoch, spec }: CheckContext,
+  { endpoint, head, epoch, spec }: SpecContext,
   committee: readonly number[],
   members: readonly Validator[],
 ): Promise<SyncBlock[]> => {
@@ -41,7 +44,7 @@ const readBlocks = async (
 };
 
 const describeMisses = (
-  { open, publicKeys, spec }: CheckContext,
+  { open, publicKeys, spec }: SpecContext,
   members: readonly Validator[],
   blocks: readonly SyncBlock[],
 ): Condition | null => {
@@ -60,15 +63,16 @@ const describeMisses = (
   };
 };
 
-export const checkSyncDuties = async (context: CheckContext): Promise<CheckResult> => {
+export const checkSyncDuties = async (context: SpecContext): Promise<Findings> => {
   const { endpoint, memory, active, epoch } = context;
-  const idle = { conditions: { MissingSyncDuties: null }, gauges: { syncCommitteeKeys: 0 } };
-  if (active.length === 0 || recallNumber(memory, 'noSyncIn') === epoch) return idle;
+  const idle = { skipped: 'no key is in the sync committee', gauges: { syncCommitteeKeys: 0 } };
+  if (active.length === 0 || readNumber(memory, 'noSyncIn') === epoch) return idle;
   const committee = await fetchSyncCommittee(endpoint);
   const seated = new Set(committee);
   const members = active.filter(({ index }) => seated.has(index));
   if (members.length === 0) return { ...idle, memory: { noSyncIn: epoch } };
   const blocks = await readBlocks(context, committee, members);
+  if (blocks.length === 0) await requireHeadBlock(endpoint, context.head);
   const usable = blocks.filter(({ chainWide }) => !chainWide);
   return {
     conditions:
@@ -83,6 +87,6 @@ export const checkSyncDuties = async (context: CheckContext): Promise<CheckResul
       chainWide,
     })),
     gauges: { syncCommitteeKeys: members.length },
-    notes: [`${members.length} in the sync committee`],
+    summary: `${members.length} in the sync committee`,
   };
 };

@@ -94,6 +94,8 @@ const serveValidators = (query: Query): Response => {
     ids?: string[];
     statuses?: string[];
   };
+  const isLodestar = query.chain.script.client === 'lodestar';
+  if (query.body === undefined && isLodestar && ids.length > 20) return refuse(400);
   if (query.body === undefined && ids.length > 64) return refuse(414);
   const known = ids.map(toIndex).filter((index) => index >= 0 && index < validatorCount);
   const all = known.map((index) => buildValidator(query, index));
@@ -123,15 +125,19 @@ const serveDuties = (query: Query): Response => {
 const serveLiveness = (query: Query): Response => {
   const { chain, head, id } = query;
   if (!isRecent(query) || Number(id) > toEpoch(head)) return refuse(400);
+  if (chain.script.client === 'teku') return refuse(400);
+  // With 64 committees in a slot, each has the subnet of its index. A node follows two of them.
+  const isHeard = (index: number): boolean =>
+    chain.script.client !== 'nimbus' || getSeat(index, Number(id)).committee < 2;
   const isLive = (index: number): boolean =>
-    (chain.findInclusion(index, Number(id)) ?? Infinity) <= head;
+    isHeard(index) && (chain.findInclusion(index, Number(id)) ?? Infinity) <= head;
   return ok(listIndices(query).map((index) => ({ index: String(index), is_live: isLive(index) })));
 };
 
 const serveRewards = (query: Query): Response => {
   const { chain, now } = query;
   const epoch = Number(query.id);
-  if (epoch + 1 >= toEpoch(now)) return refuse(404);
+  if (chain.script.client === 'nimbus' || epoch + 1 >= toEpoch(now)) return refuse(404);
   const ideal = { head: '2300', target: '4400', source: '2350', inactivity: '0' };
   const getReward = (index: number) => {
     if (!chain.isActive(index, epoch)) return { ...ideal, head: '0', target: '0', source: '0' };

@@ -36,6 +36,8 @@ export interface KeyLife {
 }
 
 export interface ChainScript {
+  /** Whose peculiarities the node has. Without any, it behaves as Lighthouse and Prysm do. */
+  readonly client?: 'lodestar' | 'nimbus' | 'teku' | undefined;
   /** The keys that are watched. Only their attestations are simulated one by one. */
   readonly watched: readonly number[];
   readonly lives?: ReadonlyMap<number, KeyLife>;
