@@ -4,6 +4,7 @@ import type { HealthReading } from '../../core/health/reading.ts';
 import { replay } from '../../test/support/chains/beacon.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
+import { readMonitor } from '../../test/support/health-reader.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import {
   firstEpoch,
@@ -15,7 +16,6 @@ import {
 import { listKeys, toChainConfig } from '../../test/system/watch/ethereum-network.ts';
 import type { HttpRequest } from '../http.ts';
 import { RoundCache, type Endpoint } from '../round-cache.ts';
-import { readMonitor } from '../../test/support/health-reader.ts';
 import recorded from './fixtures/prysm-monitor.json' with { type: 'json' };
 import { ethereumMonitor } from './monitor.ts';
 
@@ -289,7 +289,7 @@ describe('statuses', () => {
     const lives = new Map([[100, { exit: { slot: epochSlot(1), epoch: firstEpoch + 3 } }]]);
     const reader = new Reader({ watched: [100], lives });
     const { status, conditions } = await reader.readUntil(8);
-    expect(reader.changes).toEqual(['+LeavingSet', '-LeavingSet', '+NotInSet']);
+    expect(reader.changes).toEqual(['+LeavingSet', '+NotInSet', '-LeavingSet']);
     expect([status, conditions.NotInSet?.severity]).toEqual(['exited', 'info']);
   });
 

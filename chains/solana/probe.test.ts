@@ -132,7 +132,10 @@ describe('a probe', () => {
       noDuty: 'inactive',
       sentence: wording('LowBalance', identity, '4999'),
     });
-    expect(world.asked.at(-2)?.params).toEqual([identity, { commitment: 'confirmed' }]);
+    expect(world.asked.find(({ method }) => method === 'getBalance')?.params).toEqual([
+      identity,
+      { commitment: 'confirmed' },
+    ]);
     replies.getBalance.value = 20_000_000;
     expect((await probe()).result.observation).toBe('failing');
   });

@@ -90,12 +90,12 @@ const readInclusions = async (context: CheckContext, epoch: number): Promise<Epo
   return { epoch, due, missed, isChainWide };
 };
 
-/** The rewards before the epoch `ended` that have not been read, oldest first. */
+/** The rewards that are ready and have not been read, oldest first. */
 const readNewRewards = async (context: CheckContext, ended: number): Promise<EpochResult[]> => {
   const results: EpochResult[] = [];
   // Older states are expensive for a node to restore. Epoch 0 has no rewards.
   const first = Math.max(1, ended - 2, (readNumber(context.memory, 'rewarded') ?? 0) + 1);
-  for (let epoch = first; epoch < ended; epoch += 1) {
+  for (let epoch = first; epoch <= context.epoch - 2; epoch += 1) {
     const result = await readRewards(context, epoch).catch(
       logAndReturn('Reading attestation rewards', null),
     );
@@ -103,6 +103,11 @@ const readNewRewards = async (context: CheckContext, ended: number): Promise<Epo
   }
   return results;
 };
+
+/** Whether the next epoch may show that the key fails, by the rules below. */
+const isCloseToFailing = (history: MissHistory, position: number): boolean =>
+  history.countMisses(position, 2) === Math.min(2, history.length) ||
+  (history.countMisses(position, 1) === 1 && history.countMisses(position) >= 4);
 
 const describeFailing = (
   { active, open, publicKeys }: CheckContext,
@@ -166,8 +171,7 @@ const updateHistory = async (
         ? {}
         : { unknown: `it serves no attestation rewards for epoch ${ended - 1}` };
     }
-    const isSuspect = (key: Validator): boolean =>
-      history.countMisses(getPosition(key), 2) === Math.min(2, history.length);
+    const isSuspect = (key: Validator): boolean => isCloseToFailing(history, getPosition(key));
     if (isRewarded && !open.has('MissingDuties') && !active.some(isSuspect)) return {};
     const duty = record(await readInclusions(context, ended));
     // A vote may still be included late, so this counts only if no rewards follow to correct it.
