@@ -10,6 +10,7 @@ import {
   isFiring,
   isReadingOutdated,
   listFiring,
+  toStoredRecord,
   type HealthRecord,
   type TrackedCondition,
 } from './record.ts';
@@ -38,6 +39,15 @@ test('the strip shows only the main duty, and only the latest', () => {
   const proposal: DutyResult = { kind: 'proposal', at: 101, done: 0, missed: 1 };
   const { recent } = applyDuties(emptyHealthRecord, [...results, epoch, proposal], 'vote');
   expect(recent).toBe(`${'+'.repeat(59)}~`);
+});
+
+test('conditions that older releases would refuse are stored apart, and restored', () => {
+  const condition: Condition = { severity: 'warning', message: '', action: '' };
+  const conditions = { Jailed: condition, VantageDown: condition, GovernanceVoteDue: condition };
+  const record = applyConditions(emptyHealthRecord, conditions, 0);
+  const stored = toStoredRecord(record);
+  expect(stored.conditions).toMatchObject([{ type: 'Jailed' }]);
+  expect(healthRecord.parse(stored)).toEqual(record);
 });
 
 test('a reading survives JSON, and the next one is due on the minute', () => {

@@ -40,7 +40,12 @@ const makeSnapshot = (fields: Partial<MonitoredSnapshot> = {}): MonitoredSnapsho
 
 test('a validator without nodes has a verdict, and nothing that could move', () => {
   const { duty, ...status } = buildMonitoredStatus(makeSnapshot(), true);
-  expect(duty).toMatchObject({ validator: v, verdict: 'healthy', level: 'ok' });
+  expect(duty).toMatchObject({
+    validator: v,
+    verdict: 'healthy',
+    readAtMs: null,
+    level: 'unknown',
+  });
   expect(status).toEqual({
     validator: v,
     chain: 'cometbft hub',
