@@ -18,6 +18,7 @@ const long = [
   'test/integration/cli/{recover*,gate-restore}.slow.test.ts',
   'test/integration/self-test/planted-faults.slow.test.ts',
   'test/integration/documents/stop-cases.slow.test.ts',
+  'test/system/watch/failed-calls.slow.test.ts',
   'test/released/old-guards.slow.test.ts',
 ];
 
@@ -26,6 +27,9 @@ const fleet = ['test/integration/drill/drain.slow.test.ts'];
 
 /** Installs sushy-tools from PyPI. */
 const redfish = ['test/system/redfish/*.slow.test.ts'];
+
+/** These replay recordings from a folder outside the repository. */
+const withoutRecordings = process.env['BATON_REPLIES'] ? [] : ['test/system/replies/**'];
 
 const quiet = { setupFiles: ['test/support/quiet-log.ts'], testTimeout: 120_000 };
 // Sharing the loaded modules between files halves the time, so no test may leave state in a module.
@@ -57,7 +61,7 @@ export default defineConfig({
         test: {
           name: 'integration',
           include: ['test/**/*.test.ts', `${sourceFolders}/**/*.integration.test.ts`],
-          exclude: [otherKinds, ...failover, ...isolated],
+          exclude: [otherKinds, ...failover, ...isolated, ...withoutRecordings],
           ...shared,
         },
       },
