@@ -7,7 +7,7 @@ groups:
       - alert: BatonValidatorCondition
         expr: >-
           max by (validator, chain, type, severity) (baton_validator_condition{muted="false",
-          type!~"ChainHalted|ChainDegraded|UpgradePlanned|Unobservable|HealthUnknown"})
+          type!~"ChainHalted|ChainDegraded|UpgradePlanned|Unobservable|HealthUnknown|VantageDown"})
         annotations:
           summary: '{{ $labels.validator }}: {{ $labels.type }}'
           description: "The watcher's page /validator/{{ $labels.validator }} shows what happened and what to do."
@@ -21,6 +21,7 @@ groups:
           summary: '{{ $labels.chain }}: {{ $labels.type }}'
           description: "The watcher's fleet page shows what happened and what to do."
 
+      # Instead of the condition VantageDown, whose series does not name the vantage.
       - alert: BatonVantageDown
         expr: max by (chain, vantage) (baton_vantage_up) == 0
         for: 15m

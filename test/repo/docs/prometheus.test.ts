@@ -49,5 +49,6 @@ test("the rules treat the same conditions as chain-wide as Baton's own alerts do
   };
   const lists = rules.flatMap(({ expr }) => /type[=!]~"(.+?)"/.exec(expr)?.[1] ?? []);
   const shared = conditionTypes.filter(isShared).sort();
-  expect(lists.map((list) => list.split('|').sort())).toEqual([shared, shared]);
+  const withoutOwnRule = shared.filter((type) => type !== 'VantageDown');
+  expect(lists.map((list) => list.split('|').sort())).toEqual([shared, withoutOwnRule]);
 });
