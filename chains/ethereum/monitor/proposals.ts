@@ -43,8 +43,8 @@ const wasProposed = async (
     if (parent === null) throw new Error(`it lacks the parent of block ${next}`);
     return parent.slot >= slot;
   }
-  if (head <= slot + maxEmptySlots) throw new Error(`it lacks the header of its head ${head}`);
-  return null;
+  if ((await fetchHeader(endpoint, head)) !== null) return null;
+  throw new Error(`/eth/v1/beacon/headers/${head}: it lacks the header of its head`);
 };
 
 const readProposal = async (context: SpecContext, slot: number): Promise<DutyResult> => {
