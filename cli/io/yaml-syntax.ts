@@ -24,11 +24,11 @@ import { tooManyValidators } from '../../core/config/validators-file.ts';
 const maxKeysPerMap = 1_500;
 /** The limit on values in the file, with every alias expanded. */
 const maxValues = 1_000_000;
-/** Room for 1,000 validators with 100,000 Ethereum keys. Each takes some 200 bytes of memory. */
+/** Room for 1,000 validators with 100,000 Ethereum keys. Many more would exhaust a small heap. */
 const maxLexemes = 1_500_000;
 /** Only these top-level sections list keys: one in validators.yaml, and one in a guard's file. */
 const largeSections: readonly unknown[] = ['validators', 'chain'];
-const maxOtherCharacters = 1_000_000;
+const maxElsewhere = { lexemes: 150_000, characters: 1_000_000 };
 
 export class YamlProblem extends Error {
   readonly offset: number;
@@ -104,13 +104,14 @@ function* readTokens(text: string): Generator<CST.Token> {
   const parser = new Parser();
   let section: { key?: ReturnType<typeof getSectionKey>; name?: string | undefined } = {};
   let lexemes = 0;
-  let otherCharacters = 0;
+  const left = { ...maxElsewhere };
   for (const lexeme of new Lexer().lex(text)) {
     lexemes += 1;
     if (!largeSections.includes(section.name) && !lexeme.startsWith('#')) {
-      otherCharacters += lexeme.length;
+      left.lexemes -= 1;
+      left.characters -= lexeme.length;
     }
-    if (lexemes > maxLexemes || otherCharacters > maxOtherCharacters) {
+    if (lexemes > maxLexemes || left.lexemes < 0 || left.characters < 0) {
       const message = 'this section is far larger than in any file of Baton';
       throw new YamlProblem(section.key?.offset ?? 0, message, wrongFile, false);
     }
