@@ -32,7 +32,7 @@ export class LastHeads {
     ): ProbeMemory | undefined => {
       const known = previous.memories[vantage];
       if (!memory || !known || memory.head === null || memory.head !== known.head) return memory;
-      return { ...memory, stillMs: memory.stillMs + known.stillMs + agoMs };
+      return { ...memory, stillMs: Math.max(memory.stillMs, known.stillMs + agoMs) };
     };
     return Object.fromEntries(
       Object.entries(memories).map(([vantage, memory]) => [vantage, addStallTime(vantage, memory)]),

@@ -8,6 +8,7 @@ import {
   trimSamples,
   type Gathered,
 } from '../../core/watch/gather.ts';
+import type { Outage } from '../../core/watch/outage.ts';
 import { unobservableRounds } from '../../core/reconcile/decide.ts';
 import {
   computeVerdict,
@@ -26,6 +27,11 @@ export interface ProbeHistory {
   readonly memories: ProbeMemories;
   /** The time of the last probe on this watcher's monotonic clock, or null before the first. */
   readonly probedMs: MonotonicMs | null;
+}
+
+interface InheritedOutage {
+  /** Before the first probe, this is what the previous watcher has stored. */
+  readonly outage?: { readonly record: Outage } | null;
 }
 
 export const emptyProbeHistory: ProbeHistory = {
@@ -47,12 +53,27 @@ export interface ProbeVerdict extends LatestProbe {
   readonly verdict: Verdict;
 }
 
+/**
+ * A first probe takes the chain's last blocks for new ones. If the chain has stood still since the
+ * outage began, their signatures would end it each time that a watcher takes over.
+ * @returns how long the head has been unchanged at least, or 0.
+ */
+const getInheritedStallMs = (
+  { policy, timing }: MonitoredConfig,
+  { outage, head, nowMs }: { outage: Outage | undefined; head: number | null; nowMs: number },
+): number => {
+  if (!outage?.sinceMs || outage.backMs !== null || head === null || head !== outage.head) return 0;
+  if (outage.state === 'halted') return policy.haltAfterMs;
+  const hasSignedLastBlock = outage.from !== null && head <= outage.from + 1;
+  return hasSignedLastBlock ? timing.probeMs + Math.max(0, nowMs - outage.sinceMs) : 0;
+};
+
 /** Probes once more from every vantage, and appends the sample to the history. */
 export const probeAgain = async (
   deps: ProbeDeps,
   options: {
     config: MonitoredConfig;
-    before: ProbeHistory;
+    before: ProbeHistory & InheritedOutage;
     maxSamples: number;
     round?: RoundCache;
   },
@@ -61,13 +82,14 @@ export const probeAgain = async (
   const { config, before } = options;
   const probedMs = deps.clock.monotonicMs();
   const agoMs = before.probedMs === null ? 0 : elapsedMs(before.probedMs, probedMs);
-  const result = await probeAll(
-    deps,
-    config,
-    { memories: before.memories, agoMs },
-    signal,
-    options.round,
-  );
+  const probe = (memories: ProbeMemories, sinceMs: number): Promise<ProbeRound> =>
+    probeAll(deps, config, { memories, agoMs: sinceMs }, signal, options.round);
+  let result = await probe(before.memories, agoMs);
+  if (before.probedMs === null && result.slashed === null) {
+    const inherited = { outage: before.outage?.record, nowMs: deps.clock.epochMs() };
+    const stallMs = getInheritedStallMs(config, { ...inherited, head: result.head });
+    if (stallMs > 0) result = await probe(result.memories, stallMs);
+  }
   const { sample, uncounted } = gatherSample(result, before.uncounted, config.policy.verdict);
   const kept = keepRelevantSamples(before.samples, result.noDuty);
   const samples = trimSamples([...kept, ...(sample ? [sample] : [])], options.maxSamples);
@@ -96,7 +118,7 @@ export const probeAndEvaluate = async (
   deps: ProbeDeps,
   options: {
     config: MonitoredConfig;
-    before: ProbeHistory & { readonly state: VerdictState };
+    before: ProbeHistory & InheritedOutage & { readonly state: VerdictState };
     round: RoundCache;
   },
   signal: AbortSignal,

@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { getIdentity } from '../../chains/cometbft/identity.ts';
+import { createChains } from '../../chains/index.ts';
 import { advancedHead, unchangedHead } from '../../chains/probe.ts';
 import { updateOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
+import { consensusState, voterAddresses } from '../../test/support/chains/cometbft-round.ts';
+import { makeCommit, makeStatus, makeValidators } from '../../test/support/chains/cometbft-rpc.ts';
 import { amber, birch, makeReport, robin, run, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
@@ -84,6 +88,40 @@ describe('Watch', () => {
     await world.clock.run(watchers());
     expect(world.started).toHaveLength(1);
   });
+  test.each([
+    ['failing', { height: 101, step: 4, prevotes: voterAddresses }],
+    ['halted', { height: 101, step: 1, prevotes: [] }],
+  ])(
+    'keeps the start of an outage that is %s when another process takes over',
+    async (state, round) => {
+      const world = halted();
+      const { address } = getIdentity(world.config);
+      const real = createChains(() => async ({ pathname, searchParams }) => {
+        const body = {
+          '/status': makeStatus({ head: 100 }),
+          '/commit': makeCommit({ height: Number(searchParams.get('height')), signer: address }),
+          '/validators': makeValidators([address]),
+          '/consensus_state': consensusState(round),
+        }[pathname];
+        return { status: body ? 200 : 404, text: JSON.stringify(body ?? {}) };
+      });
+      const runWatcher = async (endMs: number) => {
+        const deps = world.deps();
+        await watchUntil(world, endMs, {
+          ...deps,
+          chains: { ...deps.chains, probe: real.probe.bind(real) },
+        });
+        return deps.records.journal.readOutage(v, homeVantage, never);
+      };
+      const first = await runWatcher(90_000);
+      expect(first?.state).toBe(state);
+      expect(await runWatcher(140_000)).toMatchObject({
+        state,
+        sinceMs: first?.sinceMs,
+        backMs: null,
+      });
+    },
+  );
 });
 
 describe('Assess', () => {
