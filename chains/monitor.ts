@@ -1,7 +1,7 @@
 import type { ChainConfig, MonitoredConfig } from '../core/config/config.ts';
 import type { ConditionType } from '../core/config/health.ts';
 import type { HealthReport } from '../core/health/checks.ts';
-import type { DutyKind, HealthMemory, HealthReading } from '../core/health/reading.ts';
+import type { DutyKind, DutyResult, HealthMemory, HealthReading } from '../core/health/reading.ts';
 import type { HealthRecord } from '../core/health/record.ts';
 import type { Endpoint } from './round-cache.ts';
 
@@ -20,6 +20,18 @@ export interface HealthQuery {
   readonly nowMs: number;
 }
 
+export interface MissStreakQuery extends Pick<HealthQuery, 'config' | 'endpoint' | 'memory'> {
+  /** The head at the last probe. A vantage that is behind it shows old misses. */
+  readonly minHead: number;
+}
+
+export interface MissStreak {
+  /** How many of the newest blocks the validator has missed, if that is enough for a warning. */
+  readonly missed?: number;
+  /** The soonest that it could have missed enough. */
+  readonly nextInMs: number;
+}
+
 export interface FoundValidator {
   /** `chain` for validators.yaml. */
   readonly chain: ChainConfig;
@@ -33,6 +45,17 @@ export interface ChainMonitor {
   readonly mainDuty: DutyKind;
   /** @throws Error if no check can run on this vantage. */
   readHealth(query: HealthQuery): Promise<HealthReport | HealthReading>;
+  /**
+   * For a chain with a main duty in every block. Reads one that the probes skipped, or a duty that
+   * they reported as neither done nor missed.
+   */
+  readonly readBlockDuties?: (
+    config: MonitoredConfig,
+    endpoint: Endpoint,
+    duty: Pick<DutyResult, 'kind' | 'at'>,
+  ) => Promise<DutyResult[]>;
+  /** For the early warning of `baton watch`. Null, without a request, if the verdict is fast enough. */
+  readonly readMissStreak?: (query: MissStreakQuery) => Promise<MissStreak | null>;
   /**
    * Finds a validator by any name or address that its operator knows it by.
    * @returns null if the endpoint responds, but serves another kind of chain.

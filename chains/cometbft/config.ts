@@ -1,22 +1,30 @@
 import * as z from 'zod';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { tryParseJson } from '../../core/parse.ts';
+import { decodeAddress } from './sdk/address.ts';
 
 const chainId = z.string().min(1).max(50).describe('Chain id (for example cosmoshub-4)');
+const keyDescription = 'Public key of the validator, base64 (cometbft show-validator)';
 /** 32-byte Ed25519 public key, base64. */
 export const publicKey = z
   .base64()
   .length(44)
-  .describe('Public key of the validator, base64 (cometbft show-validator)');
+  .regex(/[^=]=$/, 'expected an Ed25519 key, which has 32 bytes')
+  .describe(keyDescription);
+
+export const keyBytes = { ed25519: 32, secp256k1: 33, bls12381: 96 };
+
+/** Whether `toAddress` knows the rule for a key of this length. */
+export const hasKnownAddress = (key: string): boolean =>
+  Object.values(keyBytes).includes(Buffer.byteLength(key, 'base64'));
+
+/** Other types may have 32 bytes too, and would pass for Ed25519. */
+const keyType = z.string().regex(/ed25519|secp256k1|bls12_?381/i);
 
 /** The output of `show-validator`, from the Cosmos SDK or CometBFT. */
 const showValidatorOutput = z.union([
-  z
-    .object({ '@type': z.literal('/cosmos.crypto.ed25519.PubKey'), key: z.string() })
-    .transform(({ key }) => key),
-  z
-    .object({ type: z.literal('tendermint/PubKeyEd25519'), value: z.string() })
-    .transform(({ value }) => value),
+  z.object({ '@type': keyType, key: z.string() }).transform(({ key }) => key),
+  z.object({ type: keyType, value: z.string() }).transform(({ value }) => value),
 ]);
 
 /** Extracts the key from that output, quoted or not. Any other value is returned unchanged. */
@@ -25,7 +33,34 @@ export const normalizePastedKey = (value: unknown): unknown =>
     ? tryParseJson(showValidatorOutput, value)
     : showValidatorOutput.safeParse(value).data) ?? value;
 
-/** `chain` in validators.yaml. */
+/** Converts a consensus address to upper-case hex. An operator address has other bytes. */
+export const normalizePastedAddress = (value: unknown): unknown => {
+  if (typeof value !== 'string') return value;
+  if (/^(0x)?[\da-f]{40}$/i.test(value)) return value.slice(-40).toUpperCase();
+  const decoded = decodeAddress(value);
+  return decoded?.prefix.endsWith('cons') ? decoded.hex : value;
+};
+
+/** `chain` in validators.yaml. It has one of `publicKey` and `address`. */
+export const watchedConfig = z.strictObject({
+  kind: z.literal('cometbft'),
+  chainId,
+  publicKey: z
+    .base64()
+    .refine(
+      hasKnownAddress,
+      'expected 32 bytes (Ed25519), 33 (secp256k1) or 96 (BLS); for any other key, give chain.address instead',
+    )
+    .describe(keyDescription)
+    .optional(),
+  address: z
+    .string()
+    .regex(/^[\dA-F]{40}$/, 'expected a consensus address: 40 hex digits, or …valcons1…')
+    .describe('Consensus address in hex, instead of publicKey, for a validator without nodes')
+    .optional(),
+});
+
+/** `chain` of a validator with nodes. */
 export const config = z.strictObject({ kind: z.literal('cometbft'), chainId, publicKey });
 export type CometbftConfig = z.infer<typeof config>;
 

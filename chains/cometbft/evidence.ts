@@ -8,7 +8,7 @@ import type { Endpoint } from '../round-cache.ts';
 import { hasEvidence, header, type Commit } from './commit.ts';
 import { getIdentity } from './identity.ts';
 import { rpcReply } from './reply.ts';
-import { nullIfUnsupported } from './sdk/abci.ts';
+import { nullIfUnavailable } from './sdk/abci.ts';
 import { readSigningInfos } from './sdk/slashing.ts';
 import { fetchCached } from './vantage-rpc.ts';
 
@@ -108,6 +108,10 @@ const listUnread = (counts: Counts): [height: number, failures: number][] =>
     .filter(([name]) => name.startsWith('block '))
     .map(([name, failures]) => [Number(name.slice('block '.length)), failures]);
 
+/** The blocks whose evidence could not be read so far. */
+export const listUnreadBlocks = (counts: Counts): number[] =>
+  listUnread(counts).map(([height]) => height);
+
 /** Reads the blocks that are due, and updates `unread`. @returns one that accuses the validator. */
 const readDueBlocks = async (
   endpoint: Endpoint,
@@ -127,7 +131,7 @@ const readDueBlocks = async (
 /** 1 or 0, or undefined if it could not be read. */
 const readTombstone = (endpoint: Endpoint, own: string): Promise<number | undefined> =>
   readSigningInfos(endpoint)
-    .catch(nullIfUnsupported)
+    .catch(nullIfUnavailable)
     .then(
       (read) => Number(read?.infos.get(own)?.isTombstoned === true),
       logAndReturn('Reading the signing infos', undefined),

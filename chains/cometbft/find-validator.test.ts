@@ -104,8 +104,12 @@ describe('with these validators', () => {
       'matches 2',
     );
   });
-  test('another type of key is refused', async () => {
-    await expect(find(serve(['Amber', 'bn254']), 'Amber')).rejects.toThrow(wording('InputInvalid'));
+  test('another type of key gives only the address, so that it cannot pass for Ed25519', async () => {
+    expect((await find(serve(['Amber', 'bn254']), 'Amber'))?.chain).toEqual({
+      kind: 'cometbft',
+      chainId: 'cosmoshub-4',
+      address: '66687AADF862BD776C8FC18B8E9F8E2008971485',
+    });
   });
 });
 

@@ -3,12 +3,12 @@ import { toOneLine } from '../../core/safety/text.ts';
 import { detectChain, listClosest } from '../lookup.ts';
 import type { FoundValidator } from '../monitor.ts';
 import { fetchJson, type Endpoint } from '../round-cache.ts';
-import { normalizePastedKey, publicKey as publicKeySchema } from './config.ts';
+import { hasKnownAddress, normalizePastedKey } from './config.ts';
 import { toAddress } from './identity.ts';
-import { nullIfUnsupported } from './sdk/abci.ts';
+import { nullIfUnavailable } from './sdk/abci.ts';
 import { decodeAddress } from './sdk/address.ts';
 import { isConsumerChain, readStakingSet, type StakingValidator } from './sdk/staking.ts';
-import { findSetMember, listLargestMembers, parseStatus, type Status } from './vantage-rpc.ts';
+import { parseStatus, readSet, type SetMember, type Status } from './vantage-rpc.ts';
 
 /** Finds a validator's consensus key from whatever its operator knows it by. */
 
@@ -54,9 +54,16 @@ const findSimilar = (
 /** Amino's type prefix and length, which precede the key in a `valconspub` address. */
 const aminoEd25519 = '1624DE6420';
 
+/** A key of at least 32 bytes, in base64. */
+const parseKey = (query: string): string | undefined => {
+  const key = String(normalizePastedKey(query));
+  const isKey = key.length >= 44 && Buffer.from(key, 'base64').toString('base64') === key;
+  return isKey && !decodeAddress(key) ? key : undefined;
+};
+
 /** The bytes that the query names, as a consensus or operator address in hex. */
 const parseAddress = (query: string): string | null => {
-  const key = publicKeySchema.safeParse(normalizePastedKey(query)).data;
+  const key = parseKey(query);
   if (key !== undefined) return toAddress(key);
   if (/^(0x)?[\da-f]{40}$/i.test(query)) return query.slice(-40).toUpperCase();
   const hex = decodeAddress(query)?.hex ?? null;
@@ -77,24 +84,40 @@ const matchMoniker = (
     : validators.filter(({ moniker }) => normalize(moniker).includes(name));
 };
 
-const toFound = (
-  chainId: string,
-  { publicKey, keyType, moniker }: Pick<StakingValidator, 'publicKey' | 'keyType' | 'moniker'>,
-): FoundValidator => {
-  if (!/ed25519/i.test(keyType)) {
+const isEd25519 = (keyType: string): boolean => /ed25519/i.test(keyType);
+
+/** Only an Ed25519 key can be protected later. For any other, the address is all that Baton needs. */
+const fromMember = (chainId: string, { address, pub_key: key }: SetMember): FoundValidator => ({
+  chain: {
+    kind: 'cometbft',
+    chainId,
+    ...(key && isEd25519(key.type) ? { publicKey: key.value } : { address }),
+  },
+});
+
+const fromStaking = async (
+  endpoint: Endpoint,
+  { chainId, head }: Status,
+  { publicKey, keyType, moniker }: StakingValidator,
+): Promise<FoundValidator> => {
+  // Forks derive addresses in their own ways, so the chain's own word comes first.
+  const set = isEd25519(keyType) ? [] : await readSet(endpoint, head);
+  const member = set.find(({ pub_key: key }) => key?.value === publicKey);
+  if (!member && !hasKnownAddress(publicKey)) {
     throw refuse(
-      `the validator's consensus key has the type ${quote(keyType)}`,
-      'Baton supports only Ed25519 consensus keys.',
+      `${quote(moniker)} is not in the active set, and Baton cannot derive the address of a key of the type ${quote(keyType)}`,
+      'Write its consensus address into validators.yaml, as chain.address.',
     );
   }
+  const derived = { address: toAddress(publicKey), pub_key: { type: keyType, value: publicKey } };
   const name = toOneLine(moniker).trim();
-  return { chain: { kind: 'cometbft', chainId, publicKey }, ...(name !== '' && { name }) };
+  return { ...fromMember(chainId, member ?? derived), ...(name !== '' && { name }) };
 };
 
-const refuseWithoutStaking = async (
-  endpoint: Endpoint,
-  { status, query, isConsumer }: { status: Status; query: string; isConsumer: boolean },
-): Promise<BatonError> => {
+const refuseWithoutStaking = (
+  members: readonly SetMember[],
+  { status, query, isConsumer }: { status: Status; query: string; isConsumer: boolean | null },
+): BatonError => {
   const missing = `${quote(query)} is not in the validator set of ${quote(status.chainId)}`;
   if (isConsumer) {
     return refuse(
@@ -102,10 +125,9 @@ const refuseWithoutStaking = async (
       `${byKey} If it has left the set, check it on the provider chain.`,
     );
   }
-  const members = await listLargestMembers(endpoint, status.head);
   const largest = members.slice(0, maxCandidates).map(({ address }) => quote(address));
   return refuse(
-    `${missing}, and this endpoint has no staking module to look up names. The largest validators are ${largest.join(', ')}`,
+    `${missing}, and this endpoint serves no staking module to look up names. The largest validators are ${largest.join(', ')}`,
     `${byKey} Its address in hex works too.`,
   );
 };
@@ -120,8 +142,8 @@ export const findValidator = async (
   const query = pasted.trim();
   const address = parseAddress(query);
   const [isConsumer, staking] = await Promise.all([
-    isConsumerChain(endpoint),
-    readStakingSet(endpoint).catch(nullIfUnsupported),
+    isConsumerChain(endpoint).catch(nullIfUnavailable),
+    readStakingSet(endpoint).catch(nullIfUnavailable),
   ]);
   const all = isConsumer ? [] : [...(staking?.validators.values() ?? [])];
   // An account address has the operator address's bytes.
@@ -133,16 +155,20 @@ export const findValidator = async (
             toAddress(publicKey) === address || decodeAddress(operator)?.hex === address,
         );
   const [match] = matches;
-  if (match && matches.length === 1) return toFound(chainId, match);
+  if (match && matches.length === 1) return fromStaking(endpoint, status, match);
   if (match) {
     throw refuse(
       `${quote(query)} matches ${matches.length} validators of ${quote(chainId)}: ${listCandidates(matches)}`,
       'Pass the operator address of your validator.',
     );
   }
-  const key = address === null ? null : (await findSetMember(endpoint, head, address))?.pub_key;
-  if (key) return toFound(chainId, { publicKey: key.value, keyType: key.type, moniker: '' });
-  if (all.length === 0) throw await refuseWithoutStaking(endpoint, { status, query, isConsumer });
+  const members = address !== null || all.length === 0 ? await readSet(endpoint, head) : [];
+  const key = parseKey(query);
+  const member = members.find(
+    (entry) => entry.address === address || (key !== undefined && entry.pub_key?.value === key),
+  );
+  if (member) return fromMember(chainId, member);
+  if (all.length === 0) throw refuseWithoutStaking(members, { status, query, isConsumer });
   const similar = findSimilar(all, query);
   const hint = similar.length === 0 ? '' : `. The closest are ${listCandidates(similar)}`;
   throw refuse(

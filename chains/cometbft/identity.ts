@@ -1,14 +1,17 @@
 import { createHash } from 'node:crypto';
 import type { ChainConfig } from '../../core/config/config.ts';
-import { parseConfig } from './config.ts';
+import { keyBytes, watchedConfig } from './config.ts';
 
-/** Upper-case hex of the first 20 bytes of the key's SHA-256. */
-export const toAddress = (publicKey: string): string =>
-  createHash('sha256')
-    .update(Buffer.from(publicKey, 'base64'))
-    .digest('hex')
-    .slice(0, 40)
-    .toUpperCase();
+/** The consensus address, in upper-case hex. */
+export const toAddress = (publicKey: string): string => {
+  const key = Buffer.from(publicKey, 'base64');
+  const hash = createHash('sha256').update(key).digest();
+  const address =
+    key.length === keyBytes.secp256k1
+      ? createHash('ripemd160').update(hash).digest()
+      : hash.subarray(0, 20);
+  return address.toString('hex').toUpperCase();
+};
 
 export interface Identity {
   readonly chainId: string;
@@ -21,8 +24,8 @@ const identities = new WeakMap<ChainConfig, Identity>();
 export const getIdentity = ({ chain }: { readonly chain: ChainConfig }): Identity => {
   const known = identities.get(chain);
   if (known) return known;
-  const { chainId, publicKey } = parseConfig(chain);
-  const identity = { chainId, address: toAddress(publicKey) };
+  const { chainId, publicKey = '', address } = watchedConfig.parse(chain);
+  const identity = { chainId, address: address ?? toAddress(publicKey) };
   identities.set(chain, identity);
   return identity;
 };

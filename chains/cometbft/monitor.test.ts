@@ -137,8 +137,8 @@ describe('missed blocks', () => {
       await watcher.runUntil(0);
       expect(watcher.firing).toContain('warning MissingDuties');
       await watcher.runUntil(minutes(8));
-      const alerts = watcher.alerts.filter(({ subject }) => subject.endsWith('missing duties'));
-      expect(alerts.map(({ over }) => over)).toEqual([false, true]);
+      expect(new Set(watcher.alerts.map(({ page }) => page)).size).toBe(1);
+      expect(watcher.alerts.filter(({ over }) => over)).toEqual([watcher.alerts.at(-1)]);
     },
   );
 
@@ -217,6 +217,29 @@ describe('its place in the set', () => {
     expect(watcher.firing).toEqual(['critical Jailed']);
   });
 
+  describe.each<CosmosChainOptions>([
+    {},
+    { indexOffset: 'frozen' },
+    { indexOffset: 'wraps', isLegacySdk: true },
+  ])('with %j', (fork) => {
+    const namesUnjailTime = async (options: CosmosChainOptions, atMs: number) => {
+      const watcher = watch({ ...jail, ...fork, ...options });
+      watcher.atMs = atMs;
+      await watcher.runUntil(atMs);
+      expect(watcher.firing).toEqual(['critical Jailed']);
+      return watcher.getMessage('Jailed')?.includes('2026-01-01');
+    };
+
+    test('a jailing for downtime names the earliest unjail', async () => {
+      expect(await namesUnjailTime({}, minutes(3))).toBe(true);
+    });
+
+    test('a later jailing for another reason does not', async () => {
+      const events = [...jail.events, { type: 'jail', validator: own, atMs: minutes(20) }] as const;
+      expect(await namesUnjailTime({ events }, minutes(21))).toBe(false);
+    });
+  });
+
   test('on a consumer chain, jail points to the provider', async () => {
     const watcher = watch({ ...jail, kind: 'consumer' });
     await watcher.runUntil(minutes(11));
@@ -229,7 +252,7 @@ describe('its place in the set', () => {
   test('a tombstone is named, and suggests no unjail', async () => {
     const watcher = watch({ events: [{ type: 'double-sign', validator: own, atMs: minutes(1) }] });
     await watcher.runUntil(minutes(3));
-    expect(watcher.alerts.map(({ subject }) => subject)).toEqual(['Baton: v5: tombstoned']);
+    expect(watcher.alerts.map(({ subject }) => subject)).toEqual([wording('v5')]);
     expect(watcher.record.reading?.status).toBe('tombstoned');
   });
 
@@ -352,28 +375,30 @@ describe('a failing query', () => {
     },
   );
 
-  test.each(['Query/Validators', 'abci_query'])(
-    'to %s does not hide that the validator has left the set',
-    async (query) => {
-      const missRate = missing([minutes(1), minutes(3), 1]);
-      const watcher = watch({ blockMs: 1_000, window: 120, missRate });
-      await watcher.runUntil(50_000);
-      watcher.intercept = (path) => (path.includes(query) ? { status: 504, text: '' } : undefined);
-      await watcher.runUntil(minutes(10));
-      expect(watcher.firing).toEqual(['critical HealthUnknown']);
-      expect(watcher.getMessage('HealthUnknown')).toEqual(wording());
-      watcher.intercept = () => undefined;
-      await watcher.runUntil(minutes(11));
-      expect(watcher.firing).toEqual(['critical Jailed']);
-    },
-  );
+  test.each([
+    ['Query/Validators', 'Jailed', []],
+    ['SigningInfos', 'Jailed', []],
+    ['abci_query', 'HealthUnknown', ['warning MissingDuties']],
+  ])('to %s does not hide that the validator has left the set', async (query, type, others) => {
+    const missRate = missing([minutes(1), minutes(3), 1]);
+    const watcher = watch({ blockMs: 1_000, window: 120, missRate });
+    await watcher.runUntil(50_000);
+    watcher.intercept = (path) => (path.includes(query) ? { status: 504, text: '' } : undefined);
+    await watcher.runUntil(minutes(10));
+    expect(watcher.firing).toEqual([`critical ${type}`, ...others]);
+    expect(watcher.getMessage(type)).toEqual(wording());
+    watcher.intercept = () => undefined;
+    await watcher.runUntil(minutes(11));
+    expect(watcher.firing).toEqual(['critical Jailed']);
+  });
 
-  test('an endpoint that refuses abci_query still shows missed blocks', async () => {
+  test('an endpoint that refuses abci_query still shows missed blocks, and names what it hides', async () => {
     const watcher = watch({ missRate: missing([-Infinity, Infinity, 0.45]) });
     watcher.intercept = (path) =>
       path.startsWith('/abci') ? { status: 403, text: '' } : undefined;
     await watcher.runUntil(minutes(6));
     expect(watcher.firing).toContain('warning MissingDuties');
+    expect(watcher.unknownChecks).toEqual(['seat', 'penalty', 'upgrade']);
   });
 });
 
@@ -397,7 +422,7 @@ describe('the request budget at the size of the Cosmos Hub', () => {
       599,
       ...Array.from({ length: 99 }, (_, index) => 60 + index),
     ]);
-    expect(hundred).toBeLessThanOrEqual(3);
+    expect(one).toBeLessThanOrEqual(1.5);
     expect(hundred).toBeLessThanOrEqual(1.2 * one);
   });
 });

@@ -1,60 +1,116 @@
-import type { HealthReading } from '../../core/health/reading.ts';
+import { toBaseUrl } from '../../core/config/vantage.ts';
+import type { Findings, HealthReport } from '../../core/health/checks.ts';
 import type { ChainMonitor, HealthQuery } from '../monitor.ts';
+import { runChecks } from '../run-checks.ts';
+import { readBlockDuties } from './duties.ts';
 import { findValidator } from './find-validator.ts';
+import { followHead } from './head.ts';
+import { attempt, optional, required, type Attempt } from './health/attempt.ts';
 import { encodeFacts, getChainFacts, getReadingIntervalMs } from './health/chain-facts.ts';
-import { checkDowntime } from './health/downtime.ts';
-import type { Findings } from './health/findings.ts';
-import { checkParticipation, checkUpgrade } from './health/network.ts';
-import { checkDoubleSigning, checkSetStatus, maxStateLagBlocks } from './health/set-status.ts';
-import { trackMisses } from './health/track-misses.ts';
+import { requireCurrentState, type CheckContext } from './health/context.ts';
+import { checkDoubleSigning } from './health/double-signing.ts';
+import { checkDuties, checkPenalty, type DowntimeQuery } from './health/downtime.ts';
+import { checkGovernance } from './health/governance.ts';
+import { readMissStreak } from './health/miss-streak.ts';
+import { checkNetwork, isChainSick } from './health/network.ts';
+import { checkSeat } from './health/seat.ts';
+import { checkStatus } from './health/set-status.ts';
+import { forgottenMisses, trackMisses } from './health/track-misses.ts';
+import { checkUpgrade } from './health/upgrade.ts';
 import { getIdentity } from './identity.ts';
-import { readSigningInfos } from './sdk/slashing.ts';
-import { readCommit, readStatus } from './vantage-rpc.ts';
+import { nullIfUnsupported } from './sdk/abci.ts';
+import { readSigningInfos, type SigningInfo } from './sdk/slashing.ts';
+import { readCommit } from './vantage-rpc.ts';
 
 /** Duty health on CometBFT, from whichever Cosmos SDK modules the chain has. */
 
-const noDuties: Findings = { conditions: { MissingDuties: null, PenaltyAhead: null } };
+/** Starts from where the probe does, so that both send the same request. */
+const readHead = async ({ config, endpoint, probe, nowMs }: HealthQuery): Promise<number> => {
+  const vantage = config.vantages.find(({ url }) => toBaseUrl(url) === endpoint.url);
+  const memory = vantage && probe?.memories[vantage.name];
+  const previous = probe && memory ? { memory, agoMs: nowMs - probe.atMs } : null;
+  return (await followHead(config, endpoint, previous)).head;
+};
 
-const merge = <T extends object>(parts: readonly (T | undefined)[]): T =>
-  Object.assign({}, ...parts) as T;
+const readSigning = async (
+  { config, endpoint }: HealthQuery,
+  head: number,
+): Promise<{ height: number; info: SigningInfo | undefined }> => {
+  const signing = await readSigningInfos(endpoint).catch(nullIfUnsupported);
+  const height = signing?.height || head;
+  requireCurrentState(height, head);
+  return { height, info: signing?.infos.get(getIdentity(config).address) };
+};
 
-const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
-  const { config, endpoint, memory, open, nowMs } = query;
-  const { chainId, address } = getIdentity(config);
-  const status = await readStatus(endpoint, chainId);
-  const { head } = status;
+const readContext = async (query: HealthQuery): Promise<CheckContext> => {
+  const head = await readHead(query);
   if (head < 2) throw new Error('the chain has no final block yet');
   const [facts, final] = await Promise.all([
-    getChainFacts(endpoint, { status, memory, nowMs }),
-    readCommit(endpoint, head - 1),
+    getChainFacts(query, head),
+    attempt(readCommit(query.endpoint, head - 1)),
   ]);
-  const [signing, participation, upgrade] = await Promise.all([
-    facts.window > 0 ? readSigningInfos(endpoint) : null,
-    checkParticipation(query, { facts, final }),
-    checkUpgrade(query, { facts, head }),
-  ]);
-  const height = signing?.height || head;
-  if (height < head - maxStateLagBlocks)
-    throw new Error(`its state is at height ${height}, but the head is at ${head}`);
-  const info = signing?.infos.get(address);
-  const set = await checkSetStatus(query, { facts, final, info });
-  const offence = checkDoubleSigning(query, facts);
-  const { isChainSick } = participation;
-  const misses =
-    set.status === 'active' && (await trackMisses(query, { facts, final, height, info }));
-  const downtime = misses
-    ? checkDowntime({ facts, height, info, misses, isChainSick, open, memory, nowMs })
-    : noDuties;
-  const parts: readonly Findings[] = [downtime, set, offence, participation, upgrade];
+  const signing =
+    optional(facts.window)?.blocks === 0 ? undefined : await attempt(readSigning(query, head));
   return {
-    height: head,
-    status: set.status,
-    summary: parts.flatMap(({ summary }) => summary ?? []).join('; '),
-    conditions: merge(parts.map((part) => part.conditions)),
-    gauges: merge(parts.map((part) => part.gauges)),
-    memory: { chain: encodeFacts(facts), ...merge(parts.map((part) => part.memory)) },
-    nextInMs: getReadingIntervalMs(facts),
+    ...query,
+    address: getIdentity(query.config).address,
+    head,
+    facts,
+    final,
+    info: signing instanceof Error ? signing : signing?.info,
+    height: optional(signing)?.height ?? head,
   };
 };
 
-export const cometbftMonitor: ChainMonitor = { mainDuty: 'vote', readHealth, findValidator };
+const readDowntime = async (
+  context: CheckContext,
+  network: Attempt<Findings>,
+): Promise<DowntimeQuery> => ({
+  ...context,
+  misses: await trackMisses(context),
+  isChainSick: isChainSick(context, optional(network)),
+});
+
+const outsideSet: Findings = {
+  skipped: 'the validator is not in the active set',
+  memory: { ...forgottenMisses, forecast: undefined, governance: undefined },
+};
+
+const readHealth = async (query: HealthQuery): Promise<HealthReport> => {
+  const context = await readContext(query);
+  const [set, network] = await Promise.all([
+    attempt(checkStatus(context)),
+    attempt(checkNetwork(context)),
+  ]);
+  const isActive = (): boolean => required(set).status === 'active';
+  let pending: Promise<DowntimeQuery> | undefined;
+  const getDowntime = (): Promise<DowntimeQuery> => (pending ??= readDowntime(context, network));
+  return {
+    height: context.head,
+    nextInMs: getReadingIntervalMs(context.facts),
+    memory: { ...query.memory, chain: encodeFacts(context.facts) },
+    checks: await runChecks({
+      penalty: async () => (isActive() ? checkPenalty(await getDowntime()) : outsideSet),
+      duties: async () => (isActive() ? checkDuties(await getDowntime()) : outsideSet),
+      status: () => required(set),
+      seat: () => checkSeat(context, required(set).status),
+      slashing: () => checkDoubleSigning(context),
+      network: () => required(network),
+      upgrade: () => checkUpgrade(context),
+      governance: () => {
+        if (!query.config.health?.governance) {
+          return { skipped: 'health.governance is off', memory: { governance: undefined } };
+        }
+        return isActive() ? checkGovernance(context) : outsideSet;
+      },
+    }),
+  };
+};
+
+export const cometbftMonitor: ChainMonitor = {
+  mainDuty: 'vote',
+  readHealth,
+  readBlockDuties,
+  readMissStreak,
+  findValidator,
+};

@@ -14,7 +14,9 @@ import {
 } from '../probe.ts';
 import { noCache, type Endpoint } from '../round-cache.ts';
 import { isWidelyMissed, type Commit } from './commit.ts';
+import { listDuties } from './duties.ts';
 import { checkEvidence } from './evidence.ts';
+import { followHead, forgetPace, getBlockMs, rememberPace, type Head } from './head.ts';
 import { getIdentity } from './identity.ts';
 import { checkMembership } from './membership.ts';
 import {
@@ -25,20 +27,13 @@ import {
   type Position,
 } from './round.ts';
 import { readPlan, type UpgradePlan } from './sdk/upgrade.ts';
-import {
-  fetchCached,
-  findSetMember,
-  readCommit,
-  readCommits,
-  readStatus,
-  type Status,
-} from './vantage-rpc.ts';
+import { fetchCached, findSetMember, readCommit, readCommits, readStatus } from './vantage-rpc.ts';
 
 /**
  * Probes CometBFT: does the head advance, and do the validator's signatures appear in the commits?
  */
 
-/** Maximum number of commits read in one probe. */
+/** Maximum number of commits read in one probe. Duty health counts those that it skips. */
 const maxCommits = 5;
 /** After this many blocks without a signature, a struggling network is no excuse. */
 const maxExcusedBlocks = 10;
@@ -66,9 +61,8 @@ const minStuckMs = 5_000;
 const maxStuckMs = 30_000;
 
 /** On a slow chain, an ordinary pause between blocks is not worth two more requests. */
-const getStuckCount = ({ headTimeMs }: Status, final: Commit): Record<string, number> => {
-  const intervalMs = headTimeMs === null || final.timeMs === null ? 0 : headTimeMs - final.timeMs;
-  const stuckMs = Math.min(maxStuckMs, Math.round(intervalMs * 1.25));
+const getStuckCount = (blockMs: number): Record<string, number> => {
+  const stuckMs = Math.min(maxStuckMs, Math.round(blockMs * 1.25));
   return stuckMs > minStuckMs ? { stuckMs } : {};
 };
 
@@ -106,7 +100,9 @@ const observeRound = async (
 /** A failed probe must not lose the evidence that is still to be read. */
 const keepCounts = (reading: ProbeReading, previous: PreviousProbe | null): ProbeReading => {
   const counts = previous?.memory.counts;
-  return counts ? { result: reading.result, memory: { ...reading.memory, counts } } : reading;
+  return counts
+    ? { result: reading.result, memory: { ...reading.memory, counts: forgetPace(counts) } }
+    : reading;
 };
 
 /** The head is not advancing. After a while, finds out why. */
@@ -149,15 +145,15 @@ const observeStalledHead = async (
     : stalled;
 };
 
-/** A commit without an absentee was owed by nobody else, nor were those before it joined the set. */
-const listDuties = (commits: readonly Commit[], address: string, isNew: boolean): DutyResult[] => {
+/** A new member owed nothing before its first signature. */
+const listOwedDuties = (
+  commits: readonly Commit[],
+  address: string,
+  isNew: boolean,
+): DutyResult[] => {
   const first = isNew ? commits.findIndex(({ signers }) => signers.has(address)) : 0;
-  return commits.slice(first).flatMap((commit): DutyResult[] => {
-    const at = commit.height;
-    if (commit.signers.has(address)) return [{ kind: 'vote', at, done: 1, missed: 0 }];
-    if (commit.absent === 0) return [];
-    return [{ kind: 'vote', at, done: 0, missed: 1, chainWide: isWidelyMissed(commit) }];
-  });
+  const duties = commits.slice(first).flatMap((commit) => listDuties(commit, address));
+  return isNew && duties[0] ? duties.with(0, { ...duties[0], isFirst: true }) : duties;
 };
 
 const evaluateCommits = (
@@ -177,10 +173,10 @@ const observeNewBlocks = async (
   config: MonitoredConfig,
   endpoint: Endpoint,
   previous: PreviousProbe | null,
-  status: Status,
+  found: Head,
 ): Promise<ProbeReading> => {
   const { address } = getIdentity(config);
-  const { head } = status;
+  const { head } = found;
   // The head's own commit holds only what this node has seen. The one below it is final.
   const from = Math.max(1, head - maxCommits, previous?.memory.head ?? head - 2);
   const commits = await readCommits(endpoint, from, head - 1);
@@ -195,8 +191,14 @@ const observeNewBlocks = async (
   const reading = set.inSet
     ? evaluateCommits(commits, { head, lastSigned, hasSigned })
     : notInSet(head, lastSigned, `${address} is not in the validator set.`);
-  const duties = set.inSet ? listDuties(commits, address, memory?.counts?.['inSet'] === 0) : [];
-  const counts = { ...getStuckCount(status, final), ...set.counts, ...evidence.counts };
+  const duties = set.inSet ? listOwedDuties(commits, address, memory?.counts?.['inSet'] === 0) : [];
+  const advance = { head: found, commits, memory };
+  const counts = {
+    ...getStuckCount(getBlockMs(advance)),
+    ...rememberPace(config, endpoint, advance),
+    ...set.counts,
+    ...evidence.counts,
+  };
   const sentence = reading.result.sentence + evidence.note;
   return {
     result: { ...reading.result, sentence, duties, ...evidence.found },
@@ -207,11 +209,11 @@ const observeNewBlocks = async (
 export const cometbftProbe: ChainProbe = {
   observe: async (config, endpoint, previous) => {
     try {
-      const status = await readStatus(endpoint, getIdentity(config).chainId);
+      const found = await followHead(config, endpoint, previous);
       const previousHead = previous?.memory.head ?? null;
-      return previous !== null && previousHead !== null && status.head <= previousHead
+      return previous !== null && previousHead !== null && found.head <= previousHead
         ? await observeStalledHead(config, endpoint, previous, previousHead)
-        : await observeNewBlocks(config, endpoint, previous, status);
+        : await observeNewBlocks(config, endpoint, previous, found);
     } catch (error) {
       return keepCounts(probeFailed(error, previous), previous);
     }

@@ -47,3 +47,14 @@ export const int32Field =
     requireWireType(wire, WireType.Varint);
     set(reader.int32());
   };
+
+/** The last second of the year 9999, as for a tombstone. */
+const maxSeconds = 253_402_300_799;
+
+/** In whole seconds, as epoch milliseconds. */
+export const timestampField = (set: (epochMs: number) => void): FieldReader =>
+  bytesField((time) =>
+    readFields(time, {
+      1: int64Field((seconds) => set(Math.min(maxSeconds, Math.max(0, Number(seconds))) * 1_000)),
+    }),
+  );

@@ -1,13 +1,40 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { config, parseConfig, normalizePastedKey } from './config.ts';
+import { config, normalizePastedAddress, normalizePastedKey, watchedConfig } from './config.ts';
+
+const checkIdentity: ChainRules['check'] = ({ chain }) => {
+  const { publicKey, address } = watchedConfig.parse(chain);
+  if (publicKey === undefined && address === undefined) {
+    return {
+      field: 'chain.publicKey',
+      message: 'chain has neither publicKey nor address',
+      fix: 'Add the key that "cometbft show-validator" prints on its node, or its consensus address.',
+    };
+  }
+  if (publicKey === undefined || address === undefined) return null;
+  return {
+    field: 'chain.address',
+    message: 'chain has both publicKey and address',
+    fix: 'Keep one of the two.',
+  };
+};
 
 export const rules: ChainRules = {
   kind: 'cometbft',
-  config,
-  pasted: { publicKey: normalizePastedKey },
+  config: watchedConfig,
+  withNodes: {
+    config,
+    problem: {
+      field: 'chain.publicKey',
+      message:
+        'a validator with nodes needs an Ed25519 key of 32 bytes as chain.publicKey, and no chain.address: the guard signs with no other type of key',
+      fix: 'Give the key that "cometbft show-validator" prints. If it has another type, remove nodes and holder: Baton then only watches the validator.',
+    },
+  },
+  check: checkIdentity,
+  pasted: { publicKey: normalizePastedKey, address: normalizePastedAddress },
   listKeys: (chain) => {
-    const { chainId, publicKey } = parseConfig(chain);
-    return [`${chainId} ${publicKey}`];
+    const { chainId, publicKey, address } = watchedConfig.parse(chain);
+    return [`${chainId} ${publicKey ?? address}`];
   },
   duty: () => ({ kind: 'consensus' }),
   guardSigns: () => true,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { joinUrl, parseJsonResponse } from '../http.ts';
-import type { Endpoint } from '../round-cache.ts';
+import { fetchJson, type Endpoint } from '../round-cache.ts';
 import { parseCommit, type Commit } from './commit.ts';
 import { digits, rpcReply, syncInfo, timeMs } from './reply.ts';
 
@@ -66,6 +66,14 @@ export const readStatus = async (endpoint: Endpoint, chainId: string): Promise<S
 export const readCommit = (endpoint: Endpoint, height: number): Promise<Commit> =>
   fetchCached(endpoint, `/commit?height=${height}`, (value) => parseCommit(value, height));
 
+/** For a commit that may not be canonical yet. Only a canonical one is shared with `readCommit`. */
+export const peekCommit = (endpoint: Endpoint, height: number): Promise<Commit> =>
+  endpoint.cache.once(`peek ${height}`, async () => {
+    const path = `/commit?height=${height}`;
+    const commit = parseCommit(await fetchJson(endpoint, path), height);
+    return commit.isCanonical ? endpoint.cache.once(path, async () => commit) : commit;
+  });
+
 /** Oldest first, and one at a time, so that a public endpoint sees no burst. */
 export const readCommits = (
   endpoint: Endpoint,
@@ -83,6 +91,7 @@ export const readCommits = (
 const member = z.object({
   address: z.string(),
   voting_power: z.coerce.number().optional(),
+  proposer_priority: z.coerce.number().optional().catch(undefined),
   pub_key: z.object({ type: z.string(), value: z.string() }).optional().catch(undefined),
 });
 export type SetMember = z.infer<typeof member>;
@@ -115,25 +124,25 @@ export const findSetMember = async (
   return null;
 };
 
+/** The consensus set at this height, the largest validators first. */
+export const readSet = async (endpoint: Endpoint, height: number): Promise<SetMember[]> => {
+  const set: SetMember[] = [];
+  for (let page = 1; page <= maxValidatorPages; page += 1) {
+    const { members, count, total } = await readSetPage(endpoint, height, page);
+    set.push(...members.values());
+    if (set.length >= total || count === 0) break;
+  }
+  return set;
+};
+
 /** The validator's part of the voting power at the head, from 0 to 1. */
 export const readPowerShare = async (
   endpoint: Endpoint,
   { chainId, address }: { readonly chainId: string; readonly address: string },
 ): Promise<number> => {
   const { head } = await readStatus(endpoint, chainId);
-  const set: SetMember[] = [];
-  for (let page = 1; page <= maxValidatorPages; page += 1) {
-    const { members, count, total } = await readSetPage(endpoint, head, page);
-    set.push(...members.values());
-    if (set.length >= total || count === 0) break;
-  }
+  const set = await readSet(endpoint, head);
   const totalPower = set.reduce((sum, { voting_power: power = 0 }) => sum + power, 0);
   if (totalPower === 0) throw new Error('it shows no voting power');
   return (set.find((entry) => entry.address === address)?.voting_power ?? 0) / totalPower;
 };
-
-/** The first page of the consensus set, which holds the largest validators. */
-export const listLargestMembers = async (
-  endpoint: Endpoint,
-  height: number,
-): Promise<SetMember[]> => [...(await readSetPage(endpoint, height, 1)).members.values()];

@@ -24,11 +24,19 @@ export interface Risk {
   readonly timing: { readonly coolDownMs?: number; readonly verifyDeadlineMs?: number };
 }
 
+interface ChainProblem {
+  readonly field: string;
+  readonly message: string;
+  readonly fix: string;
+}
+
 export interface ChainRules {
   /** The value of `chain.kind` in validators.yaml. */
   readonly kind: string;
   /** The schema of `chain` in validators.yaml. */
   readonly config: z.ZodObject<{ readonly kind: z.ZodLiteral<string> }>;
+  /** If Baton can watch more than it can sign for: the narrower schema of a validator with nodes. */
+  readonly withNodes?: { readonly config: ChainRules['config']; readonly problem: ChainProblem };
   /** Normalizers for the fields of `chain` that operators paste from the chain's own tools. */
   readonly pasted?: Readonly<Record<string, (value: unknown) => unknown>>;
   /**
@@ -71,7 +79,7 @@ export interface ChainRules {
   readonly check?: (config: {
     readonly chain: ChainConfig;
     readonly policy: Policy;
-  }) => { readonly field: string; readonly message: string; readonly fix: string } | null;
+  }) => ChainProblem | null;
 }
 
 /** Chains by their kind. */

@@ -310,6 +310,12 @@ const checkChain = (config: MonitoredConfig, { check }: ChainRules): void => {
   if (problem) refuse(config, problem.field, problem.message, problem.fix);
 };
 
+const checkSignable = (config: ValidatorConfig, { withNodes }: ChainRules): void => {
+  if (!withNodes || withNodes.config.safeParse(config.chain).success) return;
+  const { field, message, fix } = withNodes.problem;
+  refuse(config, field, message, fix);
+};
+
 const minMembers = 2;
 
 /**
@@ -382,6 +388,7 @@ export const checkValidator = (config: ValidatorConfig, chains: ChainTable): Val
   checkDrill(config);
   checkTiming(config.timing);
   checkCustody(config, rules);
+  checkSignable(config, rules);
   checkChain(config, rules);
   return config;
 };

@@ -33,5 +33,7 @@ export type ConditionType = (typeof conditionTypes)[number];
 
 export const health = z.strictObject({
   /** Conditions that Baton shows but never alerts about, such as `NotInSet` for a retired key. */
-  mute: z.array(z.enum(conditionTypes)).max(conditionTypes.length),
+  mute: z.array(z.enum(conditionTypes)).max(conditionTypes.length).prefault([]),
+  /** On Cosmos SDK chains: warn of a proposal that closes within a day without its vote. */
+  governance: z.boolean().optional(),
 });

@@ -101,8 +101,8 @@ export const normalizeValidator = (
   if (!isRecord(value) || !isRecord(value['chain'])) return value;
   const { chain } = value;
   const rules = Object.values(chains).find(({ kind }) => kind === chain['kind']);
-  const pasted = Object.entries(rules?.pasted ?? {}).map(
-    ([field, normalize]) => [field, normalize(chain[field])] as const,
-  );
+  const pasted = Object.entries(rules?.pasted ?? {})
+    .filter(([field]) => field in chain)
+    .map(([field, normalize]) => [field, normalize(chain[field])] as const);
   return { ...value, chain: { ...chain, ...Object.fromEntries(pasted) } };
 };

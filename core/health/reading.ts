@@ -38,6 +38,8 @@ export interface DutyResult {
   readonly missed: number;
   /** Much of the network missed it too. */
   readonly chainWide?: boolean;
+  /** The validator has just joined the set, and owed nothing in the blocks before. */
+  readonly isFirst?: boolean;
 }
 
 /** Each gauge's description. Prometheus shows `penaltyInSeconds` as `baton_penalty_in_seconds`. */

@@ -56,6 +56,31 @@ const getRelapseDelay = (record: HealthRecord, { atMs }: ProbeState): number => 
   return endedMs > (missing?.sinceMs ?? atMs) - relapseMs ? relapseDelayMs : 0;
 };
 
+/** Not if operators already know of its misses. */
+export const mayWarnEarly = (record: HealthRecord): boolean => {
+  const { probe, reading, conditions } = record;
+  return (
+    reading !== undefined &&
+    (probe?.state === 'healthy' || probe?.state === 'suspect') &&
+    getRelapseDelay(record, probe) === 0 &&
+    !conditions.some(({ type }) => type === 'NotSigning' || type === 'MissingDuties')
+  );
+};
+
+/** A restart looks the same, so only the verdict makes it critical. */
+export const applyEarlyWarning = (
+  record: HealthRecord,
+  missed: number,
+  nowMs: number,
+): HealthRecord => {
+  const NotSigning: Condition = {
+    severity: 'warning',
+    message: `The validator has missed ${missed} blocks in a row.\nIf it stays down, this alert becomes critical.`,
+    action: 'Check the node and its signer, unless you are restarting them.',
+  };
+  return mayWarnEarly(record) ? applyConditions(record, { NotSigning }, nowMs) : record;
+};
+
 /** Only signatures end `NotSigning`, and only new blocks end `ChainHalted`. */
 const toConditions = (record: HealthRecord, probe: ProbeState): Conditions => {
   const advancing = { ChainHalted: null, Unobservable: null };

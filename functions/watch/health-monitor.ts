@@ -22,6 +22,7 @@ import {
   type ValidatorHealth,
 } from '../../core/view/health-alerts.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
+import { listUnreadDuties, readDuties } from './count-duties.ts';
 import { emptyProbeHistory, probeAndEvaluate, type ProbeHistory } from './probe-history.ts';
 import { getMainDuty, readHealth } from './read-health.ts';
 
@@ -60,6 +61,8 @@ interface Entry {
   probedMs: MonotonicMs | null;
   /** When duty health is read next, on the wall clock. */
   readMs: number;
+  /** Duties count in order, so these wait until those that the probes skipped have been read. */
+  uncounted: readonly DutyResult[];
 }
 
 /** Older samples say nothing about the present. */
@@ -86,6 +89,10 @@ export class HealthMonitor {
     return [...this.#entries.values()].map(({ config, record }) => ({ config, record }));
   }
 
+  getRecord(validator: ValidatorId): HealthRecord | undefined {
+    return this.#entries.get(validator)?.record;
+  }
+
   /**
    * Probes the validators without nodes, and reads duty health where it is due. Never rejects. The
    * next round may start before this resolves, so that a slow vantage delays no other validator.
@@ -108,7 +115,12 @@ export class HealthMonitor {
   /** Counts the duties that the failover's own probes saw, for a validator with nodes. */
   addDuties(validator: ValidatorId, duties: readonly DutyResult[]): void {
     const entry = this.#entries.get(validator);
-    if (entry) entry.record = applyDuties(entry.record, duties, getMainDuty(entry.config));
+    if (!entry) return;
+    if (entry.uncounted.length > 0 || listUnreadDuties(entry, duties).length > 0) {
+      entry.uncounted = [...entry.uncounted, ...duties];
+    } else {
+      entry.record = applyDuties(entry.record, duties, getMainDuty(entry.config));
+    }
   }
 
   updateRecord(validator: ValidatorId, update: (record: HealthRecord) => HealthRecord): void {
@@ -169,6 +181,7 @@ export class HealthMonitor {
           record,
           probedMs: null,
           readMs: record.reading?.nextMs ?? 0,
+          uncounted: [],
         });
       });
     }
@@ -184,6 +197,18 @@ export class HealthMonitor {
           this.#read(entry, round, signal),
         ),
     ]);
+    if (entry.uncounted.length === 0) return;
+    await this.#runOnce(`Counting the duties of ${id}`, signal, () =>
+      this.#count(entry, round, signal),
+    );
+  }
+
+  async #count(entry: Entry, round: RoundCache, signal: AbortSignal): Promise<void> {
+    const { config, uncounted } = entry;
+    const unread = listUnreadDuties(entry, uncounted);
+    const read = await readDuties(this.#deps.chains, { config, unread, round }, signal);
+    entry.record = applyDuties(entry.record, [...uncounted, ...read], getMainDuty(config));
+    entry.uncounted = entry.uncounted.slice(uncounted.length);
   }
 
   #getHistory({ record: { probe }, probedMs }: Entry): ProbeHistory & { state: VerdictState } {

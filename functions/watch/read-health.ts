@@ -65,7 +65,7 @@ interface HealthRequest {
   readonly isInactive: boolean;
 }
 
-const findMonitor = ({ chain }: MonitoredConfig): ChainMonitor | undefined =>
+export const findMonitor = ({ chain }: MonitoredConfig): ChainMonitor | undefined =>
   Object.hasOwn(monitors, chain.kind) ? monitors[chain.kind] : undefined;
 
 /** A chain without a monitor has only the blocks that its probe samples. */

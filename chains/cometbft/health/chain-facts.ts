@@ -1,99 +1,124 @@
-import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { HealthMemory } from '../../../core/health/reading.ts';
+import type { HealthQuery } from '../../monitor.ts';
 import type { Endpoint } from '../../round-cache.ts';
-import { readSlashingWindow } from '../sdk/slashing.ts';
+import { getIdentity } from '../identity.ts';
+import { readSlashingWindow, type SlashingWindow } from '../sdk/slashing.ts';
 import { isConsumerChain, readSeats } from '../sdk/staking.ts';
-import { readCommit, type Status } from '../vantage-rpc.ts';
+import { readSignalledPlan } from '../sdk/upgrade.ts';
+import { readCommit, readStatus, type Status } from '../vantage-rpc.ts';
+import { attempt, optional, type Attempt } from './attempt.ts';
 
 /** What rarely changes about a chain. It is read every ten minutes, and remembered in between. */
 
-export interface ChainFacts {
-  /** The ten-minute period in which they were read. */
-  readonly period: number;
-  /** The slashing window, or 0 without a slashing module. */
-  readonly window: number;
-  readonly allowed: number;
+interface SetRules {
   /** 0 unless a staking module decides the set. */
   readonly seats: number;
   readonly isConsumer: boolean;
-  readonly blockMs: number;
 }
+
+interface Facts {
+  /** Of 0 blocks without a slashing module. */
+  readonly window: SlashingWindow;
+  readonly set: SetRules;
+  readonly blockMs: number;
+  readonly hasSignalModule: boolean;
+}
+
+export type ChainFacts = { readonly [Name in keyof Facts]: Attempt<Facts[Name]> } & {
+  /** The ten-minute period in which they were read. 0 on a chain that has just started. */
+  readonly period: number;
+};
 
 const periodMs = 600_000;
 const spanBlocks = 300;
 /** A younger chain's block time is measured again at the next reading. */
-const minSpanBlocks = 10;
+const minHeight = 42;
 const defaultBlockMs = 6_000;
 
+/** What could not be read is stored as NaN. */
 export const encodeFacts = (facts: ChainFacts): string => {
-  const { period, window, allowed, seats, isConsumer, blockMs } = facts;
-  return [period, window, allowed, seats, Number(isConsumer), blockMs].join(' ');
+  const { blocks, allowed } = optional(facts.window) ?? {};
+  const { seats, isConsumer } = optional(facts.set) ?? {};
+  const { period, blockMs, hasSignalModule } = facts;
+  return [period, blocks, allowed, seats, isConsumer, optional(blockMs), optional(hasSignalModule)]
+    .map(Number)
+    .join(' ');
 };
 
-const decodeFacts = (text: HealthMemory[string] | undefined): ChainFacts | null => {
-  const numbers = String(text).split(' ').map(Number);
-  const [period = 0, window = 0, allowed = 0, seats = 0, consumer, blockMs = 0] = numbers;
-  return blockMs > 0
-    ? { period, window, allowed, seats, isConsumer: consumer === 1, blockMs }
-    : null;
+export const recallFacts = (memory: HealthMemory): Partial<Facts> & { readonly period: number } => {
+  const numbers = String(memory['chain']).split(' ').map(Number);
+  const [period = 0, blocks = NaN, allowed = 0, seats = NaN, consumer, blockMs = 0, signal = NaN] =
+    numbers;
+  return {
+    period,
+    ...(blocks >= 0 && { window: { blocks, allowed } }),
+    ...(seats >= 0 && { set: { seats, isConsumer: consumer === 1 } }),
+    ...(blockMs > 0 && { blockMs }),
+    ...(signal >= 0 && { hasSignalModule: signal === 1 }),
+  };
 };
 
 /** The median of three spans' averages, so that one halt does not distort it. */
-const measureBlockMs = async (
+const measureSpans = async (
   endpoint: Endpoint,
   { head, headTimeMs }: Status,
   span: number,
-): Promise<number | null> => {
+): Promise<number> => {
   const commits = await Promise.all(
     [1, 2, 3].map((back) => readCommit(endpoint, head - back * span)),
   );
   const times = [headTimeMs, ...commits.map(({ timeMs }) => timeMs)].map((time) => time ?? NaN);
   const spansMs = times.slice(1).map((time, index) => (times[index] ?? NaN) - time);
   const medianMs = spansMs.sort((a, b) => a - b)[1] ?? NaN;
-  return medianMs >= span ? Math.round(medianMs / span) : null;
+  if (!(medianMs >= span)) throw new Error('its commits show no block time');
+  return Math.round(medianMs / span);
 };
 
-const readFacts = async (
-  endpoint: Endpoint,
-  status: Status,
-  period: number,
-): Promise<ChainFacts> => {
+const measureBlockMs = async (endpoint: Endpoint, chainId: string): Promise<number> => {
+  const status = await readStatus(endpoint, chainId);
   // The first block carries the genesis time, and a pruning node may drop its oldest at any moment.
   const span = Math.min(spanBlocks, Math.floor((status.head - status.earliest - 1) / 4));
-  const measure = (blocks: number): Promise<number | null> =>
-    measureBlockMs(endpoint, status, blocks).catch(logAndReturn('Measuring the block time', null));
-  const [slashing, isConsumer, seats, measuredMs] = await Promise.all([
-    readSlashingWindow(endpoint),
-    isConsumerChain(endpoint),
-    readSeats(endpoint),
-    span > 0 ? measure(span).then((ms) => ms ?? measure(1)) : null,
-  ]);
-  return {
-    period: span >= minSpanBlocks && measuredMs !== null ? period : 0,
-    window: slashing?.blocks ?? 0,
-    allowed: slashing?.allowed ?? 0,
-    seats: isConsumer ? 0 : seats,
-    isConsumer,
-    blockMs: measuredMs ?? defaultBlockMs,
-  };
+  if (span <= 0) throw new Error('it has too few blocks to show the block time');
+  // Behind a load balancer, another node may have pruned more.
+  return measureSpans(endpoint, status, span).catch(() => measureSpans(endpoint, status, 1));
 };
 
-const countModules = ({ window, seats, isConsumer }: ChainFacts): number =>
-  Number(window > 0) + Number(seats > 0 || isConsumer);
+const readSetRules = async (endpoint: Endpoint): Promise<SetRules> => {
+  const isConsumer = await isConsumerChain(endpoint);
+  return { isConsumer, seats: isConsumer ? 0 : await readSeats(endpoint) };
+};
 
-/** @throws Error if they cannot be read and are not remembered. */
 export const getChainFacts = async (
-  endpoint: Endpoint,
-  { status, memory, nowMs }: { status: Status; memory: HealthMemory; nowMs: number },
+  { config, endpoint, memory, nowMs }: HealthQuery,
+  head: number,
 ): Promise<ChainFacts> => {
-  const known = decodeFacts(memory['chain']);
+  const { chainId } = getIdentity(config);
+  const known = recallFacts(memory);
   const period = Math.floor(nowMs / periodMs);
-  if (known?.period === period) return known;
-  const reading = endpoint.cache.once('facts', () => readFacts(endpoint, status, period));
-  if (!known) return reading;
-  const facts = await reading.catch(logAndReturn("Reading the chain's parameters", known));
-  // A chain does not lose its modules, so this vantage has refused a query.
-  return countModules(facts) < countModules(known) ? known : facts;
+  /** @param isReusable whether the earlier value may stand in if the query fails. */
+  const refresh = async <Name extends keyof Facts>(
+    name: Name,
+    read: () => Promise<Facts[Name]>,
+    isReusable = true,
+  ): Promise<Attempt<Facts[Name]>> => {
+    const before = (known as Partial<Facts>)[name];
+    if (before !== undefined && known.period === period) return before;
+    const result = await endpoint.cache.once(`${chainId} ${name}`, () => attempt(read()));
+    return result instanceof Error && isReusable ? (before ?? result) : result;
+  };
+  // Earlier releases stored a refused query as a missing module.
+  const hadModules = Boolean(known.window?.blocks);
+  const [window, set, blockMs, hasSignalModule] = await Promise.all([
+    refresh(
+      'window',
+      async () => (await readSlashingWindow(endpoint)) ?? { blocks: 0, allowed: 0 },
+      hadModules,
+    ),
+    refresh('set', () => readSetRules(endpoint), hadModules),
+    refresh('blockMs', () => measureBlockMs(endpoint, chainId)),
+    refresh('hasSignalModule', async () => (await readSignalledPlan(endpoint)) !== undefined),
+  ]);
+  return { period: head < minHeight ? 0 : period, window, set, blockMs, hasSignalModule };
 };
 
 const intervalsMs = [60_000, 30_000, 20_000, 15_000, 10_000, 5_000];
@@ -101,10 +126,12 @@ const intervalsMs = [60_000, 30_000, 20_000, 15_000, 10_000, 5_000];
 const minBlocksPerReading = 8;
 
 /** About ten readings before a stopped validator is jailed. Each divides a minute or is whole minutes. */
-export const getReadingIntervalMs = ({ window, allowed, blockMs }: ChainFacts): number => {
+export const getReadingIntervalMs = (facts: ChainFacts): number => {
+  const window = optional(facts.window);
+  const blockMs = optional(facts.blockMs) ?? defaultBlockMs;
   const minMs = minBlocksPerReading * blockMs;
   if (minMs > 60_000) return Math.min(5, Math.ceil(minMs / 60_000)) * 60_000;
-  const wantedMs = window > 0 ? (allowed * blockMs) / 10 : Infinity;
+  const wantedMs = window?.blocks ? (window.allowed * blockMs) / 10 : Infinity;
   const usable = intervalsMs.filter((ms) => ms >= minMs);
   return usable.find((ms) => ms <= wantedMs) ?? usable.at(-1) ?? 60_000;
 };

@@ -1,11 +1,12 @@
+import type { Findings } from '../../../core/health/checks.ts';
 import type { Condition, Conditions } from '../../../core/health/reading.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
 import { formatDuration } from '../../../core/format.ts';
 import { formatPercent } from '../../../core/view/format.ts';
-import type { HealthQuery } from '../../monitor.ts';
 import type { SigningInfo } from '../sdk/slashing.ts';
-import { getReadingIntervalMs, type ChainFacts } from './chain-facts.ts';
-import { formatCount, type Findings } from './findings.ts';
+import { optional, required, unknownIfFailed } from './attempt.ts';
+import { getReadingIntervalMs } from './chain-facts.ts';
+import type { CheckContext } from './context.ts';
 import {
   fillWindow,
   findCurrentSpan,
@@ -26,10 +27,10 @@ const usedShare = { raise: 0.5, clear: 0.4 };
 /** Sooner than this cannot wait for the morning. */
 const criticalMs = 8 * 3_600_000;
 
-export interface DowntimeQuery extends Pick<HealthQuery, 'open' | 'memory' | 'nowMs'> {
-  readonly facts: ChainFacts;
-  readonly height: number;
-  readonly info: SigningInfo | undefined;
+const numberFormat = new Intl.NumberFormat('en-US');
+const formatCount = (count: number): string => numberFormat.format(count);
+
+export interface DowntimeQuery extends CheckContext {
   readonly misses: TrackedMisses;
   /** Much of the network misses blocks, or did a moment ago. */
   readonly isChainSick: boolean;
@@ -58,7 +59,7 @@ const checkRate = (query: DowntimeQuery, current: Span): Conditions => {
 
 const forecastJail = (query: DowntimeQuery, info: SigningInfo, current: Span): number | null => {
   const { facts, height, misses, memory } = query;
-  const { window, allowed } = facts;
+  const { blocks: window, allowed } = required(facts.window);
   // Not `open`: the warning about the allowance has the same type, and must not lower the bar.
   const isOpen = memory['forecast'] === 1;
   if (current.missed < (isOpen ? 1 : Math.min(minMisses, Math.max(3, allowed / 4)))) return null;
@@ -78,7 +79,8 @@ const forecastJail = (query: DowntimeQuery, info: SigningInfo, current: Span): n
 
 const checkWindow = (query: DowntimeQuery, info: SigningInfo, current: Span): Findings => {
   const { facts, height, open, nowMs } = query;
-  const { window, allowed, blockMs } = facts;
+  const { blocks: window, allowed } = required(facts.window);
+  const blockMs = required(facts.blockMs);
   const gauges = {
     windowBlocks: window,
     windowMissedBlocks: info.missed,
@@ -96,10 +98,17 @@ const checkWindow = (query: DowntimeQuery, info: SigningInfo, current: Span): Fi
       message: `${used} Another outage could jail it within ${formatDuration(leftMs)}.`,
       action: 'Avoid downtime until the misses have left the window.',
     };
-    return { summary, gauges, conditions: { PenaltyAhead: isLow ? PenaltyAhead : null } };
+    return {
+      summary,
+      gauges,
+      conditions: { PenaltyAhead: isLow ? PenaltyAhead : null },
+      memory: { forecast: undefined },
+    };
   }
   const inMs = blocks * blockMs;
-  const penalty = facts.isConsumer ? 'reported to the provider chain for jailing' : 'jailed';
+  const penalty = optional(facts.set)?.isConsumer
+    ? 'reported to the provider chain for jailing'
+    : 'jailed';
   const PenaltyAhead: Condition = {
     severity: inMs <= criticalMs ? 'critical' : 'warning',
     message: `${used} It now misses ${formatPercent(getRate(current))} of the blocks. At that rate it will be ${penalty} in ${formatDuration(inMs)}, at about height ${height + blocks}.`,
@@ -118,14 +127,30 @@ const checkWindow = (query: DowntimeQuery, info: SigningInfo, current: Span): Fi
   };
 };
 
-export const checkDowntime = (query: DowntimeQuery): Findings => {
-  const { info, misses } = query;
-  const current = findCurrentSpan(misses.recent);
-  const findings: Findings = info
-    ? checkWindow(query, info, current)
-    : {
-        summary: `missed ${formatCount(current.missed)} of the last ${formatCount(current.blocks)}`,
-      };
-  const conditions = { ...checkRate(query, current), ...findings.conditions };
-  return { ...findings, conditions, memory: { ...misses.memory, ...findings.memory } };
+export const checkPenalty = (query: DowntimeQuery): Findings => {
+  const { facts, misses, open } = query;
+  if (required(facts.window).blocks === 0) return { skipped: 'the chain has no slashing module' };
+  const info = required(query.info);
+  if (!info) return { unknown: 'the slashing module does not list the validator' };
+  if (misses.error && open.has('PenaltyAhead')) throw misses.error;
+  const findings = checkWindow(query, info, findCurrentSpan(misses.recent));
+  return { ...findings, ...unknownIfFailed(misses.error) };
+};
+
+export const checkDuties = (query: DowntimeQuery): Findings => {
+  const { recent, error, memory } = query.misses;
+  if (error) return { unknown: error.message, memory };
+  const current = findCurrentSpan(recent);
+  const { done = 0, missed = 0 } = query.duties?.proposal ?? {};
+  const parts = [
+    // Otherwise `checkPenalty` gives the chain's own count.
+    !optional(query.info) &&
+      `missed ${formatCount(current.missed)} of the last ${formatCount(current.blocks)}`,
+    missed > 0 && `proposed ${formatCount(done)} of ${formatCount(done + missed)}`,
+  ];
+  return {
+    summary: parts.filter(Boolean).join('; '),
+    conditions: checkRate(query, current),
+    memory,
+  };
 };

@@ -1,39 +1,21 @@
-import { logAndReturn } from '../../../adapters/os/failure-log.ts';
-import {
-  validatorStatuses,
-  type Condition,
-  type Conditions,
-  type ValidatorStatus,
-} from '../../../core/health/reading.ts';
+import type { Findings } from '../../../core/health/checks.ts';
+import type { Condition, Conditions, ValidatorStatus } from '../../../core/health/reading.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
 import { formatPercent } from '../../../core/view/format.ts';
-import type { HealthQuery } from '../../monitor.ts';
-import type { Commit } from '../commit.ts';
-import { getIdentity } from '../identity.ts';
-import type { SigningInfo } from '../sdk/slashing.ts';
-import { readStakingSet, type StakingSet, type StakingValidator } from '../sdk/staking.ts';
 import { findSetMember } from '../vantage-rpc.ts';
-import type { ChainFacts } from './chain-facts.ts';
-import type { Findings } from './findings.ts';
+import { attempt, optional, required, unknownIfFailed } from './attempt.ts';
+import { maxStateLagBlocks, type CheckContext } from './context.ts';
+import { readStake, type Stake } from './seat.ts';
 
-/** Whether the validator is in the active set, why not, and how safe its seat is. */
-
-/** Near the edge: in the last part of a full set, with little more stake than the last seat. */
-const edge = { raise: { rank: 0.9, lead: 0.1 }, clear: { rank: 0.85, lead: 0.15 } };
-/** A node behind a load balancer may lag. Beyond this, its state is too old to report. */
-export const maxStateLagBlocks = 30;
+/** Whether the validator is in the active set, and why not. */
 
 export interface SetStatus extends Findings {
   readonly status: ValidatorStatus;
 }
 
-interface SetQuery {
-  readonly facts: ChainFacts;
-  readonly final: Commit;
-  readonly info: SigningInfo | undefined;
-}
+const none: Conditions = { Tombstoned: null, Jailed: null, NotInSet: null };
 
-const none: Conditions = { Tombstoned: null, Jailed: null, NotInSet: null, NearSetEdge: null };
+const active: SetStatus = { status: 'active', conditions: none };
 
 const tombstoned: SetStatus = {
   status: 'tombstoned',
@@ -41,7 +23,6 @@ const tombstoned: SetStatus = {
   conditions: {
     // An open `Jailed` stays open: the validator will never be unjailed.
     NotInSet: null,
-    NearSetEdge: null,
     Tombstoned: {
       severity: 'critical',
       message:
@@ -64,108 +45,102 @@ const inactive = (summary: string, NotInSet: Condition): SetStatus => ({
   conditions: { ...none, NotInSet },
 });
 
-/** Jailing for downtime resets the count of blocks. */
-const isJailedForDowntime = ({ jailedUntilMs, counted }: SigningInfo): boolean =>
-  jailedUntilMs > 0 && counted === 0;
+/** The blocks that a chain may still count before a jailed validator has left the set. */
+const maxBlocksAfterJail = 3;
+/** The time of an old height is estimated from today's block time, which was once different. */
+const ageMargin = 1.25;
 
-const describeJail = (info: SigningInfo | undefined): SetStatus => {
-  if (info && isJailedForDowntime(info)) {
+/**
+ * Jailing for downtime sets `jailed_until` and resets the misses. `jailed_until` stays after an
+ * unjail, so it counts only if it is later than `start_height`. `index_offset` is no guide, because
+ * forks of the SDK freeze it or let it wrap.
+ * @param leftHeight when it left the set, if known. SDK 0.45 never advances `start_height`.
+ * @returns undefined if the data leaves it open.
+ */
+const isJailedForDowntime = (context: CheckContext, leftHeight = 0): boolean | undefined => {
+  const { facts, final, head, nowMs } = context;
+  const info = optional(context.info);
+  if (!info) return undefined;
+  if (info.jailedUntilMs === 0 || info.missed > maxBlocksAfterJail) return false;
+  const maxAgeBlocks = Math.min(
+    (head - info.startHeight) / ageMargin,
+    (head - leftHeight) * ageMargin,
+  );
+  const ageMs = (optional(final)?.timeMs ?? nowMs) - info.jailedUntilMs;
+  return ageMs < maxAgeBlocks * (optional(facts.blockMs) ?? 0) ? true : undefined;
+};
+
+const describeJail = (context: CheckContext, leftHeight?: number): SetStatus => {
+  const isDowntime = isJailedForDowntime(context, leftHeight);
+  const info = optional(context.info);
+  if (info && isDowntime) {
     return jailed(
       'The chain has jailed it for missing too many blocks.',
       `Get the node signing, then send "tx slashing unjail" from ${formatUtc(info.jailedUntilMs)} on.`,
     );
   }
+  if (isDowntime === false) {
+    return jailed(
+      'The chain has jailed it, though not for missed blocks.',
+      'Check its self-delegation, and other duties such as oracle votes. Then send "tx slashing unjail".',
+    );
+  }
   return jailed(
-    'The chain has jailed it, though not for missed blocks.',
-    'Check its self-delegation, and other duties such as oracle votes. Then send "tx slashing unjail".',
+    'The chain has jailed it.',
+    'Check the node, its self-delegation, and other duties such as oracle votes. Then send "tx slashing unjail".',
   );
 };
 
-const checkEdge = (
-  { rank, tokens }: StakingValidator,
-  { ranked }: StakingSet,
-  { seats, isOpen }: { readonly seats: number; readonly isOpen: boolean },
-): Condition | null => {
-  const limits = isOpen ? edge.clear : edge.raise;
-  // A seat that is free for a while, because its holder is jailed, does not end the alert.
-  const last = ranked[seats - 1] ?? (isOpen ? ranked[seats - 2] : undefined);
-  if (!last || rank <= seats * limits.rank || tokens > last.tokens * (1 + limits.lead)) return null;
-  const next = ranked[seats];
-  const lead = next
-    ? ` The first validator outside has ${formatPercent(next.tokens / tokens)} of its stake.`
-    : '';
-  return {
-    severity: 'warning',
-    message: `It ranks ${rank} in a full set of ${seats}.${lead}`,
-    action: 'Add stake before another validator takes its seat.',
-  };
-};
-
-const checkStaking = async (
-  query: HealthQuery,
-  { facts, final, info }: SetQuery,
-): Promise<SetStatus> => {
-  const set = await readStakingSet(query.endpoint);
-  if (set.height < final.height - maxStateLagBlocks) throw new Error('its state is out of date');
-  const { address } = getIdentity(query.config);
-  const own = set.validators.get(address);
-  if (!own) {
-    return inactive('no validator has this key', {
-      severity: 'warning',
-      message: 'No validator on this chain has this consensus key.',
-      action: 'Check chain.publicKey, which changes when the key is rotated.',
-    });
+const checkStake = (context: CheckContext, { own, ranked, seats }: Stake): SetStatus => {
+  // It may be tombstoned too, which only its signing info shows.
+  if (own.isJailed) {
+    return { ...describeJail(context, own.unbondingHeight), ...unknownIfFailed(context.info) };
   }
-  if (own.isJailed) return describeJail(info);
-  const { seats } = facts;
-  const memory = { rank: own.rank };
-  if (own.isBonded && (own.rank <= seats || final.signers.has(address))) {
-    const NearSetEdge = checkEdge(own, set, { seats, isOpen: query.open.has('NearSetEdge') });
-    return { status: 'active', conditions: { ...none, NearSetEdge }, memory };
-  }
-  const last = set.ranked[seats - 1];
+  if (own.isBonded && own.rank <= seats) return active;
+  const last = ranked[seats - 1];
   const gap = last
     ? `, with ${formatPercent(own.tokens / last.tokens)} of the last seat's stake`
     : '';
-  const NotInSet: Condition = {
+  return inactive('', {
     severity: 'warning',
     message: `It is outside the active set, and earns no rewards. It ranks ${own.rank} for ${seats} seats${gap}.`,
     action: 'Add stake, and keep the node running: it must sign as soon as it has a seat.',
-  };
-  return { ...inactive('earns no rewards', NotInSet), memory };
+  });
 };
 
-/** The blocks that a consumer chain may count between the provider's reply and the new set. */
-const maxBlocksAfterReport = 3;
+const hasSigned = ({ final, address }: CheckContext): boolean =>
+  optional(final)?.signers.has(address) ?? false;
+
+const isMember = async (context: CheckContext): Promise<boolean> => {
+  const { endpoint, head, final, address } = context;
+  if (hasSigned(context)) return true;
+  if (optional(final)?.absent === 0) return false;
+  return (await findSetMember(endpoint, head - 1, address)) !== null;
+};
 
 /** A consumer chain reports downtime to the provider, and stops counting the validator's blocks. */
-const isReported = ({ final, info }: SetQuery): boolean =>
-  info !== undefined &&
-  info.jailedUntilMs > 0 &&
-  info.counted <= maxBlocksAfterReport &&
-  final.height - info.startHeight > maxStateLagBlocks;
+const isReported = (context: CheckContext): boolean => {
+  const info = optional(context.info);
+  return (
+    info !== undefined &&
+    info.counted <= maxBlocksAfterJail &&
+    context.head - info.startHeight > maxStateLagBlocks &&
+    (isJailedForDowntime(context) ?? !hasSigned(context))
+  );
+};
 
-const checkConsensusSet = async (query: HealthQuery, set: SetQuery): Promise<SetStatus> => {
-  const { facts, final, info } = set;
-  const { address } = getIdentity(query.config);
-  if (facts.isConsumer && isReported(set)) {
+const checkConsumer = async (context: CheckContext): Promise<SetStatus> => {
+  if (isReported(context)) {
     return jailed(
       'This consumer chain has reported it for missing too many blocks. The provider chain jails it for that, on all its chains.',
       'Get the node signing, then send "tx slashing unjail" on the provider chain.',
     );
   }
-  const isMember =
-    final.signers.has(address) ||
-    (final.absent > 0 && (await findSetMember(query.endpoint, final.height, address)) !== null);
-  if (isMember) return { status: 'active', conditions: none };
-  if (!facts.isConsumer) {
-    if (info && isJailedForDowntime(info)) return describeJail(info);
-    return inactive('has no duties', {
-      severity: 'warning',
-      message: 'Its key is not in the validator set.',
-      action: "Check chain.publicKey, and the chain's rules for joining the set.",
-    });
+  if (await isMember(context)) {
+    const { info } = context;
+    return info instanceof Error ? { status: 'active', unknown: info.message } : active;
   }
+  required(context.info);
   return inactive('see the provider chain', {
     severity: 'critical',
     message: "Its key is not in this consumer chain's validator set.",
@@ -174,60 +149,33 @@ const checkConsensusSet = async (query: HealthQuery, set: SetQuery): Promise<Set
   });
 };
 
-/** The list of all validators is large. It is read only if the validator may have lost its seat. */
-const readSetStatus = async (query: HealthQuery, set: SetQuery): Promise<SetStatus | null> => {
-  const { facts, final, info } = set;
-  if (info?.isTombstoned) return tombstoned;
-  if (facts.seats === 0) return checkConsensusSet(query, set);
-  const { memory } = query;
-  const isUnchanged =
-    memory['status'] === 'active' &&
-    memory['ranked'] === facts.period &&
-    facts.period > 0 &&
-    final.signers.has(getIdentity(query.config).address);
-  if (isUnchanged) return null;
-  const status = await checkStaking(query, set);
-  return { ...status, memory: { ...status.memory, ranked: facts.period } };
-};
-
-/** @throws Error if the status can be neither read nor remembered. */
-export const checkSetStatus = async (query: HealthQuery, set: SetQuery): Promise<SetStatus> => {
-  const { rank = 0, ranked = 0, status: before } = query.memory;
-  const isSigning = set.final.signers.has(getIdentity(query.config).address);
-  const fallback =
-    validatorStatuses.find((name) => name === before) ?? (isSigning ? 'active' : null);
-  const reading = readSetStatus(query, set);
-  const read = await (fallback
-    ? reading.catch(logAndReturn('Reading the validator set', null))
-    : reading);
-  const found: SetStatus = read ?? { status: fallback ?? 'active', memory: { rank, ranked } };
-  const memory = { ...found.memory, status: found.status };
-  const setRank = Number(found.memory?.['rank'] ?? 0);
-  if (setRank === 0) return { ...found, memory };
-  const setSeats = set.facts.seats;
-  return {
-    ...found,
-    memory,
-    summary:
-      setRank > setSeats
-        ? `rank ${setRank} for ${setSeats} seats`
-        : `rank ${setRank} of ${setSeats}`,
-    gauges: { setRank, setSeats },
-  };
-};
-
-/** Only a chain with its own stake tombstones. Elsewhere the evidence in a block is all there is. */
-export const checkDoubleSigning = ({ probe }: HealthQuery, facts: ChainFacts): Findings => {
-  const memories = Object.values(probe?.memories ?? {});
-  const [height] = memories.flatMap((memory) => memory?.counts?.['accused'] ?? []);
-  if (height === undefined || facts.seats > 0) return { conditions: { Slashed: null } };
-  const penalty = facts.isConsumer
-    ? ' The provider chain can slash and tombstone it for that.'
-    : '';
-  const Slashed: Condition = {
-    severity: 'critical',
-    message: `Block ${height} holds evidence that it signed twice.${penalty}`,
-    action: 'Find and stop the second signer, which may hold other keys too.',
-  };
-  return { conditions: { Slashed } };
+/** Uses the staking module where it can, and otherwise the consensus set and the signing info. */
+export const checkStatus = async (context: CheckContext): Promise<SetStatus> => {
+  const { facts, info, open } = context;
+  if (info instanceof Error ? open.has('Tombstoned') : info?.isTombstoned) return tombstoned;
+  if (optional(facts.set)?.isConsumer) return checkConsumer(context);
+  // The list of all validators is large, and a signature makes it unnecessary.
+  if (hasSigned(context)) return active;
+  const stake = await attempt(readStake(context));
+  if (stake !== null && !(stake instanceof Error)) return checkStake(context, stake);
+  if (await isMember(context)) return active;
+  // After an unjail, the signing info stays as it was until the validator has a seat again.
+  const isJailed = isJailedForDowntime(context) ?? open.has('Jailed');
+  if (isJailed && !open.has('NotInSet')) {
+    return { ...describeJail(context), ...unknownIfFailed(info) };
+  }
+  required(stake);
+  required(info);
+  if (required(facts.set).seats > 0 && info === undefined) {
+    return inactive('no validator has this key', {
+      severity: 'warning',
+      message: 'No validator on this chain has this consensus key.',
+      action: 'Check chain.publicKey or chain.address, which change when the key is rotated.',
+    });
+  }
+  return inactive('has no duties', {
+    severity: 'warning',
+    message: 'Its key is not in the validator set.',
+    action: "Check chain.publicKey or chain.address, and the chain's rules for joining the set.",
+  });
 };

@@ -1,11 +1,9 @@
-import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { HealthMemory } from '../../../core/health/reading.ts';
-import type { HealthQuery } from '../../monitor.ts';
-import type { Commit } from '../commit.ts';
-import { getIdentity } from '../identity.ts';
+import { lacksVote } from '../commit.ts';
 import type { SigningInfo } from '../sdk/slashing.ts';
 import { readCommits } from '../vantage-rpc.ts';
-import type { ChainFacts } from './chain-facts.ts';
+import { attempt, optional } from './attempt.ts';
+import type { CheckContext } from './context.ts';
 import {
   appendRecent,
   appendSpan,
@@ -20,7 +18,7 @@ import {
 
 /**
  * Counts the misses since the previous reading. The chain's counter is exact, but nets new misses
- * against those that leave the window. The probes see new misses, but not in every block.
+ * against those that leave the window. The probes see new misses, but trail the counter and can have gaps.
  */
 
 /** How far back the history goes on a chain without a slashing window. */
@@ -34,16 +32,12 @@ export interface TrackedMisses {
   readonly recent: MissHistory;
   /** No earlier reading has contributed. */
   readonly isFirst: boolean;
+  /** Why the current rate is unknown. */
+  readonly error?: Error;
   readonly memory: HealthMemory;
 }
 
-interface MissQuery {
-  readonly facts: ChainFacts;
-  readonly final: Commit;
-  /** The height that `info` describes. */
-  readonly height: number;
-  readonly info: SigningInfo | undefined;
-}
+export const forgottenMisses = { counters: undefined, misses: undefined, recent: undefined };
 
 /** What the counters showed at a reading. */
 interface Counters {
@@ -63,10 +57,10 @@ const decodeCounters = (text: HealthMemory[string] | undefined): Counters | null
 const encodeCounters = (at: Counters): string =>
   [at.height, at.startHeight, at.counter, at.probedDone, at.probedMissed].join(' ');
 
-/** Some forks of the SDK leave `index_offset` at 0. */
+/** A validator that has regained its seat keeps the misses from before its `start_height`. */
 export const getWindowState = (window: number, info: SigningInfo, height: number): WindowState => ({
   window,
-  filled: Math.min(window, Math.max(info.missed, info.counted || height - info.startHeight)),
+  filled: Math.min(window, Math.max(info.missed, info.counted, height - info.startHeight)),
   missed: info.missed,
 });
 
@@ -94,36 +88,30 @@ const countNewMisses = (
   return Math.max(net, Math.min(estimate, unexplained, net + before.counter));
 };
 
-const sampleCommits = async (
-  { config, endpoint }: HealthQuery,
-  { facts, final, info }: MissQuery,
-): Promise<MissHistory> => {
-  const { address } = getIdentity(config);
-  const isSuspect = !final.signers.has(address) || (info?.missed ?? 0) * 20 > facts.allowed;
-  // Without a slashing module, only a counter of zero would show that all is well.
-  if (info && !isSuspect) return [];
-  const from = Math.max(1, final.height - sampleBlocks + 1);
-  const commits = await readCommits(endpoint, from, final.height).catch(
-    logAndReturn('Sampling the latest commits', []),
-  );
+const sampleCommits = async (context: CheckContext): Promise<MissHistory> => {
+  const { endpoint, address, head, facts, final } = context;
+  const info = optional(context.info);
+  const allowed = optional(facts.window)?.allowed ?? 0;
+  if (info && optional(final)?.signers.has(address) && info.missed * 20 <= allowed) return [];
+  const commits = await readCommits(endpoint, Math.max(1, head - sampleBlocks), head - 1);
   // Two blocks pass before a new member votes.
   const owed = commits.filter(({ height }) => height > (info?.startHeight ?? 0) + 1);
-  const missed = owed.filter(({ signers, absent }) => absent > 0 && !signers.has(address)).length;
+  const missed = owed.filter((commit) => lacksVote(commit, address)).length;
   const span = { blocks: owed.length, missed: Math.min(missed, info?.missed ?? missed) };
   return owed.length > 0 ? [span] : [];
 };
 
 /** For a validator in the active set. */
-export const trackMisses = async (
-  query: HealthQuery,
-  misses: MissQuery,
-): Promise<TrackedMisses> => {
-  const { facts, height, info } = misses;
-  const window = facts.window || plainWindowBlocks;
+export const trackMisses = async (query: CheckContext): Promise<TrackedMisses> => {
+  const { facts, height } = query;
+  const slashingBlocks = optional(facts.window)?.blocks;
+  const window = slashingBlocks || plainWindowBlocks;
+  const info = slashingBlocks ? optional(query.info) : undefined;
+  const before = decodeCounters(query.memory['counters']);
   const now = {
     height,
-    startHeight: info?.startHeight ?? 0,
-    counter: info?.missed ?? 0,
+    startHeight: info?.startHeight ?? before?.startHeight ?? -1,
+    counter: info?.missed ?? before?.counter ?? 0,
     probedDone: query.duties?.vote?.done ?? 0,
     probedMissed: query.duties?.vote?.missed ?? 0,
   };
@@ -138,10 +126,11 @@ export const trackMisses = async (
     },
   });
   const restart = async (): Promise<TrackedMisses> => {
-    const sample = await sampleCommits(query, misses);
-    return remember(sample, sample, now);
+    const sample = await attempt(sampleCommits(query));
+    return sample instanceof Error
+      ? { ...remember([], [], now), error: sample }
+      : remember(sample, sample, now);
   };
-  const before = decodeCounters(query.memory['counters']);
   const blocks = height - (before?.height ?? 0);
   if (before?.startHeight !== now.startHeight || Math.abs(blocks) >= window) return restart();
   const history = decodeHistory(String(query.memory['misses']));
@@ -151,5 +140,7 @@ export const trackMisses = async (
   const counted = countNewMisses(history, before, now, state);
   if (counted === null) return restart();
   const span = { blocks, missed: Math.min(blocks, Math.max(0, Math.round(counted))) };
-  return remember(appendSpan(history, span, window), appendRecent(recent, span, window), now);
+  // While the chain's counter cannot be read, the probes' count stands in for it.
+  const at = info ? now : { ...now, counter: now.counter + span.missed };
+  return remember(appendSpan(history, span, window), appendRecent(recent, span, window), at);
 };

@@ -22,21 +22,44 @@ const methodNotFound = z.object({ error: z.object({ code: z.literal(-32601) }) }
 
 /** The SDK's ErrUnknownRequest. A handler that fails returns it too, but with a height. */
 const unknownRequest = 6;
+/** The SDK's ErrNotSupported. Returned by a gRPC handler, it keeps only its text. */
+const notSupported = { code: 37, log: /feature not supported|code = Unimplemented/ };
 /** How a proxy refuses a route. */
 const refusingStatuses: readonly number[] = [400, 401, 403, 404, 405, 501];
 const pageSize = 1_000;
 const maxPages = 20;
 const pageLimits: HttpLimits = { requestMs: durationMs(8_000), maxBytes: 8_000_000 };
 
-/** The chain lacks the module, or the endpoint does not serve the query. */
-export class QueryUnsupported extends Error {
+/** The application returned an error. */
+export class QueryFailed extends Error {
+  override readonly name: string = 'QueryFailed';
+  /** Untrusted text. */
+  readonly log: string;
+
+  constructor(method: string, { code, log }: { readonly code: number; readonly log: string }) {
+    super(`${method} failed with code ${code}: ${toOneLine(log).slice(0, 100)}`);
+    this.log = log;
+  }
+}
+
+/** The chain lacks the module. */
+class QueryUnsupported extends QueryFailed {
   override readonly name = 'QueryUnsupported';
+}
+
+/** The endpoint does not pass the query on, which says nothing about the chain. */
+class QueryRefused extends Error {
+  override readonly name = 'QueryRefused';
 }
 
 export const nullIfUnsupported = (error: unknown): null => {
   if (error instanceof QueryUnsupported) return null;
   throw error;
 };
+
+/** For callers to whom it only matters that a retry would not help. */
+export const nullIfUnavailable = (error: unknown): null =>
+  error instanceof QueryRefused ? null : nullIfUnsupported(error);
 
 export interface QueryOptions {
   /** The height of the state to query, if not the latest. */
@@ -47,7 +70,7 @@ export interface QueryOptions {
 
 /**
  * @returns the response message, and the height of the state that it describes.
- * @throws QueryUnsupported, or Error if the query fails.
+ * @throws QueryFailed, QueryRefused, or Error if there is no valid response.
  */
 export const queryApp = async (
   { url, request, signal }: Endpoint,
@@ -60,16 +83,20 @@ export const queryApp = async (
     (at === undefined ? '' : `&height=${at}`);
   const http = await request(joinUrl(url, path), limits ? { limits } : {}, signal);
   if (refusingStatuses.includes(http.status)) {
-    throw new QueryUnsupported(`${method} was refused with HTTP ${http.status}`);
+    throw new QueryRefused(`/abci_query was refused with HTTP ${http.status}`);
   }
+  if (http.status >= 300) throw new Error(`/abci_query: HTTP ${http.status}`);
   const body = parseJsonResponse(http);
   if (methodNotFound.safeParse(body).success)
-    throw new QueryUnsupported('the endpoint does not allow abci_query');
+    throw new QueryRefused('the endpoint does not allow abci_query');
   const { code, codespace, log, height, value } = reply.parse(body).response;
   if (code === 0) return { height, message: Buffer.from(value ?? '', 'base64') };
-  const reason = `${method} failed with code ${code}: ${toOneLine(log).slice(0, 100)}`;
-  const isUnknown = codespace === '' || (code === unknownRequest && height === 0);
-  throw isUnknown ? new QueryUnsupported(reason) : new Error(reason);
+  const isUnsupported =
+    codespace === '' ||
+    (code === unknownRequest && height === 0) ||
+    (code === notSupported.code && codespace === 'sdk') ||
+    notSupported.log.test(log);
+  throw new (isUnsupported ? QueryUnsupported : QueryFailed)(method, { code, log });
 };
 
 /** Field 1 of the response, which most queries wrap their result in. Null if it is empty. */
@@ -91,25 +118,33 @@ export const queryParams = <T>(
     return params && decode(params);
   });
 
-const encodePageRequest = (field: number, key: Uint8Array): Uint8Array => {
-  const writer = new BinaryWriter().tag(field, WireType.LengthDelimited).fork();
+interface ListQuery {
+  readonly method: string;
+  /** The number of the request's `pagination` field. */
+  readonly pageField: number;
+  /** The request's other fields, encoded. */
+  readonly filter?: Uint8Array;
+}
+
+const encodePageRequest = ({ pageField, filter }: ListQuery, key: Uint8Array): Uint8Array => {
+  const writer = new BinaryWriter();
+  if (filter) writer.raw(filter);
+  writer.tag(pageField, WireType.LengthDelimited).fork();
   if (key.length > 0) writer.tag(1, WireType.LengthDelimited).bytes(key);
   return writer.tag(3, WireType.Varint).uint64(pageSize).join().finish();
 };
 
-/**
- * Reads all pages of a list.
- * @param pageField the number of the request's `pagination` field.
- */
+/** Reads all pages of a list. */
 export const queryList = async <T>(
   endpoint: Endpoint,
-  { method, pageField }: { readonly method: string; readonly pageField: number },
+  list: ListQuery,
   decode: (item: Uint8Array) => T,
 ): Promise<{ height: number; items: T[] }> => {
+  const { method } = list;
   const items: T[] = [];
   let key: Uint8Array = new Uint8Array();
   for (let page = 0; page < maxPages; page += 1) {
-    const data = encodePageRequest(pageField, key);
+    const data = encodePageRequest(list, key);
     const { height, message } = await queryApp(endpoint, method, { data, limits: pageLimits });
     key = new Uint8Array();
     readFields(message, {

@@ -8,3 +8,6 @@ export const decodeAddress = (text: string): { prefix: string; hex: string } | n
     ? { prefix: decoded.prefix, hex: Buffer.from(bytes).toString('hex').toUpperCase() }
     : null;
 };
+
+export const encodeAddress = ({ prefix, hex }: { prefix: string; hex: string }): string =>
+  bech32.encode(prefix, bech32.toWords(Buffer.from(hex, 'hex')), 200);

@@ -1,5 +1,5 @@
 import type { Endpoint } from '../../round-cache.ts';
-import { bytesField, int64Field, readFields, stringField } from '../protobuf.ts';
+import { int64Field, readFields, stringField, timestampField } from '../protobuf.ts';
 import { queryList, queryParams } from './abci.ts';
 import { decodeAddress } from './address.ts';
 
@@ -37,7 +37,7 @@ export const readSlashingWindow = (endpoint: Endpoint): Promise<SlashingWindow |
 export interface SigningInfo {
   /** When it last entered the set. It cannot be jailed within a window of that. */
   startHeight: number;
-  /** The blocks counted since it was last jailed. */
+  /** `index_offset`: the blocks counted since it was last jailed. Forks freeze it, or let it wrap. */
   counted: number;
   /** Stays after an unjail. 0 if it has never been jailed for downtime. */
   jailedUntilMs: number;
@@ -45,20 +45,14 @@ export interface SigningInfo {
   missed: number;
 }
 
-/** The last second of the year 9999, as for a tombstone. */
-const maxSeconds = 253_402_300_799;
-
 const decodeInfo = (bytes: Uint8Array): [address: string, info: SigningInfo] => {
   let address = '';
   const info = { startHeight: 0, counted: 0, jailedUntilMs: 0, isTombstoned: false, missed: 0 };
-  const seconds = int64Field((value) => {
-    info.jailedUntilMs = Math.min(maxSeconds, Math.max(0, Number(value))) * 1_000;
-  });
   readFields(bytes, {
     1: stringField((text) => (address = decodeAddress(text)?.hex ?? '')),
     2: int64Field((value) => (info.startHeight = Number(value))),
     3: int64Field((value) => (info.counted = Number(value))),
-    4: bytesField((time) => readFields(time, { 1: seconds })),
+    4: timestampField((value) => (info.jailedUntilMs = value)),
     5: int64Field((value) => (info.isTombstoned = value !== 0n)),
     6: int64Field((value) => (info.missed = Math.max(0, Number(value)))),
   });

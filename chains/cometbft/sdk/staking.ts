@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../round-cache.ts';
 import { toAddress } from '../identity.ts';
-import { bytesField, int32Field, readFields, stringField } from '../protobuf.ts';
-import { queryList, queryParams, unwrap } from './abci.ts';
+import { bytesField, int32Field, int64Field, readFields, stringField } from '../protobuf.ts';
+import { nullIfUnsupported, queryList, queryParams, unwrap } from './abci.ts';
 
 /** The staking module, which knows every validator, in the set or not. */
 
@@ -15,16 +15,18 @@ export interface StakingValidator {
   isJailed: boolean;
   isBonded: boolean;
   tokens: number;
+  /** When it last left the set, or 0. */
+  unbondingHeight: number;
   /** Its position by stake among those that are not jailed, from 1. 0 if it is jailed. */
   rank: number;
 }
 
 const bonded = 3;
 
-const decodeValidator = (bytes: Uint8Array): StakingValidator => {
+const decodeValidator = (bytes: Uint8Array, stakeField: number): StakingValidator => {
   const validator = {
     ...{ operator: '', moniker: '', publicKey: '', keyType: '' },
-    ...{ isJailed: false, isBonded: false, tokens: 0, rank: 0 },
+    ...{ isJailed: false, isBonded: false, tokens: 0, unbondingHeight: 0, rank: 0 },
   };
   const key = {
     1: stringField((type) => (validator.keyType = type)),
@@ -40,8 +42,9 @@ const decodeValidator = (bytes: Uint8Array): StakingValidator => {
     2: bytesField((value) => readFields(value, key)),
     3: int32Field((value) => (validator.isJailed = value !== 0)),
     4: int32Field((value) => (validator.isBonded = value === bonded)),
-    5: stringField((value) => (validator.tokens = Number(value) || 0)),
+    [stakeField]: stringField((value) => (validator.tokens = Number(value) || 0)),
     7: bytesField((value) => readFields(value, description)),
+    8: int64Field((value) => (validator.unbondingHeight = Number(value))),
   });
   return validator;
 };
@@ -54,17 +57,31 @@ export interface StakingSet {
   readonly ranked: readonly Readonly<StakingValidator>[];
 }
 
-const list = { method: '/cosmos.staking.v1beta1.Query/Validators', pageField: 2 };
+const lists = [
+  { method: '/cosmos.staking.v1beta1.Query/Validators', pageField: 2, stakeField: 5 },
+  // Initia stakes several tokens, and adds them up in `voting_power`.
+  { method: '/initia.mstaking.v1.Query/Validators', pageField: 2, stakeField: 12 },
+];
 
-export const readStakingSet = (endpoint: Endpoint): Promise<StakingSet> =>
-  endpoint.cache.once(list.method, async () => {
-    const { height, items } = await queryList(endpoint, list, decodeValidator);
-    const ranked = items
-      .filter(({ isJailed }) => !isJailed)
-      .sort((a, b) => Number(b.isBonded) - Number(a.isBonded) || b.tokens - a.tokens);
-    for (const [index, validator] of ranked.entries()) validator.rank = index + 1;
-    const validators = new Map(items.map((item) => [toAddress(item.publicKey), item]));
-    return { height, validators, ranked };
+const toStakingSet = (height: number, items: StakingValidator[]): StakingSet => {
+  const ranked = items
+    .filter(({ isJailed }) => !isJailed)
+    .sort((a, b) => Number(b.isBonded) - Number(a.isBonded) || b.tokens - a.tokens);
+  for (const [index, validator] of ranked.entries()) validator.rank = index + 1;
+  const validators = new Map(items.map((item) => [toAddress(item.publicKey), item]));
+  return { height, validators, ranked };
+};
+
+/** Null if the chain has no staking module that Baton can read. */
+export const readStakingSet = (endpoint: Endpoint): Promise<StakingSet | null> =>
+  endpoint.cache.once('staking set', async () => {
+    for (const list of lists) {
+      const decode = (bytes: Uint8Array): StakingValidator =>
+        decodeValidator(bytes, list.stakeField);
+      const read = await queryList(endpoint, list, decode).catch(nullIfUnsupported);
+      if (read) return toStakingSet(read.height, read.items);
+    }
+    return null;
   });
 
 const readCount = (endpoint: Endpoint, method: string, field: number): Promise<number | null> =>

@@ -8,22 +8,44 @@ export interface UpgradePlan {
   readonly height: number;
 }
 
-const method = '/cosmos.upgrade.v1beta1.Query/CurrentPlan';
+/** Null if no upgrade is scheduled, and undefined if the chain lacks the module. */
+export type PlanResult = UpgradePlan | null | undefined;
 
-/** The scheduled upgrade. Null if there is none, and undefined if the query is unsupported. */
-export const readPlan = (
+const queryPlan = (
   endpoint: Endpoint,
-  options: Pick<QueryOptions, 'at'> = {},
-): Promise<UpgradePlan | null | undefined> =>
+  { method, ...options }: { readonly method: string } & Pick<QueryOptions, 'at'>,
+  decode: (bytes: Uint8Array) => UpgradePlan,
+): Promise<PlanResult> =>
   endpoint.cache.once(`${method} ${options.at}`, async () => {
     const response = await queryApp(endpoint, method, options).catch(nullIfUnsupported);
     if (!response) return undefined;
     const encoded = unwrap(response.message);
-    if (!encoded) return null;
+    const plan = encoded && decode(encoded);
+    return plan && plan.height > 0 ? plan : null;
+  });
+
+const currentPlan = '/cosmos.upgrade.v1beta1.Query/CurrentPlan';
+
+export const readPlan = (
+  endpoint: Endpoint,
+  options: Pick<QueryOptions, 'at'> = {},
+): Promise<PlanResult> =>
+  queryPlan(endpoint, { method: currentPlan, ...options }, (bytes) => {
     const plan = { name: '', height: 0 };
-    readFields(encoded, {
+    readFields(bytes, {
       1: stringField((name) => (plan.name = toOneLine(name).slice(0, 60))),
       3: int64Field((height) => (plan.height = Number(height))),
     });
-    return plan.height > 0 ? plan : null;
+    return plan;
+  });
+
+/** Celestia schedules an upgrade once enough validators have signalled its version. */
+export const readSignalledPlan = (endpoint: Endpoint): Promise<PlanResult> =>
+  queryPlan(endpoint, { method: '/celestia.signal.v1.Query/GetUpgrade' }, (bytes) => {
+    const plan = { name: '', height: 0 };
+    readFields(bytes, {
+      1: int64Field((version) => (plan.name = `v${version}`)),
+      2: int64Field((height) => (plan.height = Number(height))),
+    });
+    return plan;
   });

@@ -47,7 +47,8 @@ export const promptChain = async (terminal: Terminal): Promise<ChainConfig> => {
   const rules = registry[kind];
   const named = listNetworks(kind);
   const idField = named[0] && getIdField(named[0]);
-  for (const [field, schema] of Object.entries<z.ZodType>(rules?.config.shape ?? {})) {
+  const fields = (rules?.withNodes ?? rules)?.config.shape ?? {};
+  for (const [field, schema] of Object.entries<z.ZodType>(fields)) {
     if (field in given || schema.safeParse(undefined).success) continue;
     if (kind === 'ethereum' && field === 'mode') {
       given[field] = await promptEthereumMode(terminal);

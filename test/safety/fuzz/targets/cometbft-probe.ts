@@ -86,7 +86,7 @@ const isSigned = ({ commit, http }: Input, requestedHeight: number): boolean | n
   if (
     list.some(
       (item) =>
-        ![1, 2, 3].includes(at(item, 'block_id_flag') as number) ||
+        ![1, 2, 3, 4, 5, 6, 7].includes(at(item, 'block_id_flag') as number) ||
         typeof at(item, 'validator_address') !== 'string',
     )
   ) {
@@ -148,7 +148,7 @@ export const cometbftProbe = target<Input>({
     const mine = random.once(2);
     const signatures = [
       { block_id_flag: 2, validator_address: 'OTHER' },
-      ...(mine ? [{ block_id_flag: random.between(2, 3), validator_address: ownAddress }] : []),
+      ...(mine ? [{ block_id_flag: random.between(2, 7), validator_address: ownAddress }] : []),
     ];
     return {
       status: text(random, valid, {

@@ -1,15 +1,24 @@
+import { keyTypes } from './keys.ts';
 import { Ledger, firstHeight, type LedgerOptions } from './ledger.ts';
-import { createHandlers, startMs } from './queries.ts';
+import { Proposers } from './proposers.ts';
+import { createHandlers, startMs, type ModuleOptions, type QueryError } from './queries.ts';
 
 /** A CometBFT node's RPC in front of a ledger. By default the chain has the Cosmos Hub's size. */
 
-export interface CosmosChainOptions extends LedgerOptions {
+export interface CosmosChainOptions extends LedgerOptions, ModuleOptions {
   /** The size of the transactions in a block, as base64. */
   readonly blockBytes?: number;
+  /** The response to a path that the application does not know. */
+  readonly unknownQuery?: QueryError;
+  /** A GET returns the bare result, as in Tendermint 0.35. */
+  readonly isUnwrapped?: boolean;
+  /** The first vote of a commit holds the signatures of all. */
+  readonly aggregatesVotes?: boolean;
 }
 
 export interface CosmosChain {
   readonly ledger: Ledger;
+  readonly proposers: Proposers;
   /** `chain` for validators.yaml. */
   getConfig(validator: number): { kind: 'cometbft'; chainId: string; publicKey: string };
   /** @param request.path with the query string. */
@@ -21,24 +30,37 @@ const hash = 'AB'.repeat(32);
 const signature = Buffer.alloc(64, 9).toString('base64');
 const absentVote =
   '{"block_id_flag":1,"validator_address":"","timestamp":"0001-01-01T00:00:00Z","signature":null}';
+export const unknownPath: QueryError = { code: 6, log: 'unknown query path: unknown request' };
 const maxCachedBodies = 64;
 
 const wrap = (result: string): string => `{"jsonrpc":"2.0","id":-1,"result":${result}}`;
 
 export const createCosmosChain = (options: CosmosChainOptions = {}): CosmosChain => {
   const ledger = new Ledger(options);
-  const { chainId, kind, halts } = ledger.options;
-  const handlers = createHandlers(ledger);
+  const { chainId, kind, halts, keyType } = ledger.options;
+  const handlers = createHandlers(ledger, options);
+  const proposers = new Proposers(ledger);
   const getTime = (height: number): string =>
     new Date(startMs + ledger.getTimeMs(height)).toISOString().replace('Z', '123456Z');
   const votes = ledger.keys.map(({ address }) =>
     JSON.stringify({
-      block_id_flag: 2,
+      block_id_flag: options.aggregatesVotes ? 5 : 2,
       validator_address: address,
       timestamp: getTime(firstHeight),
-      signature,
+      signature: options.aggregatesVotes ? null : signature,
     }),
   );
+  /** A node commits a block as soon as it has enough votes. The next block holds the late ones too. */
+  const listVotes = (height: number, isCanonical: boolean): string => {
+    const isLate = (index: number): boolean => !isCanonical && (index + height) % 4 === 0;
+    const text = ledger
+      .getVoters(height)
+      .map((index) => (ledger.isAbsent(index, height) || isLate(index) ? absentVote : votes[index]))
+      .join(',');
+    return options.aggregatesVotes
+      ? text.replace(/"block_id_flag":5(.*?)null/, `"block_id_flag":4$1"${signature}"`)
+      : text;
+  };
   const buildHeader = (height: number): object => ({
     ...{
       version: { block: '11' },
@@ -48,6 +70,7 @@ export const createCosmosChain = (options: CosmosChainOptions = {}): CosmosChain
     },
     ...{ last_commit_hash: hash, data_hash: hash, validators_hash: hash, app_hash: hash },
     evidence_hash: ledger.listOffenders(height).length > 0 ? hash : noEvidence,
+    proposer_address: ledger.keys[proposers.getBlock(height).proposer]?.address,
   });
   /** At an upgrade height the node has stored the block, but not applied it. */
   const getApplied = (head: number, atMs: number): number =>
@@ -63,17 +86,12 @@ export const createCosmosChain = (options: CosmosChainOptions = {}): CosmosChain
     const height = Number(query.get('height')) || applied;
     const handler = handlers[query.get('path')?.replaceAll('"', '') ?? ''];
     // The example app of CometBFT takes every query for a key.
-    if (kind === 'plain')
+    if (kind === 'plain' && !options.unknownQuery)
       return { code: 0, log: 'does not exist', value: null, height: String(height), codespace: '' };
-    if (!handler)
-      return {
-        code: 6,
-        log: 'unknown query path: unknown request',
-        value: null,
-        height: '0',
-        codespace: 'sdk',
-      };
+    const failed = { value: null, codespace: 'sdk' };
+    if (!handler) return { ...(options.unknownQuery ?? unknownPath), ...failed, height: '0' };
     const message = handler(height, Buffer.from(query.get('data')?.slice(2) ?? '', 'hex'));
+    if ('code' in message) return { ...message, ...failed, height: String(height) };
     const value = Buffer.from(message).toString('base64') || null;
     return { code: 0, log: '', value, height: String(height), codespace: '' };
   };
@@ -93,10 +111,8 @@ export const createCosmosChain = (options: CosmosChainOptions = {}): CosmosChain
       },
     }),
     '/commit': ({ height, head }) => {
-      const signatures = ledger
-        .getVoters(height)
-        .map((index) => (ledger.isAbsent(index, height) ? absentVote : votes[index]));
-      const commit = `{"height":"${height}","round":0,"signatures":[${signatures.join(',')}]}`;
+      const round = proposers.getBlock(height).skipped.length;
+      const commit = `{"height":"${height}","round":${round},"signatures":[${listVotes(height, height < head)}]}`;
       return `{"signed_header":{"header":${JSON.stringify(buildHeader(height))},"commit":${commit}},"canonical":${height < head}}`;
     },
     '/validators': ({ height, query }) => {
@@ -105,10 +121,9 @@ export const createCosmosChain = (options: CosmosChainOptions = {}): CosmosChain
       const page = Number(query.get('page') ?? 1);
       const validators = voters.slice((page - 1) * size, page * size).map((index) => ({
         address: ledger.keys[index]?.address,
-        pub_key: { type: 'tendermint/PubKeyEd25519', value: ledger.keys[index]?.publicKey },
-        voting_power: String(
-          Math.floor(Number(ledger.getState(height - 2).validators[index]?.tokens) / 1e6),
-        ),
+        pub_key: { type: keyTypes[keyType].name, value: ledger.keys[index]?.publicKey },
+        voting_power: String(ledger.getPower(index, height)),
+        proposer_priority: String(proposers.getBlock(height).priorities[index] ?? 0),
       }));
       return {
         block_height: String(height),
@@ -143,6 +158,7 @@ export const createCosmosChain = (options: CosmosChainOptions = {}): CosmosChain
   const bodies = new Map<string, string>();
   return {
     ledger,
+    proposers,
     getConfig: (validator) => ({
       kind: 'cometbft',
       chainId,
@@ -160,7 +176,8 @@ export const createCosmosChain = (options: CosmosChainOptions = {}): CosmosChain
       const height = Number(query.get('height') ?? query.get('minHeight') ?? head);
       if (!route || height > head) return { status: route ? 500 : 404, text: '' };
       const result = route({ height, head, applied, query });
-      const text = wrap(typeof result === 'string' ? result : JSON.stringify(result));
+      const json = typeof result === 'string' ? result : JSON.stringify(result);
+      const text = options.isUnwrapped ? json : wrap(json);
       if (bodies.size >= maxCachedBodies) bodies.clear();
       bodies.set(key, text);
       return { status: 200, text };

@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto';
-import { toAddress } from '../../../../chains/cometbft/identity.ts';
+import { createKey, type ConsensusKey, type KeyType } from './keys.ts';
 
 /**
  * The state of a Cosmos SDK chain as a function of time. It applies the staking and slashing rules
@@ -7,7 +6,8 @@ import { toAddress } from '../../../../chains/cometbft/identity.ts';
  */
 
 export type ChainEvent = { readonly atMs: number; readonly validator: number } & (
-  { readonly type: 'unjail' | 'double-sign' } | { readonly type: 'stake'; readonly tokens: number }
+  | { readonly type: 'jail' | 'unjail' | 'double-sign' }
+  | { readonly type: 'stake'; readonly tokens: number }
 );
 
 export interface LedgerOptions {
@@ -22,6 +22,11 @@ export interface LedgerOptions {
   readonly minSigned?: number;
   /** The consensus keys of the first validators, in base64. */
   readonly keys?: readonly string[];
+  readonly keyType?: KeyType;
+  /** Without the evidence module, signing twice leads to no tombstone. */
+  readonly hasEvidenceModule?: boolean;
+  /** SDK 0.45 keeps the first `start_height`, and counts a jailed validator's last blocks. */
+  readonly isLegacySdk?: boolean;
   /** The probability of missing a block at this time, which is negative before the start. */
   readonly missRate?: (validator: number, atMs: number) => number;
   readonly events?: readonly ChainEvent[];
@@ -41,6 +46,7 @@ export interface ValidatorState {
   readonly startHeight: number | null;
   readonly jailedUntilMs: number | null;
   readonly missed: number;
+  readonly unbondingHeight?: number;
 }
 
 export interface BlockState {
@@ -70,11 +76,14 @@ const roll = (validator: number, height: number): number => {
 const hubDefaults = {
   ...{ chainId: 'cosmoshub-4', kind: 'sdk', blockMs: 6_000, seats: 180, candidates: 600 },
   ...{ window: 10_000, minSigned: 0.05, keys: [], missRate: () => 0.003, events: [], halts: [] },
+  keyType: 'ed25519',
+  hasEvidenceModule: true,
+  isLegacySdk: false,
 } satisfies LedgerOptions;
 
 export class Ledger {
   readonly options: Required<LedgerOptions>;
-  readonly keys: readonly { readonly publicKey: string; readonly address: string }[];
+  readonly keys: readonly ConsensusKey[];
   /** The heights at which each validator was jailed for downtime. */
   readonly jailings: { readonly validator: number; readonly height: number }[] = [];
   readonly #states = new Map<number, BlockState>();
@@ -86,12 +95,10 @@ export class Ledger {
 
   constructor(options: LedgerOptions) {
     this.options = { ...hubDefaults, ...options };
-    const { chainId, candidates, seats, window, keys, events } = this.options;
-    this.keys = Array.from({ length: Math.max(candidates, seats) }, (_, index) => {
-      const publicKey =
-        keys[index] ?? createHash('sha256').update(`${chainId} ${index}`).digest('base64');
-      return { publicKey, address: toAddress(publicKey) };
-    });
+    const { chainId, candidates, seats, window, keys, keyType, events } = this.options;
+    this.keys = Array.from({ length: Math.max(candidates, seats) }, (_, index) =>
+      createKey(keyType, `${chainId} ${index}`, keys[index]),
+    );
     this.#events = Map.groupBy(events, ({ atMs }) => this.getHeight(atMs) + 1);
     this.#bitmaps = this.keys.map(() => new Set());
     this.#height = firstHeight - window;
@@ -137,6 +144,10 @@ export class Ledger {
     return this.getState(height - 2).bonded;
   }
 
+  getPower(validator: number, height: number): number {
+    return Math.floor(Number(this.getState(height - 2).validators[validator]?.tokens) / 1e6);
+  }
+
   /** Heights that have been pruned show the oldest state. */
   getState(height: number): BlockState {
     while (this.#height < height) {
@@ -158,7 +169,7 @@ export class Ledger {
   }
 
   #applyBlock(height: number): BlockState {
-    const { window, minSigned, kind } = this.options;
+    const { window, minSigned, kind, hasEvidenceModule, isLegacySdk } = this.options;
     const before = this.getState(height - 1);
     const counted = before.counted.slice();
     let { validators, bonded } = before;
@@ -169,7 +180,7 @@ export class Ledger {
     for (const index of this.getVoters(height - 1)) {
       const state = validators[index];
       const bitmap = this.#bitmaps[index];
-      if (!state || !bitmap || state.isJailed || kind === 'plain') continue;
+      if (!state || !bitmap || (state.isJailed && !isLegacySdk) || kind === 'plain') continue;
       const slot = (counted[index] ?? 0) % window;
       counted[index] = (counted[index] ?? 0) + 1;
       if (this.isAbsent(index, height - 1)) bitmap.add(slot);
@@ -186,15 +197,21 @@ export class Ledger {
     const events = this.#events.get(height) ?? [];
     for (const event of events) {
       if (event.type === 'stake') change(event.validator, { tokens: event.tokens });
+      if (event.type === 'jail') change(event.validator, { isJailed: true });
       if (event.type === 'unjail') change(event.validator, { isJailed: false });
-      if (event.type === 'double-sign' && kind === 'sdk') {
+      if (event.type === 'double-sign' && kind === 'sdk' && hasEvidenceModule) {
         change(event.validator, { isJailed: true, isTombstoned: true });
       }
     }
     if (events.length > 0 || this.jailings.length > jailings) {
       bonded = this.#elect(validators);
+      const left = before.bonded.filter((index) => !bonded.includes(index));
+      for (const index of left) change(index, { unbondingHeight: height });
       const joined = bonded.filter((index) => !before.bonded.includes(index));
-      for (const index of joined) change(index, { startHeight: height });
+      for (const index of joined) {
+        const first = isLegacySdk ? validators[index]?.startHeight : null;
+        change(index, { startHeight: first ?? height });
+      }
     }
     return { validators, counted, bonded };
   }

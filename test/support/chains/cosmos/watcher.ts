@@ -3,6 +3,7 @@ import { createChains } from '../../../../chains/index.ts';
 import { registry } from '../../../../chains/registry.ts';
 import type { Notice } from '../../../../core/approvals/notice.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
+import { listUnknownChecks } from '../../../../core/health/checks.ts';
 import {
   emptyHealthRecord,
   listFiring,
@@ -47,12 +48,18 @@ export class CosmosWatcher extends CosmosVantage {
   readonly #monitor: HealthMonitor;
   readonly #fleet;
 
-  constructor(options: CosmosChainOptions, validators: readonly number[] = [5]) {
+  /** @param fields further fields of each entry in validators.yaml. */
+  constructor(
+    options: CosmosChainOptions,
+    validators: readonly number[] = [5],
+    fields: object = {},
+  ) {
     super(options);
     const entries = validators.map((index) => ({
       id: `v${index}`,
       chain: this.chain.getConfig(index),
       vantages: [{ name: 'east', url: 'http://east.invalid' }],
+      ...fields,
     }));
     this.#fleet =
       parseValidatorsFile({ version: 1, validators: entries }, registry).monitored ?? [];
@@ -79,6 +86,10 @@ export class CosmosWatcher extends CosmosVantage {
     return listFiring(this.record, startMs + this.atMs).map(
       ({ severity, type }) => `${severity} ${type}`,
     );
+  }
+
+  get unknownChecks(): string[] {
+    return listUnknownChecks(this.record.checks ?? {});
   }
 
   getMessage(type: string): string | undefined {
