@@ -6,6 +6,8 @@ import { isHeldByPause } from '../../../core/health/stored.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
 import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
+import { getShardKey } from '../../../core/watch/shard.ts';
+import { checkMissStreaks, hasEarlyWarning } from '../../../functions/watch/early-warning.ts';
 import { HealthMonitor, type HealthMonitorDeps } from '../../../functions/watch/health-monitor.ts';
 import { createTurnScheduler } from './turns.ts';
 import type { WatchView } from './view.ts';
@@ -19,7 +21,7 @@ export interface WatcherDeps {
   readonly records: ReadonlyMap<string, HealthRecord>;
   readonly notify: HealthMonitorDeps['notify'];
   readonly isPaused?: (validator: ValidatorId) => boolean;
-  /** Called after each round and its alerts. If it throws, `run` rejects. */
+  /** Called after each round or early warning, and its alerts. If it throws, `run` rejects. */
   readonly onRound: (view: FleetView) => void;
 }
 
@@ -72,11 +74,13 @@ export class Watcher {
     const failed = new AbortController();
     const stopped = AbortSignal.any([signal, failed.signal]);
     const intervals = new Set(this.#deps.fleet.map(({ timing }) => timing.probeMs));
-    await Promise.all(
-      [...intervals].map((intervalMs) =>
-        this.#repeat(durationMs(intervalMs), stopped, (error) => failed.abort(error)),
-      ),
-    );
+    const groups = Map.groupBy(this.#deps.fleet.filter(hasEarlyWarning), getShardKey);
+    const fail = (error: unknown): void => failed.abort(error);
+    setMaxListeners(0, stopped);
+    await Promise.all([
+      ...[...intervals].map((intervalMs) => this.#repeat(durationMs(intervalMs), stopped, fail)),
+      ...[...groups.values()].map((group) => this.#warnEarly(group, stopped).catch(fail)),
+    ]);
     for (const controller of this.#rounds.keys()) controller.abort();
     await Promise.all(this.#rounds.values());
     failed.signal.throwIfAborted();
@@ -99,6 +103,26 @@ export class Watcher {
       this.#rounds.set(controller, round);
       const leftMs = Math.max(0, intervalMs - elapsedMs(startedMs, clock.monotonicMs()));
       // It rejects only when the signal aborts.
+      await clock.sleep(durationMs(leftMs), signal).catch(() => undefined);
+    }
+  }
+
+  async #warnEarly(group: readonly MonitoredConfig[], stopped: AbortSignal): Promise<void> {
+    const { clock, chains, onRound } = this.#deps;
+    const deps = { clock, chains, monitor: this.#monitor };
+    let controller = new AbortController();
+    stopped.addEventListener('abort', () => controller.abort());
+    while (!stopped.aborted) {
+      const startedMs = clock.monotonicMs();
+      controller = new AbortController();
+      const { signal } = controller;
+      setMaxListeners(0, signal);
+      const { hasWarned, nextInMs } = await checkMissStreaks(deps, group, signal);
+      if (hasWarned) {
+        await this.#monitor.sendAlerts(signal);
+        if (!signal.aborted) onRound(this.getView());
+      }
+      const leftMs = Math.max(0, nextInMs - elapsedMs(startedMs, clock.monotonicMs()));
       await clock.sleep(durationMs(leftMs), signal).catch(() => undefined);
     }
   }

@@ -2,7 +2,7 @@ import { createCosmosChain } from '../../support/chains/cosmos/chain.ts';
 import { getInitialTokens, type LedgerOptions } from '../../support/chains/cosmos/ledger.ts';
 import type { ScriptedFault, SimulatedNetwork } from './network.ts';
 
-/** A day of the Cosmos Hub, and one of a consumer chain with blocks of a second. */
+/** A day of the Cosmos Hub, of a consumer chain, and of a chain with very short blocks. */
 
 const minutes = (count: number): number => count * 60_000;
 const hours = (count: number): number => count * 3_600_000;
@@ -179,3 +179,25 @@ export const createFastCosmosNetwork = (): SimulatedNetwork => {
     ],
   );
 };
+
+/** A gap of over 4 s is worth a warning here, so the regular ones are shorter. */
+export const createSubsecondCosmosNetwork = (): SimulatedNetwork =>
+  buildNetwork(
+    'chain with blocks of 0.6 s',
+    {
+      chainId: 'rapid-1',
+      blockMs: 600,
+      seats: 102,
+      candidates: 102,
+      missRate: toMissRate([flaky, outage, sickChain], 3_000),
+      halts: [halt, upgrade],
+    },
+    [
+      ...commonFaults,
+      {
+        name: 'the first seconds of an outage',
+        ...{ validator: 'outage', fromMs: outage.fromMs, untilMs: outage.untilMs },
+        expected: { NotSigning: 6_000 },
+      },
+    ],
+  );

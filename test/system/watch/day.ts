@@ -1,12 +1,13 @@
 import type { Send } from '../../../adapters/os/http-client.ts';
 import { createConnect } from '../../../chains/connect.ts';
-import { createChains } from '../../../chains/index.ts';
+import { createChains, type Chains } from '../../../chains/index.ts';
 import { registry } from '../../../chains/registry.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { healthRecord } from '../../../core/health/record.ts';
 import { dayMs, epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
+import { checkMissStreaks, hasEarlyWarning } from '../../../functions/watch/early-warning.ts';
 import { HealthMonitor } from '../../../functions/watch/health-monitor.ts';
 import { Sfc32 } from '../../support/sfc32.ts';
 import { createFlakyVantage } from './flaky-vantage.ts';
@@ -101,10 +102,12 @@ export const runDay = async (
   };
   const send = async (notice: Notice): Promise<boolean> =>
     random() >= 0.1 && alerts.push({ atMs, notice }) > 0;
+  const connect = (): Chains => createChains(createConnect({ clock, resolveSecret, send: route }));
+  let chains = connect();
   const start = (): HealthMonitor =>
     new HealthMonitor({
       clock,
-      chains: createChains(createConnect({ clock, resolveSecret, send: route })),
+      chains,
       notify: { send },
       load: async (id) => {
         const text = saved.get(id);
@@ -113,18 +116,31 @@ export const runDay = async (
     });
 
   let monitor = start();
-  for (; atMs < lengthMs; atMs += roundMs) {
+  let earlyMs = fleet.some(hasEarlyWarning) ? 0 : Infinity;
+  for (let roundAtMs = 0; roundAtMs < lengthMs; roundAtMs += roundMs) {
+    atMs = roundAtMs;
     if (isRestartDue(atMs)) {
       for (const { config, record } of monitor.list()) {
         const text = JSON.stringify(record);
         saved.set(config.id, text);
         totals.maxRecordBytes = Math.max(totals.maxRecordBytes, text.length);
       }
+      chains = connect();
       monitor = start();
       totals.restarts += 1;
     }
     await monitor.round(fleet, signal);
     await monitor.sendAlerts(signal);
+    while (earlyMs < roundAtMs + roundMs) {
+      atMs = earlyMs;
+      const { hasWarned, nextInMs } = await checkMissStreaks(
+        { clock, chains, monitor },
+        fleet,
+        signal,
+      );
+      if (hasWarned) await monitor.sendAlerts(signal);
+      earlyMs += nextInMs;
+    }
   }
   return { ...scoreDay([...network.faults, blackout], alerts, lengthMs), ...totals, alerts };
 };

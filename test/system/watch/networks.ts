@@ -1,4 +1,8 @@
-import { createCosmosNetwork, createFastCosmosNetwork } from './cosmos-network.ts';
+import {
+  createCosmosNetwork,
+  createFastCosmosNetwork,
+  createSubsecondCosmosNetwork,
+} from './cosmos-network.ts';
 import { createEthereumNetwork } from './ethereum-network.ts';
 import { createNearNetwork } from './near-network.ts';
 import type { SimulatedNetwork } from './network.ts';
@@ -9,6 +13,7 @@ import { createSolanaNetwork } from './solana-network.ts';
 export const networks: Readonly<Record<string, () => SimulatedNetwork>> = {
   cosmos: createCosmosNetwork,
   'cosmos-fast': createFastCosmosNetwork,
+  'cosmos-subsecond': createSubsecondCosmosNetwork,
   ethereum: createEthereumNetwork,
   polkadot: createPolkadotNetwork,
   near: createNearNetwork,
