@@ -6,17 +6,21 @@ const commandLimits = {
   firstTableMs: 3_000,
   coreShare: 0.1,
   peakRssMb: 200,
-  requestsPerBlock: 3,
+  requestsPerBlock: 1.5,
   /** The requests for 100 validators of a chain, divided by those for one. */
   requestRatio: 1.2,
 };
 
 const tenChains = [1_000, 6_000].flatMap((blockMs) => Array<number>(5).fill(blockMs));
 
-/** Whole minutes, so that each case has the same share of duty health queries. */
+/** Whole minutes and at least 20 blocks, so that each case has the same share of duty health queries. */
 export const listCommandCases = (quick: boolean): CommandCase[] => {
   const single = (quick ? [6_000] : [1_000, 6_000]).flatMap((blockMs) =>
-    [1, 100].map((perChain) => ({ blockMs: [blockMs], perChain, seconds: 60 })),
+    [1, 100].map((perChain) => ({
+      blockMs: [blockMs],
+      perChain,
+      seconds: Math.max(60, (20 * blockMs) / 1_000),
+    })),
   );
   return [...single, { blockMs: tenChains, perChain: 100, seconds: quick ? 60 : 300 }];
 };
@@ -66,8 +70,8 @@ export const formatCommandSection = (rows: readonly CommandRow[], caption: strin
   [
     '## baton watch',
     'The built command runs at a terminal, keeps its state file, and is scraped every 15 s. Each simulated Cosmos SDK chain has 180 validators and two vantages on loopback, without TLS.',
-    '*First table* is the time from the start of the process to the first verdict on the screen. The other figures cover the minute after a warm-up, and five minutes for the last row; peak memory covers the whole run.',
-    'Requests are counted at the busier vantage, and include duty health. Reading every commit takes at least 1. The rows with one chain leave out the refresh of its parameters, about 7 requests every ten minutes.',
+    '*First table* is the time from the start of the process to the first verdict on the screen. The other figures cover one or two minutes after a warm-up, and five minutes for the last row; peak memory covers the whole run.',
+    'Requests are counted at the busier vantage, and include duty health. Reading every commit takes at least 1. The rows with one chain leave out the refresh of its parameters, about 10 requests every ten minutes.',
     '',
     formatCommandTable(rows),
     '',

@@ -14,6 +14,7 @@ import {
   listCommandCases,
   listExceededLimits,
 } from './command-report.ts';
+import { formatFastChainSection, measureFastChain, meetsTargets } from './fast-chain.ts';
 import { benchLoad } from './load.ts';
 import { formatSection, plot, slopes, formatTable, type Row } from './report.ts';
 import type { Counted, Ready, FleetOptions } from './servers.ts';
@@ -259,6 +260,9 @@ const benchFunction = async ({ quick, write, perChain }: Options): Promise<Resul
   return { held, limits, growth: slopes(rows), rows };
 };
 
+const commandPinning =
+  availableParallelism() > 1 ? 'not pinned' : 'shared with the simulated chains';
+
 const benchCommand = async ({ quick, write }: Options): Promise<Result> => {
   const rows: CommandRow[] = [];
   for (const size of listCommandCases(quick)) {
@@ -267,8 +271,16 @@ const benchCommand = async ({ quick, write }: Options): Promise<Result> => {
   }
   const exceeded = listExceededLimits(rows);
   print([formatCommandTable(rows), ...exceeded].join('\n'));
-  if (write) writeSection('watch-command', formatCommandSection(rows, describeRun('not pinned')));
+  if (write) writeSection('watch-command', formatCommandSection(rows, describeRun(commandPinning)));
   return { held: exceeded.length === 0, exceeded, rows };
+};
+
+const benchFastChain = async ({ write }: Options): Promise<Result> => {
+  const rows = [await measureFastChain(400), await measureFastChain(600)];
+  const section = formatFastChainSection(rows, describeRun(commandPinning));
+  print(section);
+  if (write) writeSection('watch-fast', section);
+  return { held: rows.every(meetsTargets), rows };
 };
 
 if (import.meta.main) {
@@ -281,15 +293,16 @@ if (import.meta.main) {
     },
   });
   const { only } = values;
-  if (only !== undefined && !['function', 'command', 'load'].includes(only)) {
-    throw new Error(`--only is "${only}": expected function, command or load`);
+  if (only !== undefined && !['function', 'command', 'fast', 'load'].includes(only)) {
+    throw new Error(`--only is "${only}": expected function, command, fast or load`);
   }
   const options = { ...values, perChain: Number(values['per-chain']) };
   const isSelected = (part: string): boolean => only === undefined || only === part;
   const lambda = isSelected('function') ? await benchFunction(options) : undefined;
   const command = isSelected('command') ? await benchCommand(options) : undefined;
+  const fast = isSelected('fast') ? await benchFastChain(options) : undefined;
   const load = isSelected('load') ? await benchLoad(options) : undefined;
-  const held = [lambda, command, load].every((part) => part?.held !== false);
-  print(JSON.stringify({ bench: 'watch', ...lambda, command, load, held }));
+  const held = [lambda, command, fast, load].every((part) => part?.held !== false);
+  print(JSON.stringify({ bench: 'watch', ...lambda, command, fast, load, held }));
   if (!held) process.exitCode = 1;
 }
