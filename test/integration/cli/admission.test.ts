@@ -375,6 +375,23 @@ describe('a key change', () => {
     expect(await storedKeys()).toEqual(unchanged);
   });
 
+  test('that lost its key to another validator half-way blocks no unrelated edit', async () => {
+    await enrolled();
+    const path = fileFor('hub-1', newKey);
+    await sealKey('hub-1', newKey, path);
+    expect(await enrolKey(renamed, newKey)).toBe('ok');
+    // An earlier release stored a configuration without checking who owns its key.
+    const { config } = (await records().readConfig(hub))!;
+    const chain = { ...config.chain, publicKey: newKey.publicKey };
+    await records().writeConfig({ ...config, chain });
+
+    expect(await run('apply', path, '--yes')).toBe('KeyInUse');
+    const policy = { approvers: ['user/kim'] };
+    expect(await run('apply', fileFor('hub-1', newKey, { policy }), '--yes')).toBe('ok');
+    expect((await records().readConfig(hub))?.config.policy).toMatchObject(policy);
+    expect((await records().readVault(hub))?.publicKey).toBe(hubKey.publicKey);
+  });
+
   test('is undone only with the earlier key, and only while that is silent', async () => {
     await enrolled();
     await changeKey();
