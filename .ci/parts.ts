@@ -178,6 +178,12 @@ export const fullParts: readonly CiPart[] = [
     jobs: [{ ...alone('vitest run --project fleet'), vitest: true }],
   },
   {
+    name: 'seeds',
+    description: '200 more simulator seeds, and 100 more operator runs',
+    needs: [],
+    jobs: [301, 401].map((from) => sim(`--seeds 100 --from ${from}`)),
+  },
+  {
     name: 'machines',
     description: '90 more seeds of drains, lost machines and capacities',
     needs: [],
