@@ -36,6 +36,9 @@ export interface RejoinAttempt {
   readonly remainingMs: () => number;
 }
 
+/** Who ended a quarantine, if no operator did. */
+export const rejoinPrincipal = 'rejoin';
+
 const commandLimitMs = 45_000;
 const readyLimitMs = 20_000;
 /** A daemon in a crash loop looks healthy between two crashes. */
@@ -173,6 +176,24 @@ export interface QuarantineExit extends RejoinAttempt {
 }
 
 /**
+ * An operator's readmission does not unmask the units that a fence command masked.
+ * @returns true if this call started them.
+ */
+export const startReadmitted = async (
+  deps: RejoinDeps,
+  attempt: QuarantineExit,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const { config, node, record } = attempt;
+  const notes = await deps.records.readQuarantineNotes(config.id, node, signal);
+  if (notes?.rejoin?.term === record.term && notes.rejoin.isStarted) return false;
+  if ((await startUnits(deps, attempt, signal)).outcome !== 'done') return false;
+  const rejoin = { term: record.term, isStarted: true, refusals: 0, obstacle: '' };
+  await deps.records.writeQuarantineNotes(config.id, node, { ...notes, rejoin }, signal);
+  return true;
+};
+
+/**
  * Ends the quarantine if the node shows that it works, and otherwise records why not.
  * @returns the obstacle and how it goes away, or null if the node is a standby again.
  */
@@ -226,7 +247,7 @@ export const tryEndQuarantine = async (
   if (reason !== null) return retryLater(reason);
 
   const ended = {
-    by: 'rejoin',
+    by: rejoinPrincipal,
     reason: 'The node verified its state, and its guard reports that it is ready.',
     atMs: clock.epochMs(),
   };

@@ -2,7 +2,7 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
-import { isQuarantined } from '../../core/failover/fencing/quarantine.ts';
+import type { Quarantine } from '../../core/failover/fencing/quarantine.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { formatList } from '../../core/format.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
@@ -11,7 +11,12 @@ import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { restorePower } from './power-on.ts';
-import { tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';
+import {
+  rejoinPrincipal,
+  startReadmitted,
+  tryEndQuarantine,
+  type RejoinNeed,
+} from './rejoin-node.ts';
 
 /** Retries Rejoin for every quarantined node of the fleet. A schedule runs it every minute. */
 
@@ -20,6 +25,11 @@ const maxConcurrent = 50;
 const graceMs = 30_000;
 /** A command that failed is sent again after this time, or as soon as a new guard reports. */
 const resendMs = 180_000;
+/** Later than this after a readmission, units that are stopped may be so on purpose. */
+const readmissionMs = 10 * 60_000;
+
+const needsRejoin = ({ ended }: Quarantine, nowMs: number): boolean =>
+  !ended || (ended.by !== rejoinPrincipal && nowMs - ended.atMs < readmissionMs);
 
 interface Sweep {
   readonly deps: Pick<Deps, RejoinNeed>;
@@ -40,9 +50,9 @@ const retryNode = async (
     await restorePower(deps, config, node, signal);
     return false;
   };
-  if (!record || !isQuarantined(record)) return onlyRestorePower();
   const nowMs = deps.clock.epochMs();
-  if (nowMs < record.atMs + config.timing.quarantineMs + graceMs) return false;
+  if (!record || !needsRejoin(record, nowMs)) return onlyRestorePower();
+  if (!record.ended && nowMs < record.atMs + config.timing.quarantineMs + graceMs) return false;
   const [lease, pause, frozen, watchRecord, report] = await Promise.all([
     deps.lease.read(config.id, signal),
     records.readPause(config.id, signal),
@@ -57,6 +67,7 @@ const retryNode = async (
     lease.phase === 'FENCING' || lease.phase === 'FENCED' || watchRecord?.state === 'failing';
   const id = `sweep/${Math.floor(nowMs / resendMs)}/${report?.writer ?? ''}`;
   const attempt = { config, lease, node, id, remainingMs, record, isRetry: true, isValidatorDown };
+  if (record.ended) return startReadmitted(deps, attempt, signal);
   return (await tryEndQuarantine(deps, attempt, signal)) === null;
 };
 

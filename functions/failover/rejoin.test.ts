@@ -182,6 +182,18 @@ describe('the schedule', () => {
     await sweep(world);
     expect(isOut(world)).toBe(false);
   });
+  test.each([
+    ['by an operator a moment ago', robin, 0, [amber]],
+    ['by an operator an hour ago', robin, 3_600_000, []],
+    ['by Rejoin', 'rejoin', 0, []],
+  ])('starts the units at most once after a readmission %s', async (_, by, agoMs, sent) => {
+    const world = afterMove();
+    const ended = { by, reason: 'It works.', atMs: world.clock.epochMs() - agoMs };
+    world.quarantines.set(amber, { ...record, ended });
+    await sweep(world);
+    await sweep(world);
+    expect(world.sent).toEqual(sent);
+  });
   test.each<[string, (world: FakeWorld) => void]>([
     ['is paused', (world) => (world.paused = { by: robin, reason: 'Repair.', atMs: 1 })],
     ['is frozen', (world) => world.broken.add('breaker')],
