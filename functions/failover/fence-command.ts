@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
+import { acceptsEvidence, proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Deps } from '../middleware/deps.ts';
 
@@ -23,6 +23,8 @@ const retryDelayMs = 10_000;
  * ended by this time is considered lost.
  */
 const commandLostMs = 100_000;
+/** A command that has not run within this time was queued for a machine that is away. */
+const queuedMs = 60_000;
 /** After SSM rejects a send, wait this long instead of retrying on every poll. */
 const sendBackoffMs = 1_000;
 
@@ -45,7 +47,7 @@ export interface SentCommands {
 
 export interface FenceCommandContext {
   readonly deps: Pick<Deps, 'clock' | 'records' | 'fenceCommand'>;
-  readonly config: Pick<ValidatorConfig, 'timing' | 'nodes'>;
+  readonly config: Pick<ValidatorConfig, 'timing' | 'nodes' | 'policy'>;
   readonly lease: Lease;
   readonly report: NodeReport | undefined;
   readonly waitedMs: number;
@@ -165,11 +167,23 @@ const checkCommand = async (
 };
 
 /** When the next command may be sent, in milliseconds after TakeTerm. */
-const getNextSendMs = ({ config }: FenceCommandContext, { sent, ends }: SentCommands): number => {
+const getNextSendMs = (
+  { config, waitedMs }: FenceCommandContext,
+  { sent, ends, latest }: SentCommands,
+): number => {
   const last = sent.length - 1;
   if (last < 0) return 0;
   const sentMs = sent[last]?.waitedMs ?? config.timing.softFenceMs;
-  return sentMs + (ends.has(last) ? retryDelayMs * 2 ** last : commandLostMs);
+  const dueMs = sentMs + (ends.has(last) ? retryDelayMs * 2 ** last : commandLostMs);
+  // Nobody reads a command's result while an attestation is requested. If the machine returned then,
+  // a queued command would stop the guard whose proof withdraws that request.
+  const { fenceDeadlineMs } = config.timing;
+  const wouldOutlastFence =
+    acceptsEvidence(config.policy, 'attested') &&
+    latest !== 'failed' &&
+    waitedMs >= sentMs + queuedMs &&
+    waitedMs + commandLostMs > fenceDeadlineMs;
+  return wouldOutlastFence ? Math.max(dueMs, fenceDeadlineMs + retryDelayMs) : dueMs;
 };
 
 /**

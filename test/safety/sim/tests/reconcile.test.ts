@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { amber, birch } from '../../../support/core.ts';
 import { listAttempts } from '../on-call.ts';
+import { toRentedConfig } from '../rented.ts';
 import { advance, runUnattended, startUnattended } from '../unattended.ts';
 import type { World } from '../world.ts';
 
@@ -118,6 +119,23 @@ test('an attestation is withdrawn when the lost holder returns and gives up its 
   expect(world.lease()).toMatchObject({ holder: birch, phase: 'HELD' });
   expect(isSigning).toBe(true);
   expect(world.checker.violations).toEqual([]);
+});
+
+test('no SSM command waits for a lost holder while an attestation is requested', async () => {
+  const { world, isSigning } = await runUnattended(
+    {
+      mode: 'auto',
+      configure: (config) => toRentedConfig(config, null),
+      begin: (world) => {
+        world.machine(amber).crash('a reset');
+        world.scheduler.after(180_000, 'fault', () => world.machine(amber).boot());
+      },
+    },
+    220_000,
+  );
+  expect(world.lines.filter((line) => line.includes('SSM fences'))).toEqual([]);
+  expect(listEnds(world)[0]).toBe('Withdrawn');
+  expect(isSigning).toBe(true);
 });
 
 describe('when the validator recovers', () => {
