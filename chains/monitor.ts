@@ -1,7 +1,7 @@
 import type { ChainConfig, MonitoredConfig } from '../core/config/config.ts';
 import type { ConditionType } from '../core/config/health.ts';
 import type { HealthReport } from '../core/health/checks.ts';
-import type { DutyKind, DutyResult, HealthMemory, HealthReading } from '../core/health/reading.ts';
+import type { DutyKind, DutyResult, HealthMemory } from '../core/health/reading.ts';
 import type { HealthRecord } from '../core/health/record.ts';
 import type { Endpoint } from './round-cache.ts';
 
@@ -44,7 +44,7 @@ export interface ChainMonitor {
   /** The kind that the strip of recent duties shows. */
   readonly mainDuty: DutyKind;
   /** @throws Error if no check can run on this vantage. */
-  readHealth(query: HealthQuery): Promise<HealthReport | HealthReading>;
+  readHealth(query: HealthQuery): Promise<HealthReport>;
   /**
    * For a chain with a main duty in every block. Reads one that the probes skipped, or a duty that
    * they reported as neither done nor missed.

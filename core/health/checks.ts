@@ -110,7 +110,3 @@ export const combineChecks = (report: HealthReport, previous: HealthMemory): Hea
     ...(intervals.length > 0 && { nextInMs: Math.min(...intervals) }),
   };
 };
-
-/** For the monitors that name no checks yet. */
-export const toReport = (result: HealthReport | HealthReading): HealthReport =>
-  'gauges' in result ? { height: result.height, memory: {}, checks: { status: result } } : result;

@@ -10,7 +10,6 @@ import {
   isCheckMuted,
   listMutingTypes,
   listUnknownChecks,
-  toReport,
   type CheckName,
   type Findings,
   type HealthReport,
@@ -131,9 +130,7 @@ const askVantages = async (
     const endpoint = chains.openVantage?.(config, vantage, signal, round);
     if (!endpoint) continue;
     try {
-      const report = toReport(
-        await monitor.readHealth({ ...query, endpoint, nowMs: clock.epochMs() }),
-      );
+      const report = await monitor.readHealth({ ...query, endpoint, nowMs: clock.epochMs() });
       // A check that was cancelled says nothing about the vantage.
       signal.throwIfAborted();
       const nowMs = clock.epochMs();

@@ -2,7 +2,7 @@ import type { HttpRequest } from '../../chains/http.ts';
 import type { ChainMonitor, HealthQuery } from '../../chains/monitor.ts';
 import { RoundCache, type Endpoint } from '../../chains/round-cache.ts';
 import type { ConditionType } from '../../core/config/health.ts';
-import { combineChecks, toReport } from '../../core/health/checks.ts';
+import { combineChecks } from '../../core/health/checks.ts';
 import type { Condition, HealthReading } from '../../core/health/reading.ts';
 import { dayStartMs, type SimulatedNetwork } from '../system/watch/network.ts';
 import { makeConfig } from './core.ts';
@@ -15,7 +15,7 @@ type Chain = Pick<SimulatedNetwork, 'validators' | 'respond'>;
 export const readMonitor = async (
   monitor: ChainMonitor,
   query: HealthQuery,
-): Promise<HealthReading> => combineChecks(toReport(await monitor.readHealth(query)), query.memory);
+): Promise<HealthReading> => combineChecks(await monitor.readHealth(query), query.memory);
 
 export class HealthReader {
   readonly #monitor: ChainMonitor;

@@ -142,6 +142,16 @@ export const buildSampleHealth = (config: MonitoredConfig, nowMs: number): Store
         stakeMs: 1_763_999_583_217,
       },
     },
+    checks: {
+      penalty: {},
+      duties: {},
+      status: {},
+      seat: {},
+      slashing: {},
+      network: {},
+      upgrade: {},
+      governance: { skipped: 'health.governance is off' },
+    },
     conditions: [
       {
         type: 'UpgradePlanned',
