@@ -12,7 +12,7 @@ import { summarizeHealth } from '../../../core/view/duty-health.ts';
 import { makeConfig } from '../../support/core.ts';
 import { readThrough } from '../../support/health-attempt.ts';
 import { dayStartMs, type ScriptedFault, type SimulatedNetwork } from './network.ts';
-import { minutes } from './rpc-network.ts';
+import { isWithin, minutes } from './rpc-network.ts';
 
 /**
  * Records the calls of a monitor's reading, and repeats the reading with each call alone failing in
@@ -74,6 +74,8 @@ export interface Scene {
   readonly config: MonitoredConfig;
   readonly atMs: number;
   readonly record: HealthRecord;
+  /** What the script says is wrong. A fallback may find that sooner than the usual call does. */
+  readonly scripted: readonly ConditionType[];
 }
 
 /** Ordinary validators come first in a network. */
@@ -81,8 +83,19 @@ export const createScene = (network: SimulatedNetwork, fault?: ScriptedFault): S
   const validator = network.validators.find(({ id }) => id === (fault?.validator ?? id));
   if (!validator) throw new Error(`${network.name} lacks the validator of the fault`);
   const atMs = fault ? fault.fromMs + Math.max(0, ...Object.values(fault.expected)) : minutes(15);
-  const config = { ...makeConfig(), chain: validator.chain };
-  return { network, config, atMs, record: emptyHealthRecord };
+  const config = {
+    ...makeConfig(),
+    chain: validator.chain,
+    health: { mute: [], governance: true },
+  };
+  const scripted = network.faults
+    .filter((entry) => entry.validator === validator.id)
+    .filter(({ fromMs, untilMs }) => isWithin({ fromMs, untilMs: untilMs ?? Infinity }, atMs))
+    .flatMap(({ expected, allowed = [] }) => [
+      ...(Object.keys(expected) as ConditionType[]),
+      ...allowed,
+    ]);
+  return { network, config, atMs, record: emptyHealthRecord, scripted };
 };
 
 /** The same scene for a watch that has been running, for the conditions that need a history. */
@@ -105,6 +118,9 @@ const listConditions = (
     .map(({ type, severity }) => `${type} ${severity}`)
     .sort();
 
+const has = (record: HealthRecord, type: ConditionType): boolean =>
+  record.conditions.some((condition) => condition.type === type);
+
 const expectRightOrUnknown = (
   actual: HealthRecord,
   { scene, right, label }: { scene: Scene; right: HealthRecord; label: string },
@@ -118,7 +134,10 @@ const expectRightOrUnknown = (
     return;
   }
   const undecided = unknown.flatMap((name) => conditionsByCheck[name]);
-  expect.soft(listConditions(actual, undecided), label).toEqual(listConditions(right, undecided));
+  const early = scene.scripted.filter((type) => !has(right, type));
+  expect
+    .soft(listConditions(actual, [...undecided, ...early]), label)
+    .toEqual(listConditions(right, undecided));
   expect.soft(actual.checks, label).toEqual({
     ...right.checks,
     ...Object.fromEntries(unknown.map((name) => [name, actual.checks?.[name]])),
@@ -126,14 +145,12 @@ const expectRightOrUnknown = (
   if (!unknown.includes('status'))
     expect.soft(getKnownStatus(actual), label).toBe(getKnownStatus(right));
   // An unknown check neither ends an alert that still holds, nor raises one for a healthy validator.
-  const has = (record: HealthRecord, type: ConditionType): boolean =>
-    record.conditions.some((condition) => condition.type === type);
   const ended = undecided.filter(
     (type) => has(scene.record, type) && has(right, type) && !has(actual, type),
   );
   expect.soft(ended, label).toEqual([]);
   if ([right, scene.record].every((record) => listConditions(record).length === 0)) {
-    expect.soft(listConditions(actual), label).toEqual([]);
+    expect.soft(listConditions(actual, early), label).toEqual([]);
   }
 };
 
