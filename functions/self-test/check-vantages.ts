@@ -131,13 +131,10 @@ const probeTarget = async (
   for (const isRetry of [false, true]) {
     if (isRetry) await clock.sleep(retryMs);
     if (deadline.aborted) return late;
-    const { result } = await chains.probe(
-      config,
-      vantage.name,
-      null,
-      clock.timeout(getQueryMs(config)),
-    );
+    const timeout = AbortSignal.any([clock.timeout(getQueryMs(config)), deadline]);
+    const { result } = await chains.probe(config, vantage.name, null, timeout);
     if (result.head !== null) return passed(`${label} shows height ${result.head}.`);
+    if (deadline.aborted) return late;
     problem = result.sentence.replace(/\.$/, '');
   }
   return explainFailure(deps, vantage, `Lambda cannot use ${label}: ${problem}.`);

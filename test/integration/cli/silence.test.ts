@@ -167,7 +167,12 @@ test.each<[string, string, (second: number) => [expected: number, produced: numb
       return { chain_id: 'mainnet', sync_info: sync };
     }
     const [due, done] = work(second);
-    const counts = { num_expected_chunks: 100 + due, num_produced_chunks: 10 + done };
+    const counts = {
+      num_expected_blocks: 0,
+      num_produced_blocks: 0,
+      num_expected_chunks: 100 + due,
+      num_produced_chunks: 10 + done,
+    };
     return { epoch_start_height: 1, current_validators: [{ account_id: 'a.near', ...counts }] };
   });
   const chain = { kind: 'near', chainId: 'mainnet', accountId: 'a.near' };
