@@ -707,10 +707,10 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FailoverFailed
-      AlarmDescription: 'baton status - A failover ended in a state other than Done. Its message says what happened, who may sign, and what to run next. baton explain EXECUTION shows every step. Risk of two signers: no. Baton releases a key only after proof, even when a failover fails. Runbook: docs/runbooks/FailoverFailed.md'
-      Namespace: AWS/States
-      MetricName: ExecutionsFailed
-      Dimensions: [ { Name: StateMachineArn, Value: !Ref FailoverStateMachine } ]
+      AlarmDescription: 'baton status - A failover was refused or has failed. Its message says what happened, who may sign, and what to run next. baton explain EXECUTION shows every step. Risk of two signers: no. Baton releases a key only after proof, even when a failover fails. Runbook: docs/runbooks/FailoverFailed.md'
+      Namespace: Baton
+      MetricName: FailoversFailed
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
       Statistic: Sum
       Period: 60
       EvaluationPeriods: 1

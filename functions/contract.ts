@@ -334,6 +334,8 @@ export const conclude = {
      * are not paged again.
      */
     repeated: z.literal(true).optional(),
+    /** Further attributes of the notice, if the workflow sends one. */
+    attributes: z.record(z.string(), z.string()).optional(),
     /** Set if the notice belongs to the page about a lost machine. */
     incident: z
       .strictObject({ page: z.string(), subject: z.string().max(100), intro: sentence })

@@ -179,3 +179,51 @@ describe('the alerts file', () => {
     });
   });
 });
+
+test.each(['pagerduty', 'opsgenie'] as const)(
+  '%s notifies again for each stage, and has one alert open until the end',
+  async (kind) => {
+    const { send } = create(find(kind));
+    const steps: [Partial<Notice>, paged: number, open: number][] = [
+      [{}, 1, 1],
+      [{ update: true }, 1, 1],
+      [{ stage: 4, severity: 'critical' }, 2, 1],
+      [{ stage: 4, severity: 'critical' }, 2, 1],
+      [{ stage: 5, severity: 'critical' }, 3, 1],
+      [{ stage: 5, over: true }, 3, 0],
+    ];
+    for (const [change, paged, open] of steps) {
+      expect(await send(notice(1, change))).toBe(true);
+      expect([receivers.paged[kind].length, receivers[kind].size]).toEqual([paged, open]);
+    }
+  },
+);
+
+test('a stage that a pager refuses leaves the earlier one open', async () => {
+  const { send } = create(find('pagerduty'));
+  await send(notice(1));
+  receivers.scripts['pagerduty'] = [{ status: 400 }];
+  expect(await send(notice(1, { stage: 1 }))).toBe(false);
+  expect(receivers.pagerduty.size).toBe(1);
+});
+
+test('Discord gets a message within seconds of asking for a short wait', async () => {
+  for (let other = 0; other < 5; other += 1) receivers.limits.admit('discord');
+  expect(await create(find('discord')).send(notice(1))).toBe(true);
+  expect(nowMs).toBe(2_000);
+});
+
+const hoodi = { chain: 'ethereum hoodi', validators: ['a', 'b'] };
+test.each<[object, Notice['scope'], boolean]>([
+  [{ validators: ['b'] }, hoodi, true],
+  [{ validators: ['c'] }, hoodi, false],
+  [{ validators: ['c'] }, { chain: hoodi.chain }, true],
+  [{ validators: ['c'], chains: ['hoodi'] }, hoodi, true],
+  [{ chains: ['ethereum'] }, hoodi, true],
+  [{ chains: ['ethereum hoodi'] }, hoodi, true],
+  [{ chains: ['ethereum mainnet'] }, hoodi, false],
+  [{ chains: ['mainnet'] }, undefined, true],
+])('a destination with %j gets an alert about %j: %s', async (selection, scope, isSent) => {
+  await create(find('webhook', selection)).send(notice(1, scope && { scope }));
+  expect(receivers.hooks.size === 1).toBe(isSent);
+});

@@ -9,7 +9,17 @@ export const surveyNote = z.object({
   /** The holder's height at this survey and at the previous one. */
   heads: z.array(z.number().nullable()).max(2),
   /** Keyed by concern. `page` is the key of the page that was sent. */
-  problems: z.record(z.string(), z.object({ sinceMs: z.number(), page: z.string().optional() })),
+  problems: z.record(
+    z.string(),
+    z.object({
+      sinceMs: z.number(),
+      page: z.string().optional(),
+      /** Set if that page is the incident of the validator's outage. */
+      outage: z.literal(true).optional(),
+      /** Set if it is about several validators. */
+      shared: z.literal(true).optional(),
+    }),
+  ),
 });
 export type SurveyNote = z.infer<typeof surveyNote>;
 

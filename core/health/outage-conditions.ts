@@ -33,8 +33,13 @@ export const compareConditions = (a: TrackedCondition, b: TrackedCondition): num
 };
 
 /** The validator does not sign while this holds. */
-export const meansDown = (condition: TrackedCondition): boolean =>
-  getMilestone(condition) === 'stopped' || getMilestone(condition) === 'removed';
+export const meansDown = (condition: TrackedCondition): boolean => {
+  const reached = getMilestone({
+    ...condition,
+    severity: condition.notified ?? condition.severity,
+  });
+  return reached === 'stopped' || reached === 'removed';
+};
 
 /** To be expected of a validator that is down, and no reason to page again. */
 export const isSymptom = ({ type, severity }: TrackedCondition): boolean =>

@@ -132,7 +132,7 @@ const missedDuties = [
 
 test('a pause holds back alerts about missed duties and vantages, but none about a penalty', () => {
   expect(new Set(conditionTypes.filter(isHeldByPause))).toEqual(
-    new Set([...missedDuties, 'ChainHalted', 'Unobservable', 'HealthUnknown']),
+    new Set([...missedDuties, 'ChainHalted', 'Unobservable', 'VantageDown', 'HealthUnknown']),
   );
 });
 

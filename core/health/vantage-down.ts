@@ -6,7 +6,7 @@ import { applyConditions, type HealthRecord } from './record.ts';
 /** Warns of a vantage that stays down while the others hide its loss. */
 
 /** Public endpoints fail for a few minutes now and then. */
-const downAfterMs = 15 * 60_000;
+const downAfterMs = 30 * 60_000;
 
 interface VantageProbe {
   readonly config: MonitoredConfig;

@@ -45,6 +45,8 @@ export interface Observed extends Omit<RetryFacts, 'lease' | 'outage'> {
   readonly beganMs: number;
   /** Operators have been paged about it. */
   readonly paged: boolean;
+  /** The verdict of that page, if it is known. */
+  readonly pagedAs?: VerdictState | undefined;
   readonly nowMs: EpochMs;
 }
 
@@ -107,10 +109,14 @@ const isDown = ({ verdict, holderDown }: Observed): boolean =>
 const isAlertOnly = ({ policy, custody }: ValidatorConfig): boolean =>
   policy.mode === 'watch' || custody === 'gate';
 
-/** Pages once for each streak, and only about what no execution will report. */
+/** From bad to worst. */
+const pagedVerdicts: readonly VerdictState[] = ['unobservable', 'halted', 'failing'];
+
+/** Pages once for each streak and again when it gets worse, but only about what no execution will report. */
 const shouldPage = (observed: Observed): boolean => {
-  const { config, verdict, paged, paused } = observed;
-  if (paged || paused || verdict === 'healthy') return false;
+  const { config, verdict, paged, pagedAs = verdict, paused } = observed;
+  const isWorse = pagedVerdicts.indexOf(verdict) > pagedVerdicts.indexOf(pagedAs);
+  if ((paged && !isWorse) || paused || verdict === 'healthy') return false;
   const isAsking = observed.attempts.some(
     ({ move, end }) => !end && (move?.answerByMs ?? 0) > observed.nowMs,
   );

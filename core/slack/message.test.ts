@@ -7,10 +7,11 @@ import type { ApprovalRecord } from '../safety/approval.ts';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { falseAttestationWarning } from '../watch/still-signing.ts';
 import {
-  escapeSlackText,
-  isOpen,
-  formatSlackDate,
+  buildRequestBlocks,
   buildSlackMessage,
+  escapeSlackText,
+  formatSlackDate,
+  isOpen,
   type MessageContext,
 } from './message.ts';
 
@@ -353,4 +354,11 @@ test('only the last eleven decisions are shown', () => {
     true,
     true,
   ]);
+});
+
+test("a requester's text cannot become code, emphasis or a deletion", () => {
+  const sentence = 'Run `rm x` *now* _or_ ~never~ for priv_validator_key.';
+  const shown = JSON.stringify(buildRequestBlocks(makeApproval({ sentence })));
+  expect(shown).not.toMatch(/`|\*now|_or|~/);
+  expect(shown).toContain('priv_validator_key');
 });

@@ -65,6 +65,18 @@ export const escapeSlackText = (text: string, maxLength: number): string => {
   return result;
 };
 
+const lookalikes: Readonly<Record<string, string>> = { '*': '∗', '`': 'ˋ', '~': '∼', _: 'ˍ' };
+
+/**
+ * For untrusted text inside mrkdwn, which has no escape for its formatting characters. Lookalikes
+ * replace them, except for an underscore within a word, which formats nothing.
+ */
+export const escapeMarkdown = (text: string, maxLength: number): string =>
+  escapeSlackText(text, maxLength).replaceAll(
+    /[*`~]|(?<![a-z\d])_|_(?![a-z\d])/gi,
+    (mark) => lookalikes[mark] ?? mark,
+  );
+
 /** Slack shows this in each reader's time zone, and falls back to UTC. */
 export const formatSlackDate = (atMs: number): string =>
   `<!date^${Math.floor(atMs / 1_000)}^{date_short_pretty} {time_secs}|${formatUtc(atMs)}>`;
@@ -124,7 +136,7 @@ const formatDecision =
   ({ by, answer, atMs }: Decision): string => {
     const { yes, have } = labels[purpose];
     const agreed = isSelfApproval({ by, answer }, requester) ? `Self-${have}` : yes;
-    return `${answer === 'approve' ? agreed : 'Denied'} by ${escapeSlackText(getPrincipalName(by), 100)}, ${formatSlackDate(atMs)}`;
+    return `${answer === 'approve' ? agreed : 'Denied'} by ${escapeMarkdown(getPrincipalName(by), 100)}, ${formatSlackDate(atMs)}`;
   };
 
 const formatSubject = ({ validator, batch }: DisplayRecord): string =>
@@ -198,9 +210,8 @@ const minuteMs = 60_000;
 const formatTimeLeft = (leftMs: number): string =>
   leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`;
 
-/** An asterisk in untrusted text could make it look like a label, so a lookalike replaces it. */
 const buildLine = ({ label, text }: RequestLine): SectionBlock =>
-  section(`*${label}:* ${escapeSlackText(text, maxLineLength).replaceAll('*', '∗')}`);
+  section(`*${label}:* ${escapeMarkdown(text, maxLineLength)}`);
 
 export const buildRequestBlocks = (record: DisplayRecord): SectionBlock[] =>
   listRequestLines(record).map(buildLine);
@@ -243,7 +254,7 @@ const buildPendingBlocks = (record: DisplayRecord, context: MessageContext): Kno
       .filter(isLong)
       .map(({ label, text }) => buildLine({ label: `${label}, in full`, text })),
     ...(context.status
-      ? [section(`*Status:* ${withLocalTimes(escapeSlackText(context.status, 1_000))}`)]
+      ? [section(`*Status:* ${withLocalTimes(escapeMarkdown(context.status, 1_000))}`)]
       : []),
     section(`*Before you decide:* ${cautions[batch ? 'batch' : purpose]}`),
     // The validators of a list may accept different evidence.
@@ -272,12 +283,12 @@ export const buildSlackMessage = (record: DisplayRecord, context: MessageContext
   const lines = [
     ...progress,
     ...(open && record.batch && record.batch.policies.length > 1
-      ? [escapeSlackText(describeMissingApprovals(record, record.batch.policies), 1_000)]
+      ? [escapeMarkdown(describeMissingApprovals(record, record.batch.policies), 1_000)]
       : []),
     ...(isWithdrawn(record) ? [`${withdrawalReasons[record.purpose]}.`] : []),
     ...record.decisions.slice(-maxDecisionsShown).map(formatDecision(record)),
   ];
-  const requestedBy = `Requested by ${escapeSlackText(getPrincipalName(record.requester), 100)}`;
+  const requestedBy = `Requested by ${escapeMarkdown(getPrincipalName(record.requester), 100)}`;
   return {
     text: escapeSlackText(header, maxHeaderLength),
     blocks: [

@@ -1,7 +1,9 @@
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { makeConfig, v } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import type { Notice } from '../approvals/notice.ts';
+import { hashJson } from '../canonical.ts';
 import type { ChainConfig, MonitoredConfig } from '../config/config.ts';
 import type { Condition, Conditions } from '../health/reading.ts';
 import {
@@ -11,6 +13,7 @@ import {
   type TrackedCondition,
 } from '../health/record.ts';
 import { validatorId } from '../safety/ids.ts';
+import { outageStages } from '../watch/outage.ts';
 import { listOpenPages, planAlerts, type ValidatorHealth } from './health-alerts.ts';
 
 const warning: Condition = {
@@ -24,11 +27,12 @@ type Step = [second: number, observed?: Record<string, Conditions>];
 
 interface Options {
   health?: MonitoredConfig['health'];
+  outagePage?: (second: number) => string | undefined;
   delivered?: (second: number) => boolean;
 }
 
 /** Returns what was sent at each step. */
-const run = (steps: Step[], { health, delivered = () => true }: Options = {}) => {
+const run = (steps: Step[], { health, outagePage, delivered = () => true }: Options = {}) => {
   const records = new Map<string, HealthRecord>();
   const notices: Notice[] = [];
   const sent = steps.map(([second, observed = {}]) => {
@@ -40,10 +44,12 @@ const run = (steps: Step[], { health, delivered = () => true }: Options = {}) =>
       config: { ...makeConfig(), id: validatorId.parse(id), health },
       record,
     }));
-    return planAlerts(fleet, nowMs).flatMap(({ notice, validators, update }) => {
+    const getOutagePage = () => outagePage?.(second);
+    return planAlerts(fleet, nowMs, { getOutagePage }).flatMap(({ notice, validators, update }) => {
       if (!delivered(second)) return [];
       for (const id of validators) records.set(id, update(records.get(id) ?? emptyHealthRecord));
       if (notice) notices.push(notice);
+      if (notice?.update) return ['update'];
       return notice ? [`${notice.over ? 'resolved ' : ''}${notice.severity}`] : [];
     });
   });
@@ -120,6 +126,115 @@ describe('an alert', () => {
   });
 });
 
+describe('an outage', () => {
+  const at = (second: number, conditions: Conditions): Step => [second, { a: conditions }];
+
+  test('is one incident that pages at each step towards jail, and ends with its downtime', () => {
+    const { sent, notices, records } = run([
+      at(0, { NotSigning: critical }),
+      at(60, { MissingDuties: critical }),
+      at(120, { PenaltyAhead: warning }),
+      at(600, { PenaltyAhead: critical }),
+      at(900, { NotSigning: null, MissingDuties: null, PenaltyAhead: null, Jailed: critical }),
+      [1_000],
+      at(1_800, { Jailed: null }),
+      [1_860],
+    ]);
+    expect(sent).toEqual([
+      'critical',
+      '',
+      'update',
+      'critical',
+      'critical',
+      '',
+      '',
+      'resolved critical',
+    ]);
+    expect(notices.map(({ stage }) => stage)).toEqual([0, 0, 1, 2, 2]);
+    expect(new Set(notices.map(({ page }) => page)).size).toBe(1);
+    expect(notices[1]?.message).toEqual(wording('cometbft hub', 'PenaltyAhead', 'NotSigning'));
+    expect(notices[4]?.message).toEqual(wording('30 min'));
+    expect(records.get('a')?.conditions).toEqual([]);
+  });
+
+  test('pages for a second stop while a penalty keeps it open, and adds up both', () => {
+    const { sent, notices } = run([
+      at(0, { NotSigning: critical, PenaltyAhead: critical }),
+      at(120, { NotSigning: null }),
+      [180],
+      at(600, { NotSigning: critical }),
+      at(660, { NotSigning: null, PenaltyAhead: null }),
+      [720],
+    ]);
+    expect(sent).toEqual(['critical', '', '', 'critical', '', 'resolved critical']);
+    expect(notices[2]).toMatchObject({ stage: 1, message: wording('3 min') });
+  });
+
+  test.each<[string, Conditions, Step, string]>([
+    ['fades', { LowRewards: warning }, [7_200], ''],
+    ['persists', { MissingDuties: warning }, [7_200], 'warning'],
+    ['gets worse', { PenaltyAhead: warning }, at(200, { PenaltyAhead: critical }), 'critical'],
+  ])('closes although a symptom remains, which then %s', (_, symptom, later, expected) => {
+    const { sent } = run([
+      at(0, { NotSigning: critical, ...symptom }),
+      at(60, { NotSigning: null }),
+      [120],
+      [180],
+      later,
+    ]);
+    expect(sent).toEqual(['critical', '', 'resolved critical', '', expected]);
+  });
+
+  test('hides no slashing and no unrelated warning', () => {
+    const { notices } = run([
+      at(0, { NotSigning: critical }),
+      at(60, { Slashed: critical, LeavingSet: warning }),
+    ]);
+    expect(new Set(notices.map(({ page }) => page)).size).toBe(3);
+  });
+
+  test("of a validator with nodes continues the failover's incident", () => {
+    const steps: Step[] = [
+      at(0, { MissingDuties: critical, PenaltyAhead: warning }),
+      at(60, { PenaltyAhead: critical }),
+      at(120, { PenaltyAhead: null }),
+      [180],
+    ];
+    const { sent, notices } = run(steps, {
+      outagePage: (second) => (second < 100 ? 'f' : undefined),
+    });
+    expect(sent).toEqual(['update', 'critical', '', 'resolved critical']);
+    const penalty = { page: 'f', stage: outageStages.penalty };
+    expect(notices).toMatchObject([{ page: 'f' }, penalty, penalty]);
+  });
+
+  test('is never left open, and never silent about a stop, in any order of conditions', () => {
+    const types = [
+      'NotSigning',
+      'MissingDuties',
+      'PenaltyAhead',
+      'LowRewards',
+      'Jailed',
+      'NotInSet',
+    ] as const;
+    const change = fc.tuple(fc.constantFrom(...types), fc.constantFrom(null, warning, critical));
+    const clearAll = Object.fromEntries(types.map((type) => [type, null]));
+    const listOpen = (steps: Step[]): Notice[] =>
+      [...new Map(run(steps).notices.map((notice) => [notice.page, notice])).values()].filter(
+        ({ over }) => !over,
+      );
+    fc.assert(
+      fc.property(fc.array(change, { maxLength: 20, size: 'max' }), (changes) => {
+        const steps = changes.map(([type, level], index) => at(index * 40, { [type]: level }));
+        const stopped = listOpen([...steps, at(900, { NotSigning: critical })]);
+        expect(stopped.map(({ severity }) => severity)).toContain('critical');
+        expect(listOpen([...steps, at(900, clearAll), [960]])).toEqual([]);
+      }),
+      { seed: 1, numRuns: 300 },
+    );
+  });
+});
+
 describe('the validators of one chain', () => {
   test('share an alert about the chain, until the last one is clear', () => {
     const on = { UpgradePlanned: warning };
@@ -155,6 +270,7 @@ const track = (fields: Partial<TrackedCondition> = {}): TrackedCondition => ({
   ...fields,
 });
 
+const incident = { stage: 0, reported: [] };
 const ended = { notified: 'warning', clearedMs: 180_000 } as const;
 
 const member = (
@@ -217,8 +333,10 @@ describe('a notice', () => {
       },
     ],
   ])('%s', (_, conditions, notice) => {
-    const plans = planAlerts(makeFleet(...conditions), nowMs);
-    expect(plans.map((plan) => plan.notice)).toEqual([{ ...common, ...notice }]);
+    const fleet = makeFleet(...conditions);
+    const scope = { chain: 'cometbft hub', validators: fleet.map(({ config }) => config.id) };
+    const plans = planAlerts(fleet, nowMs);
+    expect(plans.map((plan) => plan.notice)).toEqual([{ ...common, stage: 0, scope, ...notice }]);
     expect(plans).toMatchObject([{ type: 'ChainDegraded', page: plans[0]?.notice?.page }]);
   });
 });
@@ -256,7 +374,7 @@ describe('a plan', () => {
     const record = { ...emptyHealthRecord, recent: '+', conditions: [other, track()] };
     expect(plans[0]?.update(record)).toEqual({
       ...record,
-      conditions: [other, track({ notified: 'critical' })],
+      conditions: [other, track({ notified: 'critical', incident })],
     });
   });
 
@@ -266,7 +384,10 @@ describe('a plan', () => {
     const [plan] = planAlerts([validator], nowMs);
     const cleared = applyConditions(validator.record, { ChainDegraded: null }, nowMs + 1_000);
     const record = plan?.update(cleared) ?? cleared;
-    expect(record.conditions).toEqual([other, track({ notified: 'warning', clearedMs: nowMs })]);
+    expect(record.conditions).toEqual([
+      other,
+      track({ notified: 'warning', incident, clearedMs: nowMs }),
+    ]);
     expect(planAlerts([{ ...validator, record }], nowMs + 60_000)).toMatchObject([
       { page: plan?.page, notice: { over: true } },
     ]);
@@ -279,13 +400,13 @@ describe('a plan', () => {
     ]);
   });
 
-  test('forgets only the resolved condition, and only if it has not returned', () => {
+  test('forgets only the resolved condition, which alerts again if it has returned', () => {
     const [plan] = planAlerts(makeFleet(ended), nowMs);
     const other = track({ ...ended, type: 'Jailed' });
     const record = { ...emptyHealthRecord, recent: '+', conditions: [other, track(ended)] };
     expect(plan?.update(record)).toEqual({ ...record, conditions: [other] });
     const returned = { ...record, conditions: [track({ notified: 'warning' })] };
-    expect(plan?.update(returned)).toEqual(returned);
+    expect(plan?.update(returned)).toEqual({ ...record, conditions: [track()] });
   });
 });
 
@@ -294,4 +415,37 @@ test('a page is open from its alert until its resolution is sent', () => {
   expect(listOpenPages(makeFleet({}, {}))).toEqual(new Set());
   expect(listOpenPages(makeFleet({}, { notified: 'warning' }))).toEqual(new Set([plan?.page]));
   expect(listOpenPages(makeFleet(ended))).toEqual(new Set([plan?.page]));
+});
+
+test('each incident that an earlier release opened closes under its own key', () => {
+  const types = ['NotSigning', 'MissingDuties', 'PenaltyAhead'] as const;
+  const open = types.map((type) => track({ type, severity: 'critical', notified: 'critical' }));
+  expect(planAlerts([member('hub-1', open)], nowMs)).toEqual([]);
+  const over = open.map((condition) => ({ ...condition, clearedMs: 180_000 }));
+  expect(planAlerts([member('hub-1', over)], nowMs).map(({ notice }) => notice)).toMatchObject(
+    types.map((type) => ({
+      page: hashJson(`["${type}","hub-1"]`).slice(0, 32),
+      stage: 0,
+      over: true,
+    })),
+  );
+});
+
+test('a held condition does not hold back the penalty of the same outage', () => {
+  const stopped = track({ type: 'NotSigning', severity: 'critical' });
+  const fleet = [member('hub-1', [stopped, track({ type: 'PenaltyAhead' })])];
+  expect(planAlerts(fleet, nowMs, { held: new Set([stopped]) })).toMatchObject([
+    { type: 'PenaltyAhead', notice: { severity: 'warning' } },
+  ]);
+});
+
+test('each endpoint that is down gets one warning, whichever validators use it', () => {
+  const down = (...endpoints: string[]): Conditions => ({ VantageDown: { ...warning, endpoints } });
+  const { sent } = run([
+    [0, { a: down('east'), b: down('east') }],
+    [5, { c: down('east') }],
+    [10, { a: down('east', 'west'), d: down('west') }],
+    [15],
+  ]);
+  expect(sent).toEqual(['warning', '', 'warning', '']);
 });

@@ -291,7 +291,7 @@ const planFiring = (group: Group, context: Context): PlannedAlert | null => {
     page: toPage(group),
     notice: notice ?? null,
     news: isOutage ? [`${type} ${stage}`] : milestones,
-    validators: listIds(changed).toSorted(),
+    validators: listIds(changed),
     update: markReported(changed.map(mark), nowMs),
   };
 };

@@ -46,9 +46,8 @@ export interface Member {
 
 type Text = Pick<Notice, 'subject' | 'message' | 'validator'>;
 
-export const listIds = (members: readonly Member[]): MonitoredConfig['id'][] => [
-  ...new Set(members.map(({ config }) => config.id)),
-];
+export const listIds = (members: readonly Member[]): MonitoredConfig['id'][] =>
+  [...new Set(members.map(({ config }) => config.id))].sort();
 
 const identify = (
   { config }: Member,

@@ -4,6 +4,7 @@ import { amber, birch, cedar, makeLease, makeReport, t } from '../../test/suppor
 import { wording } from '../../test/support/message-matchers.ts';
 import type { Incident, Member } from '../failover/incident.ts';
 import type { ValidatorId } from '../safety/ids.ts';
+import { outageStages } from '../watch/outage.ts';
 import {
   buildIncidentPage,
   buildIncidentResolution,
@@ -57,6 +58,7 @@ test('the resolution closes the same page', () => {
   expect(buildIncidentResolution(lost)).toEqual({
     kind: 'trouble',
     page: lost.page,
+    stage: outageStages.failing,
     over: true,
     subject: wording('amber'),
     message: wording('amber', 'hub-1, hub-2, hub-3, hub-4'),

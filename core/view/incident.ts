@@ -1,7 +1,8 @@
 import type { Notice } from '../approvals/notice.ts';
 import { findMember, isAffected, type Incident, type Member } from '../failover/incident.ts';
+import { outageStages } from '../watch/outage.ts';
 import type { Concern } from './findings.ts';
-import { formatList } from '../format.ts';
+import { formatDuration, formatList } from '../format.ts';
 import { describeNeighbours } from './request.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { ValidatorStatus } from './status.ts';
@@ -38,12 +39,19 @@ export const buildIncidentPage = (incident: Incident): Notice => ({
   ].join('\n'),
 });
 
-export const buildIncidentResolution = ({ page, name, members }: Incident): Notice => ({
+export const buildIncidentResolution = ({
+  page,
+  name,
+  members,
+  openedMs,
+  closedMs = openedMs,
+}: Incident): Notice => ({
   kind: 'trouble',
   page,
+  stage: outageStages.failing,
   over: true,
   subject: `Baton: resolved, machine ${name}`,
-  message: `Resolved: none of the validators that ${name} held is down any longer: ${formatMembers(members)}.`,
+  message: `Resolved after ${formatDuration(closedMs - openedMs)}: none of the validators that ${name} held is down any longer: ${formatMembers(members)}.`,
 });
 
 /** The concerns of a validator that the pages of these incidents already report. */

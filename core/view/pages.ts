@@ -1,6 +1,7 @@
 import { hashJson } from '../canonical.ts';
 import type { SurveyNote } from '../fleet/survey-notes.ts';
 import type { Notice } from '../approvals/notice.ts';
+import { outageStages } from '../watch/outage.ts';
 import { commonCause, minGroupSize } from './fleet.ts';
 import { type Concern, type StatusFinding, runbookByConcern } from './findings.ts';
 import type { ValidatorStatus } from './status.ts';
@@ -42,9 +43,26 @@ export const updateProblems = (
   return problems;
 };
 
+/** A problem that outlasts its outage leaves that incident, and later pages by itself. */
+export const leaveEndedOutage = (
+  problems: Problems,
+  { health }: ValidatorStatus,
+  ongoingPage: string | undefined,
+): Problems => {
+  const isOver = (page: string | undefined): boolean =>
+    health === 'healthy' || health === 'inactive' || (ongoingPage ?? page) !== page;
+  return Object.fromEntries(
+    Object.entries(problems).filter(([, { page, outage }]) => !outage || !isOver(page)),
+  );
+};
+
 export interface Pageable {
   readonly status: ValidatorStatus;
   readonly problems: Problems;
+  /** From `networkLabel`. Absent if the configuration cannot be read. */
+  readonly network?: string | undefined;
+  /** The incident of its outage, while it does not sign. */
+  readonly outage?: { readonly page: string; readonly isDenied: boolean } | undefined;
 }
 
 export interface DuePage {
@@ -67,12 +85,32 @@ export const formatPage = (
     .filter(Boolean)
     .join('\n');
 
+const downConcerns: readonly Concern[] = ['down', 'kept down', 'stuck'];
+/** These come with a dead node. Distress may mean a second signer, so it always pages by itself. */
+const sideEffects: readonly Concern[] = [
+  'missing a guard',
+  'missing a companion service',
+  'affected by a faulty companion service',
+];
+
+/** After a denial, operators know that the validator stays down, so its incident does not escalate. */
+const joinOutage = ({ status, outage }: Pageable, concern: Concern): Partial<Notice> => {
+  const isDown = status.remarks.some((finding) => downConcerns.includes(finding.concern));
+  if (!outage || !isDown || ![...downConcerns, ...sideEffects].includes(concern)) return {};
+  return outage.isDenied && concern !== 'kept down'
+    ? { page: outage.page, stage: outageStages.approval, severity: 'warning' }
+    : { page: outage.page, stage: outageStages.failing };
+};
+
 const buildPage = (
   members: readonly Pageable[],
-  { status, problems }: Pageable,
+  first: Pageable,
   finding: StatusFinding,
 ): DuePage => {
-  const { validator, chain } = status;
+  const { status, problems, network } = first;
+  const { validator } = status;
+  const validators = members.map((member) => member.status.validator);
+  const scope = network !== undefined && { scope: { chain: network, validators } };
   const { concern } = finding;
   // Deterministic, so that a page that is resent after a lost note has the same key.
   const page = hashJson([validator, concern, problems[concern]?.sinceMs]).slice(0, 32);
@@ -85,19 +123,22 @@ const buildPage = (
         kind: 'trouble',
         page,
         validator,
-        subject: `Baton: ${validator} is ${concern}`,
+        ...scope,
+        ...joinOutage(first, concern),
+        subject: `Baton: ${validator}${network === undefined ? '' : ` on ${network}`} is ${concern}`,
         message,
       },
     };
   }
-  const title = commonCause(members.length, chain, concern);
-  const names = formatList(members.map((member) => member.status.validator));
+  const title = commonCause(members.length, network ?? status.chain, concern);
+  const names = formatList(validators);
   return {
     concern,
     members,
     notice: {
       kind: 'trouble',
       page,
+      ...scope,
       subject: `Baton: ${title}`,
       message: `${title}: ${names}.\nAll of them: baton status\n${message}`,
     },
@@ -117,7 +158,7 @@ export const findDuePages = (all: readonly Pageable[], nowMs: number): DuePage[]
   );
   const groups = Map.groupBy(
     due,
-    ({ status, remark: finding }) => `${status.chain} ${finding.concern}`,
+    ({ status, network, remark: finding }) => `${network ?? status.chain} ${finding.concern}`,
   );
   return [...groups.values()].flatMap((members) =>
     members.length < minGroupSize

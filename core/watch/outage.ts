@@ -10,6 +10,8 @@ const maxChecks = 40;
 export const outage = z.object({
   /** `healthy` once it is over. */
   state: z.enum(verdictStates),
+  /** Set if it ended because the validator left the active set. */
+  inactive: z.literal(true).optional(),
   beganMs: z.number(),
   /** The first check after the last signature that showed a missed duty or a halted chain. */
   sinceMs: z.number().nullable(),
@@ -69,36 +71,22 @@ const recentChecks = 6;
  * A round without a new block is inconclusive and changes the verdict. Operators should still see
  * the validator as down.
  */
-const staysDown = (before: Outage | undefined, checks: readonly Observation[]): boolean => {
+const staysDown = (before: Outage | undefined, { checks }: OutageRound): boolean => {
   const lastConclusive = checks
     .slice(-recentChecks)
     .findLast((observation) => observation !== 'unobservable');
   return before?.state === 'failing' && lastConclusive === 'failing';
 };
 
-/**
- * A new watcher begins with the latest blocks. On a chain that waits for this validator, they still
- * hold the signature from before the outage.
- */
-const discardOldSignature = (before: Outage | undefined, round: OutageRound): OutageRound => {
-  const { checks, head, lastSigned, state } = round;
-  if (before?.backMs !== null || state === 'healthy' || checks.at(-1) !== 'signing') return round;
-  const isOld =
-    (lastSigned ?? Infinity) <= (before.from ?? -1) && (head ?? Infinity) <= (before.head ?? -1);
-  return isOld ? { ...round, checks: checks.with(-1, 'unobservable') } : round;
-};
-
-export const updateOutage = (before: Outage | undefined, observed: OutageRound): Outage => {
-  const round = discardOldSignature(before, observed);
+export const updateOutage = (before: Outage | undefined, round: OutageRound): Outage => {
   const { head, nowMs } = round;
-  const checks = before ? [...before.checks, ...round.checks.slice(-1)] : round.checks;
-  const state = round.state !== 'healthy' && staysDown(before, checks) ? 'failing' : round.state;
+  const state = staysDown(before, round) ? 'failing' : round.state;
   const next: Outage = before
     ? {
         ...before,
         state,
         head: head ?? before.head,
-        checks: checks.slice(-maxChecks),
+        checks: [...before.checks, ...round.checks.slice(-1)].slice(-maxChecks),
       }
     : {
         state,

@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { buildValidatorStatus } from '../../core/view/status.ts';
 import { makeFailoverEvents, makeWentBackEvents, nowMs } from '../../test/support/console.ts';
+import { makeApproval } from '../../test/support/core.ts';
+import { FakeWorld, never } from '../../test/support/deps.ts';
 import { findTexts } from '../../test/support/page-text.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import { readSnapshot } from '../queries/snapshot.ts';
 import { buildFailoverView } from './failover-view.ts';
 import { renderFailoverBody } from './failover.ts';
 import { toHtmlString } from './html.ts';
@@ -157,4 +161,14 @@ describe('the timeline', () => {
   test('is omitted when there are no steps', () => {
     expect(renderTimeline(buildFailoverView(name, undefined, [], nowMs))).toBeNull();
   });
+});
+
+test('a finished failover links to the request of another, and offers no command to approve it', async () => {
+  const world = Object.assign(new FakeWorld(), { running: true });
+  const request = makeApproval();
+  world.approvals.set(request.id, request);
+  const now = buildValidatorStatus(await readSnapshot(world.deps(), request.validator, never));
+  const page = toHtmlString(renderFailoverBody({ kind: 'page' }, { ...ended(), now }));
+  expect(page).toContain(`href="/failover/${request.execution}"`);
+  expect(page).not.toContain('baton approve');
 });

@@ -1,5 +1,6 @@
 import { formatUtc } from '../../core/safety/time.ts';
 import { signerLabel } from '../../core/view/signing-status.ts';
+import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { columns, command, formatSeconds, tag } from './parts.ts';
@@ -66,12 +67,20 @@ const renderOpenRequest = (mode: Mode, { now, execution }: FailoverView): Html |
   </ul>`;
 };
 
+/** The command that approves another move appears only beside that move's description. */
+const renderNext = (mode: Mode, { waits, remarks, validator }: ValidatorStatus): Html => {
+  if (!waits) return command(remarks[0]?.command ?? `baton status ${validator}`);
+  const { execution } = waits;
+  return html`Another move is waiting for an answer:
+  ${link(mode, { page: 'failover', execution }, execution)}`;
+};
+
 /**
  * The page may be read long after the execution ended, so the last two lines describe the present.
  */
-const renderOutcome = ({ end, now }: FailoverView): Html | null => {
+const renderOutcome = (mode: Mode, { end, now }: FailoverView): Html | null => {
   if (!end && !now) return null;
-  const next = now && (now.remarks[0]?.command ?? `baton status ${now.validator}`);
+  const next = now && renderNext(mode, now);
   return html`<dl class="sum outcome">
     ${
       end &&
@@ -92,7 +101,7 @@ const renderOutcome = ({ end, now }: FailoverView): Html | null => {
       next &&
       html`<div>
         <dt>Next</dt>
-        <dd>${command(next)}</dd>
+        <dd>${next}</dd>
       </div>`
     }
     ${
@@ -113,7 +122,7 @@ export const renderFailoverBody = (mode: Mode, view: FailoverView): Html =>
       ${view.validator !== null && html` of ${link(mode, { page: 'validator', validator: view.validator }, view.validator)}`}
       ${view.startedMs !== null && html` <span class="dim">started ${formatUtc(view.startedMs)}</span>`}
     </p>
-    ${renderOpenRequest(mode, view)} ${renderOutcome(view)}
+    ${renderOpenRequest(mode, view)} ${renderOutcome(mode, view)}
     ${
       view.steps.length > 0 &&
       html`<section aria-labelledby="bt-time">

@@ -17,6 +17,8 @@ import { never, FakeWorld } from '../../test/support/deps.ts';
 import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import { conclude } from './conclude.ts';
 
+const attributes = { scope: JSON.stringify({ chain: 'cometbft hub', validators: [v] }) };
+
 const end = (
   world: FakeWorld,
   name = 'StaleTerm',
@@ -58,6 +60,7 @@ test.each([
   expect(await end(world)).toEqual({
     sentence: wording('amber hangs.'),
     who,
+    attributes,
     next: `baton ${command} hub-1`,
   });
 });
@@ -107,6 +110,7 @@ test('says when Baton tries again, and marks a retry that ends like the try befo
     sentence: wording('amber', formatUtc(world.clock.epochMs() + 2_000)),
     who: wording('amber'),
     next: 'baton apply validators.yaml',
+    attributes,
   });
   const execution = run('hub-1.t2.again-1');
   expect(await end(world, 'Unfenceable', { cause, execution })).toMatchObject({ repeated: true });
@@ -128,4 +132,20 @@ test('closes a withdrawn request, so that a late approval fails, and frees its h
   const message = buildSlackMessage(world.approvals.get(record.id)!, { nowMs: 0, link: '' });
   expect(message.text).toEqual(wording('hub-1'));
   expect(message.blocks.map(({ type }) => type)).not.toContain('actions');
+});
+
+test.each([
+  ['Denied', null, false],
+  ['Joined', null, false],
+  ['Replaced', null, false],
+  ['StaleTerm', null, false],
+  ['Refused', 'Recovered', false],
+  ['Refused', 'CandidateNotReady', true],
+  ['Expired', null, true],
+  ['Unfenceable', null, true],
+  ['AnEndOfALaterRelease', null, true],
+])('the ending %s with the code %s fires the alarm: %s', async (name, refusal, fires) => {
+  const world = new FakeWorld();
+  await end(world, name, { refusal });
+  expect(world.measured.figures.includes('FailoversFailed 1')).toBe(fires);
 });

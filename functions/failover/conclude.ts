@@ -1,5 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';
+import { getNoticeAttributes } from '../../core/approvals/notice.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { isReportedByDrain } from '../../core/drain/moves.ts';
 import {
@@ -9,12 +10,15 @@ import {
   upsertAttempt,
 } from '../../core/failover/attempts.ts';
 import { parseCommand } from '../../core/compat/legacy-text.ts';
+import { isFailure } from '../../core/failover/endings.ts';
 import { getPrincipalName, isSelfApproval } from '../../core/safety/approval.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { measureDowntimeMs } from '../../core/view/downtime.ts';
+import { addressFailure, buildMoveReport } from '../../core/view/ending-notice.ts';
 import { getOutlook } from '../../core/view/outlook.ts';
+import { getScope } from '../../core/view/scope.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import { adviseUnfenceable } from '../../core/view/way-out.ts';
@@ -56,12 +60,15 @@ const wasSelfApproved = (
   );
 
 /** Records how an execution ended, and reports who may sign and which command to run next. */
-export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 'limits'> = async (
-  input,
-  deps,
-  signal,
-) => {
+export const conclude: Task<
+  typeof contract,
+  keyof SnapshotSources | 'notify' | 'limits' | 'metrics'
+> = async (input, deps, signal) => {
   const { validator, execution, thrown } = input;
+  // First, so that the alarm fires even if the table is unreachable.
+  if (isFailure({ name: input.end, code: input.refusal ?? thrown?.error })) {
+    deps.metrics.add('FailoversFailed', 1);
+  }
   const snapshot = await readSnapshot(deps, validator, signal);
   const failureReason = thrown
     ? describeStateFailure(thrown.state, thrown.error, thrown.cause)
@@ -92,8 +99,12 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   });
   const { open } = snapshot;
   if (open?.execution === execution && open.state === 'pending' && isAnnounced(open)) {
-    await deps.notify.send(buildClosingNotice(open, summary), signal);
+    const scope = snapshot.config && { scope: getScope(snapshot.config) };
+    await deps.notify.send({ ...buildClosingNotice(open, summary), ...scope }, signal);
   }
+  const started = snapshot.attempts.find((entry) => entry.execution === execution);
+  const report = buildMoveReport(snapshot, { ...attempt, ...started, end });
+  if (report) await deps.notify.send(report, signal);
 
   // The snapshot as it will be once this execution has ended.
   const finalSnapshot = {
@@ -112,9 +123,11 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   const repeated =
     isReportedByDrain(attempt, snapshot.lease) ||
     (!isBack && repeatsEarlierEnd(finalSnapshot.attempts, execution));
-  const paging = repeated
+  const joined = repeated
     ? { repeated }
     : await joinIncidentPage(deps, { snapshot, attempt, cause: input.cause, isBack }, signal);
+  const address = addressFailure(snapshot, { isBack, isMachineLost: 'incident' in joined });
+  const paging = { ...joined, attributes: getNoticeAttributes(address) };
   if (isBack) {
     const downtime = end.downMs === null ? {} : { downMs: end.downMs };
     return { sentence: summary, who: signer, next: end.next, ...downtime, ...paging };

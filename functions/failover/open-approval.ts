@@ -7,6 +7,7 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { readRequestScope } from '../queries/request-scope.ts';
 
 export type ApprovalRequestDeps =
   'clock' | 'records' | 'approvals' | 'workflow' | 'taskCanceller' | 'notify';
@@ -56,13 +57,14 @@ const replaceRequest = async (
   if (!isPending(open, deps.clock.epochMs()) && open.state !== 'expired') return true;
   // If it is already closed, an earlier attempt closed it and got no further.
   if (open.state === 'pending' && !(await deps.approvals.close(open, signal))) return false;
+  const scope = await readRequestScope(deps, open, signal);
   await Promise.all([
     open.execution === execution
       ? undefined
       : deps.taskCanceller.sendReplaced(open.token, execution, signal),
     isAnnounced(open) &&
       deps.notify.send(
-        buildClosingNotice(open, `The request of ${execution} replaces it.`),
+        { ...buildClosingNotice(open, `The request of ${execution} replaces it.`), ...scope },
         signal,
       ),
   ]);

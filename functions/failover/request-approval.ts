@@ -22,6 +22,8 @@ import {
   describePlanRequest,
   describePowerCutRequest,
 } from '../../core/view/request.ts';
+import { getScope } from '../../core/view/scope.ts';
+import { outageStages } from '../../core/watch/outage.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
 import { describeLoss, formatIncidentTitle } from '../../core/view/incident.ts';
 import { findLostMachine } from '../queries/incident.ts';
@@ -37,6 +39,7 @@ import { prepareBatchRequest } from './batch-approval.ts';
 import { electRequest, readPowerOffNotice, type PowerOffNotice } from './incident-request.ts';
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { findOutagePage } from './request-page.ts';
 
 /** @param missed what a planned move may miss. */
 const describeRequest = (
@@ -155,14 +158,23 @@ const buildRecord = async (
 /** The request of a lost machine is also the page about that machine. */
 const addressNotice = (
   { id, purpose, validator, batch }: ApprovalRecord,
-  incident: Incident | undefined,
-): Pick<Notice, 'subject' | 'page' | 'severity'> => {
+  {
+    config,
+    incident,
+    outagePage,
+  }: { config: ValidatorConfig; incident: Incident | undefined; outagePage: string | undefined },
+): Pick<Notice, 'subject' | 'page' | 'stage' | 'scope' | 'severity'> => {
+  const stage = outageStages[purpose];
   if (incident) {
     const subject = `Baton: ${purpose} needed, ${formatIncidentTitle(incident)}`;
-    return { subject, page: incident.page, severity: 'critical' };
+    return { subject, page: incident.page, stage, severity: 'critical' };
   }
   const moved = batch ? `a list of ${pluralize(batch.moves, 'move')}` : validator;
-  return { subject: `Baton: ${purpose} needed for ${moved}`, page: id };
+  return {
+    subject: `Baton: ${purpose} needed for ${moved}`,
+    ...(outagePage === undefined ? { page: id } : { page: outagePage, stage }),
+    ...(!batch && { scope: getScope(config) }),
+  };
 };
 
 /** Stores the approval request and notifies the approvers. */
@@ -171,9 +183,16 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
   const { config } = await requireConfig(deps, plan.validator, signal);
   const seconds =
     input.purpose === 'power' ? Math.ceil(config.policy.approvalMs / 1_000) : input.seconds;
-  const [own, incident] = await Promise.all([
+  const [own, incident, outagePage] = await Promise.all([
     buildRecord(deps, { config, input, seconds }, signal),
     plan.cause.kind === 'operator' ? undefined : findLostMachine(deps, config, plan.holder, signal),
+    plan.cause.kind === 'operator'
+      ? undefined
+      : findOutagePage(
+          deps,
+          { ...plan, purpose: input.purpose === 'attestation' ? 'attestation' : 'approval' },
+          signal,
+        ),
   ]);
   const isShared = incident && (own.batch !== undefined || input.purpose === 'power');
   const record = isShared ? await electRequest(deps, { incident, record: own }, signal) : own;
@@ -210,7 +229,7 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
     kind: 'waiting' as const,
     validator: plan.validator,
     execution: plan.execution,
-    ...addressNotice(record, incident),
+    ...addressNotice(record, { config, incident, outagePage }),
     message: lines.filter(Boolean).join('\n'),
   };
   const message = buildSlackMessage(record, {

@@ -14,6 +14,7 @@ export const metricTable = {
   Done: { unit: MetricUnit.Count, by: 'Step' },
   Failed: { unit: MetricUnit.Count, by: 'Step' },
   StepMs: { unit: MetricUnit.Milliseconds, by: 'Step' },
+  FailoversFailed: { unit: MetricUnit.Count },
   WatchRounds: { unit: MetricUnit.Count },
   ProbeMs: { unit: MetricUnit.Milliseconds },
   FleetHealthy: { unit: MetricUnit.Count },

@@ -95,6 +95,9 @@ export const announceNotice = async (
   if (kind === 'waiting') {
     return { posted: 0, edited: 0, sentence: 'RequestApproval posts open requests.' };
   }
+  if (kind === 'ended' && sns.MessageAttributes['over']?.Value === 'true') {
+    return { posted: 0, edited: 0, sentence: 'The end of the execution posts its result.' };
+  }
   if (kind === 'answered') {
     const edited = execution === undefined ? 0 : await refreshMessages(execution, deps, signal);
     return { posted: 0, edited, sentence: `Answered: ${edited} messages show it.` };

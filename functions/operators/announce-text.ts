@@ -3,6 +3,7 @@ import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow/workf
 import { findEvidenceKind } from '../../core/failover/history.ts';
 import { formatDuration } from '../../core/format.ts';
 import {
+  escapeMarkdown,
   escapeSlackText,
   markdownText,
   plainText,
@@ -92,7 +93,7 @@ export const buildEndMessage = ({
   const { what, who, next, downMs } = findEnding(found, events);
   const evidence = findEvidenceKind(events);
   const statusCommand = `baton status ${validator}`;
-  const line = (name: string, value: string): string => `*${name}* ${escapeSlackText(value, 500)}`;
+  const line = (name: string, value: string): string => `*${name}* ${escapeMarkdown(value, 500)}`;
   const isDone = found.status === 'SUCCEEDED';
   const unmoved = events.find(({ state }) => state === 'Cancelled' || state === 'Withdrawn');
   const done = unmoved?.state?.toLowerCase() ?? 'failed over';

@@ -305,6 +305,7 @@ describe('approvers are notified of a decision', () => {
     expect(notices).toEqual([
       {
         kind: 'answered',
+        scope: { chain: 'cometbft hub', validators: [v] },
         page: id,
         over: false,
         validator: v,

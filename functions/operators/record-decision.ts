@@ -17,6 +17,7 @@ import {
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { answer } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { readRequestScope } from '../queries/request-scope.ts';
 import { findAnnounced, passOnDecisions } from './joined-requests.ts';
 import { requireStopped } from './require-stopped.ts';
 
@@ -166,9 +167,11 @@ const notifyApprovers = async (
 ): Promise<void> => {
   const { validator, execution } = record;
   const subject = `Baton: ${describeSubject(record)} is ${record.state}`;
+  const limited = AbortSignal.any([signal, deps.clock.timeout(noticeTimeoutMs)]);
   await deps.notify.send(
     {
       kind: 'answered',
+      ...(await readRequestScope(deps, record, limited)),
       page: record.id,
       over: isClosed(record),
       validator,
@@ -176,7 +179,7 @@ const notifyApprovers = async (
       subject,
       message: sentence,
     },
-    AbortSignal.any([signal, deps.clock.timeout(noticeTimeoutMs)]),
+    limited,
   );
 };
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import type { SnsMessage } from '../../adapters/alerts/alert.ts';
 import type { Destination } from '../../adapters/alerts/index.ts';
 import { robin } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
@@ -274,5 +275,64 @@ describe('nothing is sent', () => {
   ])('for %s', async (_, event) => {
     expect(await deliver(event)).toMatchObject({ code: 'InputInvalid' });
     expect(receivers.received).toEqual([]);
+  });
+});
+
+describe('one outage', () => {
+  const scope = JSON.stringify({ chain: 'cometbft hub', validators: ['hub-1'] });
+  const publish = (message: SnsMessage, minute: number): Promise<Delivery> =>
+    deliver(
+      makeSnsEvent({
+        ...message,
+        MessageId: `m${minute}`,
+        Timestamp: new Date(minute * 60_000).toISOString(),
+      }),
+    );
+  const page = (attributes: Record<string, string> = {}): SnsMessage =>
+    makeSnsMessage({}, { kind: 'trouble', page: 'a', scope, ...attributes });
+  const alarm = makeAlarmMessage('baton-ValidatorNeedsHuman');
+  const hasAlarm = (): boolean => receivers.pagerduty.has('baton:alarm:baton-ValidatorNeedsHuman');
+
+  test.each<[string, SnsMessage[], number, boolean]>([
+    ['a page has arrived', [page()], 3, false],
+    ['only a warning has', [page({ severity: 'warning' })], 3, true],
+    ['the page is too old to explain it', [page()], 20, true],
+    ['the page was resolved some minutes ago', [page(), page({ over: 'true' })], 6, true],
+  ])('and the backup alarm, when %s', async (_, earlier, minute, isOpened) => {
+    for (const [index, message] of earlier.entries()) await publish(message, index);
+    await publish(alarm, minute);
+    expect(hasAlarm()).toBe(isOpened);
+    expect(receivers.telegram).toHaveLength(earlier.length + 1);
+  });
+
+  test('gets the backup alarm at the pager that refused its page', async () => {
+    receivers.scripts['pagerduty'] = [{ status: 400 }];
+    await publish(page(), 0);
+    await publish(alarm, 3);
+    expect([hasAlarm(), receivers.opsgenie.size]).toEqual([true, 1]);
+  });
+
+  test('reaches a pager of other chains neither as a page nor as the alarm', async () => {
+    const destinations = receivers
+      .settings()
+      .destinations.map((entry) => ({ ...entry, chains: ['solana'] }));
+    world.relay = { hosts: receivers.hosts(), settings: { destinations } };
+    await publish(page(), 0);
+    await publish(alarm, 3);
+    expect(receivers.paged).toEqual({ pagerduty: [], opsgenie: [] });
+  });
+
+  test.each([
+    ['an earlier stage does not reopen', { stage: '4' }, '2', 'baton:page:a:4'],
+    [
+      'a later stage survives the end of an earlier one',
+      { stage: '4', over: 'true' },
+      '5',
+      'baton:page:a:5',
+    ],
+  ])('out of order: %s', async (_, newer, stage, key) => {
+    await publish(page(newer), 1);
+    await publish(page({ stage }), 0);
+    expect([...receivers.pagerduty.keys()]).toEqual([key]);
   });
 });

@@ -1,9 +1,12 @@
+import { severityRanks } from '../../adapters/alerts/alert.ts';
 import type { RelayResult } from '../../adapters/aws/stores/alert-test.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   bindDestination,
+  isPager,
   isWanted,
+  selects,
   toAlert,
   type Alert,
   type Destination,
@@ -83,6 +86,24 @@ const deliver = async (
   return { name, kind, ...(await sendPaced(deps, { chat, alert, isDelivered }, signal)) };
 };
 
+/** Baton's own call for an operator. */
+const isPage = ({ kind, over, update, severity }: Alert): boolean =>
+  kind !== 'alarm' && !over && !update && severityRanks[severity] >= severityRanks.error;
+
+/**
+ * ValidatorNeedsHuman backs up those pages. Where one has arrived, it would open a second incident.
+ * An execution that was stopped or timed out sends no page of its own.
+ */
+const listAlreadyPaged = async (
+  { alarm, stack, over, text, at }: Alert,
+  { relayLog }: RelayDeps,
+  signal: AbortSignal,
+): Promise<readonly string[]> => {
+  const isBackup = alarm === `${stack}-ValidatorNeedsHuman` && !over;
+  if (!isBackup || /Failover(Aborted|TimedOut)/.test(text)) return [];
+  return relayLog.listPaged(at, signal).catch(logAndReturn('Reading the recent pages', []));
+};
+
 /** Never rejects because of a destination: each destination's outcome is in the result. */
 const forwardAlert = async (
   alert: Alert,
@@ -95,9 +116,11 @@ const forwardAlert = async (
   const alreadyDelivered = await deps.relayLog
     .takenBy(alert, signal)
     .catch(logAndReturn<readonly string[]>('Reading the delivery log', []));
+  const paged = await listAlreadyPaged(alert, deps, signal);
   const outcomes = await Promise.all(
     destinations
       .filter((destination) => isWanted(destination, alert))
+      .filter((destination) => !(isPager(destination) && paged.includes(destination.name)))
       .map((destination) =>
         deliver(
           { destination, alert, isDelivered: alreadyDelivered.includes(destination.name) },
@@ -106,14 +129,16 @@ const forwardAlert = async (
         ),
       ),
   );
-  const newlyDelivered = outcomes.flatMap(({ name, taken }) =>
-    taken && !alreadyDelivered.includes(name) ? [name] : [],
-  );
+  // A pager that selects other validators must not get the alarm in place of this page.
+  const exempt = destinations.filter((entry) => isPage(alert) && !selects(entry, alert.scope));
+  const newlyDelivered = [...outcomes.filter(({ taken }) => taken), ...exempt]
+    .map(({ name }) => name)
+    .filter((name) => !alreadyDelivered.includes(name));
   await Promise.all([
     newlyDelivered.length === 0
       ? undefined
       : deps.relayLog
-          .note(alert, newlyDelivered, signal)
+          .note({ ...alert, isPage: isPage(alert) }, newlyDelivered, signal)
           .catch(logAndReturn('Writing the delivery log', false)),
     recordTestResult(alert, outcomes, deps, signal),
   ]);
@@ -151,7 +176,7 @@ export const relay: Task<typeof contract, keyof RelayDeps> = async (
   if (failures.length === 0) {
     return {
       sentence:
-        `Passed on to ${outcomes.map(({ name }) => name).join(', ') || 'no destination, because none accepts its severity'}.`.slice(
+        `Passed on to ${outcomes.map(({ name }) => name).join(', ') || 'no destination, because none selects it'}.`.slice(
           0,
           2_000,
         ),

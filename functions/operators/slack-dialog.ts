@@ -5,7 +5,7 @@ import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
   buildRequestBlocks,
-  escapeSlackText,
+  escapeMarkdown,
   formatSlackDate,
   plainText,
   section,
@@ -56,7 +56,7 @@ export const buildAttestDialog = (
   blocks: [
     ...buildRequestBlocks(record),
     section(
-      `*Node:* ${escapeSlackText(parseAttestedNode(record).join(', ') || 'not known', 100)}\n*Validator:* ${escapeSlackText(record.validator, 100)}\n` +
+      `*Node:* ${escapeMarkdown(parseAttestedNode(record).join(', ') || 'not known', 100)}\n*Validator:* ${escapeMarkdown(record.validator, 100)}\n` +
         `*Requested by:* ${formatApprover(record.requester)}\n*Deadline:* ${formatSlackDate(record.expiresAtMs)}`,
     ),
     section('Attest only what you did and checked yourself.'),

@@ -1,17 +1,20 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { watchPrincipal } from '../../core/failover/attempts.ts';
+import { isFailure } from '../../core/failover/endings.ts';
 import { maxDescriptionLength } from '../../core/failover/limits/breaker.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Decision, Observed, StartAction } from '../../core/reconcile/decide.ts';
 import type { WithdrawAction } from '../../core/reconcile/withdrawal.ts';
 import type { ReportRef } from '../../core/watch/holder-health.ts';
+import type { Outage } from '../../core/watch/outage.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { startAutomaticFailover } from './hourly-limit.ts';
 import { findOrOpenIncident } from './open-incident.ts';
 import { pageOperators } from './page-operators.ts';
+import type { TrackedOutage } from './record-outage.ts';
 import type { WatchDeps, WatchState } from './watch-state.ts';
 
 /** The last step of a round: carries out the decision. Every action can safely be repeated. */
@@ -58,8 +61,8 @@ export const freezeFleet = async (
 
 export interface Outcome extends Pick<WatchState, 'requested' | 'held' | 'paged'> {
   readonly started: ExecutionName | null;
-  /** The key of the page that this round sent. */
-  readonly page: string | null;
+  /** What the outage must record of the page that this round sent. */
+  readonly page: Pick<Outage, 'page' | 'pagedAs'> | null;
 }
 
 interface Round {
@@ -116,18 +119,36 @@ const withdrawRequest = async (
   }
 };
 
+/** @returns null if the page was not sent. */
+const sendPage = async (
+  deps: Pick<Deps, WatchDeps>,
+  options: Round & { outageWrite: Promise<TrackedOutage | null> | null },
+  signal: AbortSignal,
+): Promise<Outcome['page']> => {
+  const { config, verdict, details } = options.observed;
+  const state = verdict === 'failing' || verdict === 'halted' ? verdict : 'unobservable';
+  // The incident of a lost machine has its own page.
+  if (await findOrOpenIncident(deps, options, signal)) return { pagedAs: state };
+  const outage = (await options.outageWrite)?.record;
+  if (!outage) return null;
+  const status = await readStatusLine(deps, { validator: config.id }, signal);
+  const page = await pageOperators(deps, { config, state, details, outage, status }, signal);
+  return page === null ? null : { page, pagedAs: state };
+};
+
 /** @param options.outageWrite a page waits for it, because it quotes the stored outage. */
 export const act = async (
   deps: Pick<Deps, WatchDeps>,
-  options: Round & { outageWrite: Promise<unknown> | null },
+  options: Round & { outageWrite: Promise<TrackedOutage | null> | null },
   signal: AbortSignal,
 ): Promise<Outcome> => {
   const { observed, decision } = options;
-  const { config, verdict: state, details, episode, requested, paged } = observed;
+  const { config, requested, paged } = observed;
   let outcome: Outcome = { started: null, requested, held: null, paged, page: null };
   for (const action of decision.actions) {
     switch (action.kind) {
       case 'record':
+        if (isFailure(action.attempt.end)) deps.metrics.add('FailoversFailed', 1);
         await deps.records.journal
           .recordAttempt(config.id, action.attempt, signal)
           .catch(logAndReturn(`Recording the end of ${action.attempt.execution}`, undefined));
@@ -142,14 +163,7 @@ export const act = async (
         await withdrawRequest(deps, observed, action, signal);
         break;
       case 'page': {
-        // The incident of a lost machine has its own page.
-        if (await findOrOpenIncident(deps, options, signal)) {
-          outcome = { ...outcome, paged: true };
-          break;
-        }
-        await options.outageWrite;
-        const status = await readStatusLine(deps, { validator: config.id }, signal);
-        const page = await pageOperators(deps, { config, state, details, episode, status }, signal);
+        const page = await sendPage(deps, options, signal);
         outcome = { ...outcome, paged: page !== null, page };
       }
     }

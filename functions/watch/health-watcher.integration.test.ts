@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
+import { unobservable } from '../../chains/probe.ts';
 import { hashJson } from '../../core/canonical.ts';
 import type { MonitoredConfig, ValidatorConfig } from '../../core/config/config.ts';
 import type { ConditionType } from '../../core/config/health.ts';
@@ -233,6 +234,27 @@ describe('an alert is sent once', () => {
     halted.clear();
     await stack.run(4);
     expect(stack.notices).toMatchObject([{ over: false }, { over: true }]);
+  });
+
+  test('for an endpoint that stays down, which validators with and without nodes use', async () => {
+    const stack = new WatchedStack();
+    await stack.add(hub, { ...solo, vantages: hub.vantages });
+    const name = hub.vantages[0]?.name ?? '';
+    const { chains } = stack;
+    stack.chains = {
+      ...chains,
+      probe: async (config, vantage, ...rest) =>
+        vantage === name ? unobservable('HTTP 502', null) : chains.probe(config, vantage, ...rest),
+    };
+    await stack.run(29);
+    expect(stack.notices).toEqual([]);
+    await stack.run(3);
+    stack.chains = chains;
+    await stack.run(3);
+    expect(stack.notices).toMatchObject([
+      { severity: 'warning', message: wording(name, 'VantageDown') },
+      { over: true, message: wording('hub-1, solo') },
+    ]);
   });
 
   test('because neither a canary nor another Region has duty health', async () => {

@@ -219,6 +219,7 @@ export const observe = async (
     episode: sharedEpisode,
     beganMs: getOngoingOutage(before.outage?.record)?.beganMs ?? nowMs,
     paged: before.paged,
+    pagedAs: before.outage?.record.pagedAs ?? before.state,
     nowMs,
   };
   const monotonicMs = deps.clock.monotonicMs();

@@ -1,9 +1,11 @@
 import { hashJson } from '../../core/canonical.ts';
-import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
+import { networkLabel } from '../../core/config/networks.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatList } from '../../core/format.ts';
-import type { VerdictState } from '../../core/watch/verdict.ts';
+import { getScope, nameWithChain } from '../../core/view/scope.ts';
+import { getOutagePage, outageStages, type Outage } from '../../core/watch/outage.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
@@ -16,13 +18,14 @@ const batchWindowMs = durationMs(1_000);
 
 interface PageReason {
   readonly config: ValidatorConfig;
-  readonly state: VerdictState;
+  readonly state: 'unobservable' | 'halted' | 'failing';
   readonly details: string;
-  /** Identifies the validator's streak of unhealthy rounds. */
-  readonly episode: string;
+  readonly outage: Outage;
   /** The validator's status text, if it could be read. */
   readonly status?: string | undefined;
 }
+
+type Page = Notice & { readonly page: string };
 
 interface PageBatch {
   readonly all: PageReason[];
@@ -32,13 +35,16 @@ interface PageBatch {
 /** The batches that are still open, per notifier. */
 const pendingBatches = new WeakMap<Deps['notify'], Map<string, PageBatch>>();
 
-const buildSingleNotice = ({ config, state, details, status }: PageReason): Notice => {
+const buildSingleNotice = ({ config, state, details, outage, status }: PageReason): Page => {
   const { id, custody } = config;
   const move = custody === 'gate' ? `baton gate show ${id}` : `baton failover ${id}`;
   const next = state === 'failing' ? move : `baton status ${id}`;
   return {
     kind: 'trouble',
-    subject: `Baton: ${id} is ${state}`,
+    page: getOutagePage(id, outage),
+    stage: outageStages[state],
+    scope: getScope(config),
+    subject: `Baton: ${nameWithChain(config)} is ${state}`,
     message: [status ?? `${id} is ${state}.`, details, `Next: ${next}`].join('\n'),
     validator: id,
   };
@@ -46,15 +52,17 @@ const buildSingleNotice = ({ config, state, details, status }: PageReason): Noti
 
 const buildGroupNotice = (
   all: readonly PageReason[],
-  { config, state, details }: PageReason,
-): Notice => {
-  const summary = `${all.length} validators of ${chainLabel(config.chain)} are ${state}`;
-  const names = formatList(all.map((reason) => reason.config.id));
+  { config, state, details, outage }: PageReason,
+): Page => {
+  const summary = `${all.length} validators of ${networkLabel(config.chain)} are ${state}`;
+  const ids = all.map((reason) => reason.config.id);
   return {
     kind: 'trouble',
+    page: hashJson([getOutagePage(config.id, outage), state]).slice(0, 32),
+    scope: getScope(config, ids),
     subject: `Baton: ${summary}`,
     message: [
-      `${summary}: ${names}.`,
+      `${summary}: ${formatList(ids)}.`,
       `For example, ${config.id}: ${details}`,
       'Next: baton status',
     ].join('\n'),
@@ -68,20 +76,7 @@ const send = async (
 ): Promise<string | null> => {
   const [first] = all as readonly [PageReason];
   const notice = all.length === 1 ? buildSingleNotice(first) : buildGroupNotice(all, first);
-  const page = hashJson([first.config.id, first.episode]).slice(0, 32);
-  return (await notify.send({ ...notice, page }, signal)) ? page : null;
-};
-
-/** @returns whether the message was sent. */
-export const resolvePage = (
-  { notify }: Pick<Deps, 'notify'>,
-  { page, validators }: { readonly page: string; readonly validators: readonly string[] },
-  signal: AbortSignal,
-): Promise<boolean> => {
-  const names = formatList(validators);
-  const message = `Resolved: Baton no longer finds ${names} failing, halted or unobservable.`;
-  const subject = `Baton: resolved, ${names}`;
-  return notify.send({ kind: 'trouble', page, over: true, subject, message }, signal);
+  return (await notify.send(notice, signal)) ? notice.page : null;
 };
 
 /** @returns the page's key, or null if the message was not sent. */
@@ -92,7 +87,7 @@ export const pageOperators = (
 ): Promise<string | null> => {
   const groups = pendingBatches.get(deps.notify) ?? new Map<string, PageBatch>();
   pendingBatches.set(deps.notify, groups);
-  const key = `${chainLabel(reason.config.chain)} ${reason.state}`;
+  const key = `${networkLabel(reason.config.chain)} ${reason.state}`;
   const batch = groups.get(key);
   if (batch) {
     batch.all.push(reason);

@@ -1,9 +1,23 @@
+import type { Notice } from '../../core/approvals/notice.ts';
+import { networkLabel } from '../../core/config/networks.ts';
+import { isDenied } from '../../core/failover/attempts.ts';
+import { isStartedFor } from '../../core/failover/endings.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
 import { listCoveredConcerns } from '../../core/view/incident.ts';
-import { findDuePages, updateProblems } from '../../core/view/pages.ts';
+import { buildOutageResolution } from '../../core/view/outage-end.ts';
+import {
+  findDuePages,
+  leaveEndedOutage,
+  updateProblems,
+  type Pageable,
+} from '../../core/view/pages.ts';
+import { getScope } from '../../core/view/scope.ts';
+import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
-import { formatList } from '../../core/format.ts';
+import { formatDuration, formatList } from '../../core/format.ts';
+import { getOngoingOutage, getOutagePage, outageStages } from '../../core/watch/outage.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import { readOpenIncidents } from '../queries/incident.ts';
 import type { Reading } from '../queries/reading.ts';
 import { type FleetFacts, buildSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
@@ -19,21 +33,73 @@ import { maxConcurrentValidators } from './survey-read.ts';
 
 type Notes = ReadonlyMap<string, SurveyNote>;
 
-const listPages = (notes: Notes) =>
+type PageDeps = SnapshotSources & Pick<Deps, 'notify'>;
+
+interface OpenPage {
+  readonly validator: string;
+  readonly concern: string;
+  readonly page: string;
+  readonly problem: SurveyNote['problems'][string];
+}
+
+const listPages = (notes: Notes): OpenPage[] =>
   [...notes].flatMap(([validator, { problems }]) =>
-    Object.entries(problems).flatMap(([concern, { page, sinceMs }]) =>
-      page === undefined ? [] : [{ validator, concern, page, sinceMs }],
+    Object.entries(problems).flatMap(([concern, problem]) =>
+      problem.page === undefined ? [] : [{ validator, concern, page: problem.page, problem }],
     ),
   );
+
+/** Null if the record of that outage is gone. */
+const readOutageResolution = async (
+  { records: { journal } }: PageDeps,
+  { reading, page }: { readonly reading: Reading; readonly page: string },
+  signal: AbortSignal,
+): Promise<Notice | null> => {
+  const { validator, config } = reading;
+  const [outage, attempts] = await Promise.all([
+    journal.readOutage(validator, homeVantage, signal),
+    journal.readAttempts(validator, signal),
+  ]);
+  if (!config || !outage || getOutagePage(validator, outage) !== page) return null;
+  const verdict = outage.inactive ? 'inactive' : 'healthy';
+  return buildOutageResolution({ ...reading, config, outage, attempts, verdict }, page);
+};
+
+const buildResolution = async (
+  deps: PageDeps,
+  { members, readings }: { members: readonly OpenPage[]; readings: readonly Reading[] },
+  signal: AbortSignal,
+): Promise<Notice> => {
+  const [{ validator, concern, page, problem }] = members as readonly [OpenPage];
+  const reading = readings.find((entry) => entry.validator === validator);
+  const outcome =
+    problem.outage &&
+    reading &&
+    (await readOutageResolution(deps, { reading, page }, signal).catch(
+      logAndReturn(`Reading how the outage of ${validator} ended`, null),
+    ));
+  if (outcome) return outcome;
+  const scope = reading?.config && getScope(reading.config);
+  const title = `No longer ${concern}: ${formatList([...new Set(members.map((member) => member.validator))])}`;
+  return {
+    kind: 'trouble',
+    page,
+    over: true,
+    ...(problem.outage && { stage: outageStages.failing }),
+    // Other validators of a shared page may have recovered earlier.
+    ...(scope && { scope: problem.shared ? { chain: scope.chain } : scope }),
+    subject: `Baton: ${title}`,
+    message: `${title}, after ${formatDuration(deps.clock.epochMs() - problem.sinceMs)}.`,
+  };
+};
 
 /**
  * A page about several validators is resolved when the last of them recovers. A page that cannot be
  * resolved stays recorded.
  */
 const closePages = async (
-  { notify }: Pick<Deps, 'notify'>,
-  before: Notes,
-  after: Notes,
+  deps: PageDeps,
+  { before, after, readings }: { before: Notes; after: Notes; readings: readonly Reading[] },
   signal: AbortSignal,
 ): Promise<void> => {
   const open = new Set(listPages(after).map(({ page }) => page));
@@ -41,26 +107,27 @@ const closePages = async (
     listPages(before).filter(({ page }) => !open.has(page)),
     ({ page }) => page,
   );
-  await mapConcurrently([...resolved], maxConcurrentValidators, async ([page, members]) => {
-    const message = `No longer ${members[0]?.concern}: ${formatList(members.map(({ validator }) => validator))}`;
-    if (
-      await notify.send(
-        { kind: 'trouble', page, over: true, subject: `Baton: ${message}`, message },
-        signal,
-      )
-    ) {
-      return;
-    }
-    for (const { validator, concern, sinceMs } of members) {
+  await mapConcurrently([...resolved.values()], maxConcurrentValidators, async (members) => {
+    const notice = await buildResolution(deps, { members, readings }, signal);
+    if (await deps.notify.send(notice, signal)) return;
+    for (const { validator, concern, problem } of members) {
       const note = after.get(validator);
-      if (note) note.problems[concern] = { sinceMs, page };
+      if (note) note.problems[concern] = problem;
     }
   });
 };
 
+const findOutage = ({ validator, outage, attempts }: ValidatorSnapshot): Pageable['outage'] => {
+  const ongoing = getOngoingOutage(outage);
+  if (!ongoing) return undefined;
+  const [last] = attempts;
+  const wasDenied = last !== undefined && isStartedFor(last, ongoing) && isDenied(last);
+  return { page: getOutagePage(validator, ongoing), isDenied: wasDenied };
+};
+
 /** Pages before it records, because a duplicate page is better than a lost one. */
 export const recordAndPage = async (
-  deps: SnapshotSources & Pick<Deps, 'notify'>,
+  deps: PageDeps,
   { readings, facts }: { readonly readings: readonly Reading[]; readonly facts: FleetFacts },
   signal: AbortSignal,
 ): Promise<void> => {
@@ -82,9 +149,14 @@ export const recordAndPage = async (
     const { validator, reports, lease, atMs } = snapshot;
     const status = buildValidatorStatus(snapshot);
     const note = before.get(validator);
-    const problems = updateProblems(status, note?.problems ?? {}, nowMs);
+    const outage = findOutage(snapshot);
+    const known = leaveEndedOutage(note?.problems ?? {}, status, outage?.page);
+    const problems = updateProblems(status, known, nowMs);
     // If no failover can start, Watch has already paged on its verdict.
-    const isAlreadyPaged = reading.paged && (!lease || snapshot.config?.policy.mode === 'watch');
+    const isAlreadyPaged =
+      reading.paged &&
+      (snapshot.outage?.pagedAs ?? 'failing') === 'failing' &&
+      (!lease || snapshot.config?.policy.mode === 'watch');
     if (isAlreadyPaged && problems['down']?.page === undefined) delete problems['down'];
     for (const concern of listCoveredConcerns(incidents, snapshot, status)) {
       if (problems[concern]?.page === undefined) delete problems[concern];
@@ -95,7 +167,8 @@ export const recordAndPage = async (
       heads: [head, note?.heads[0] ?? null],
       problems,
     });
-    return { status, problems };
+    const network = snapshot.config && networkLabel(snapshot.config.chain);
+    return { status, problems, outage, network };
   });
 
   await mapConcurrently(
@@ -103,11 +176,17 @@ export const recordAndPage = async (
     maxConcurrentValidators,
     async ({ concern, members, notice }) => {
       if (!(await deps.notify.send(notice, signal))) return;
-      for (const { problems } of members) {
-        problems[concern] = { sinceMs: nowMs, ...problems[concern], page: notice.page };
+      for (const { problems, outage } of members) {
+        problems[concern] = {
+          sinceMs: nowMs,
+          ...problems[concern],
+          page: notice.page,
+          ...(notice.page === outage?.page && { outage: true }),
+          ...(members.length > 1 && { shared: true }),
+        };
       }
     },
   );
-  await closePages(deps, before, after, signal);
+  await closePages(deps, { before, after, readings }, signal);
   await deps.records.journal.writeSurvey(after, signal);
 };

@@ -2,12 +2,11 @@ import { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { isSameReport, type ReportRef } from '../../core/watch/holder-health.ts';
-import { getOngoingOutage } from '../../core/watch/outage.ts';
 import { evaluateSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import { runFastProbe } from './fast-probe.ts';
-import { resolvePage } from './page-operators.ts';
+import { PageResolver } from './resolve-pages.ts';
 import { trackIncidents } from './track-incidents.ts';
 import { watchValidator } from './watch-round.ts';
 import {
@@ -31,9 +30,6 @@ const missedLastDuty = ({ state, samples, cachedConfig }: WatchState): boolean =
   return evaluateSample(last, cachedConfig.config.policy.verdict) === 'failing';
 };
 
-const getOpenPage = ({ outage }: WatchState): string | undefined =>
-  getOngoingOutage(outage?.record)?.page;
-
 interface FleetWatcherOptions {
   readonly vantage: string;
   /** False once the next watcher has taken over. */
@@ -54,8 +50,7 @@ export class FleetWatcher {
   #fleet: readonly ValidatorId[] = [];
   readonly #states = new Map<ValidatorId, WatchState>();
   readonly #busy = new Map<ValidatorId, Promise<void>>();
-  /** The validators that have recovered, by the key of the page that is not resolved yet. */
-  readonly #recovered = new Map<string, ValidatorId[]>();
+  readonly #resolver: PageResolver;
   #resolving: Promise<void> | null = null;
   /** True until the table has shown that no machine is lost. */
   #mayHaveIncidents = true;
@@ -68,11 +63,14 @@ export class FleetWatcher {
   #lastWakeUp: ReportRef | undefined | null = null;
   #isPollingWakeUp = false;
   readonly #stopController = new AbortController();
+  readonly #invocationSignal: AbortSignal;
   readonly #signal: AbortSignal;
 
   constructor(deps: Pick<Deps, WatchDeps>, options: FleetWatcherOptions, signal: AbortSignal) {
     this.#deps = deps;
     this.#options = options;
+    this.#resolver = new PageResolver(deps, options.vantage);
+    this.#invocationSignal = signal;
     this.#signal = AbortSignal.any([signal, this.#stopController.signal]);
   }
 
@@ -130,19 +128,12 @@ export class FleetWatcher {
       this.#resolving,
       this.#tracking,
     ]);
+    await this.#resolvePages();
   }
 
-  /** A page about several validators is resolved when the last of them has recovered. */
-  async #resolvePages(): Promise<void> {
-    if (this.#recovered.size === 0) return;
-    const open = new Set([...this.#states.values()].map(getOpenPage));
-    const due = [...this.#recovered].filter(([page]) => !open.has(page));
-    await Promise.all(
-      due.map(async ([page, validators]) => {
-        const isSent = await resolvePage(this.#deps, { page, validators }, this.#signal);
-        if (isSent) this.#recovered.delete(page);
-      }),
-    );
+  /** The next watcher does not know of these outages, so `stop` does not cancel this. */
+  #resolvePages(): Promise<void> {
+    return this.#resolver.resolve(this.#states.values(), this.#invocationSignal);
   }
 
   /** A healthy fleet costs one read in each invocation. */
@@ -227,10 +218,7 @@ export class FleetWatcher {
         this.#signal,
       );
       this.#states.set(validator, after);
-      const page = getOpenPage(before);
-      if (page !== undefined && getOpenPage(after) === undefined) {
-        this.#recovered.set(page, [...(this.#recovered.get(page) ?? []), validator]);
-      }
+      this.#resolver.observe(before, after);
       if (started) this.started.push(started);
       if (missedLastDuty(after)) this.#startFastProbe(validator);
       this.#options.onProbed?.(after);

@@ -10,6 +10,7 @@ import {
 } from '../../chains/probe.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { outageStages } from '../../core/watch/outage.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { watchUntil } from '../../test/support/failover.ts';
@@ -31,13 +32,13 @@ const watchFor = async (
   minutes: number,
   ids: string[],
   observe: Observe,
-  { refusals = 0, resolveMs = 0 } = {},
+  { refusals = 0, resolveMs = 0, policy = {} } = {},
 ) => {
   const world = new FakeWorld();
   const notices: (Notice & { second: number })[] = [];
   const deps = world.deps();
   let refused = 0;
-  world.setFleet(ids.map((id) => makeConfig({ id })));
+  world.setFleet(ids.map((id) => makeConfig({ id, policy })));
   const probe: Chains['probe'] = async ({ id, vantages }, vantage) => {
     const second = world.clock.monotonicMs() / 1_000;
     const index = vantages.findIndex(({ name }) => name === vantage);
@@ -127,4 +128,35 @@ test('misses that only one vantage sees page operators, although some rounds hav
     return at % 10 < 5 ? 'failing' : 'idle';
   });
   expect(notices).toMatchObject([{ subject: wording('unobservable') }]);
+});
+
+describe('in mode watch, a validator that stops while Baton cannot see it', () => {
+  const options = { policy: { mode: 'watch' } };
+  const stopUnseen =
+    (then: keyof typeof readings): Observe =>
+    (_, at) => {
+      if (at < 80 || (at >= 140 && at < 180)) return 'blind';
+      return at < 220 ? 'failing' : then;
+    };
+
+  test.each(['signing', 'jailed'] as const)('pages again once, and ends as %s', async (then) => {
+    const { notices } = await watchFor(5, ['one'], stopUnseen(then), options);
+    const { page } = notices[0] ?? {};
+    expect(notices).toMatchObject([
+      { stage: outageStages.unobservable },
+      { page, stage: outageStages.failing, subject: wording('cometbft hub') },
+      { page, stage: outageStages.failing, over: true, message: wording('2 min 20 s') },
+    ]);
+  });
+
+  test('leaves the page that it shared, and both are resolved', async () => {
+    const observe: Observe = (id, at, index) =>
+      id === 'one' || at < 80 ? stopUnseen('signing')(id, at, index) : 'signing';
+    const { notices } = await watchFor(5, ['one', 'two'], observe, options);
+    const pages = [...Map.groupBy(notices, ({ page }) => page).values()];
+    expect(pages).toMatchObject([
+      [{ scope: { validators: ['one', 'two'] } }, { over: true }],
+      [{ scope: { validators: ['one'] } }, { over: true }],
+    ]);
+  });
 });

@@ -36,7 +36,10 @@ const trackOutage = (
     state === 'healthy' ? before.outage?.record : getOngoingOutage(before.outage?.record);
   if (state === 'healthy' && !known) return null;
   const checks = samples.map((sample) => evaluateSample(sample, config.policy.verdict));
-  const record = updateOutage(known, { ...probe.result, state, checks, nowMs });
+  const record = {
+    ...updateOutage(known, { ...probe.result, state, checks, nowMs }),
+    ...(verdict === 'inactive' && { inactive: true as const }),
+  };
   return recordOutage(
     deps,
     { config, vantage, record, paused, stored: before.outage?.stored ?? null },
@@ -146,7 +149,7 @@ export const watchValidator = async (
     started = name;
     const tracked = page !== null && (await outageWrite);
     if (tracked) {
-      const withPage = { record: { ...tracked.record, page }, stored: null };
+      const withPage = { record: { ...tracked.record, ...page }, stored: null };
       outageWrite = recordOutage(deps, { config, vantage, ...withPage }, signal);
     }
     after = { ...after, ...outcome, unsettled: after.unsettled || outcome.requested !== null };

@@ -18,6 +18,9 @@ const message = z.strictObject({
   key: z.string().optional(),
   at: z.string().optional(),
   over: z.boolean().optional(),
+  stage: z.number().optional(),
+  /** Set if Baton itself called an operator with it. */
+  isPage: z.boolean().optional(),
 });
 const log = z.strictObject({
   version: z.number().int().min(1),
@@ -27,21 +30,34 @@ type Log = z.infer<typeof log>;
 
 type LoggedMessage = Omit<z.infer<typeof message>, 'taken'>;
 
-/**
- * The destinations that have this message, or a newer one with the opposite state for the same
- * alert.
- */
-export const findDelivered = (
-  messages: Log['messages'],
-  { id, key, at = '', over }: LoggedMessage,
-): string[] =>
+const getTimeMs = ({ at = '' }: LoggedMessage): number => Date.parse(at);
+
+/** A resolution closes no stage above its own. */
+const supersedes = (entry: LoggedMessage, late: LoggedMessage): boolean => {
+  if (entry.key !== late.key || !(getTimeMs(entry) > getTimeMs(late))) return false;
+  if (late.over) return entry.over !== true;
+  const rise = (entry.stage ?? 0) - (late.stage ?? 0);
+  return entry.over ? rise >= 0 : rise > 0;
+};
+
+/** The destinations that have this message, or a newer one that contradicts it. */
+export const findDelivered = (messages: Log['messages'], alert: LoggedMessage): string[] =>
   messages
-    .filter(
-      (entry) =>
-        entry.id === id ||
-        (entry.key === key && entry.over !== over && Date.parse(entry.at ?? '') > Date.parse(at)),
-    )
+    .filter((entry) => entry.id === alert.id || supersedes(entry, alert))
     .flatMap(({ taken }) => taken);
+
+/** An alarm follows the page about its cause within this time. */
+const alarmDelayMs = 10 * 60_000;
+/** It may even fire shortly after that cause has ended. */
+const alarmLagMs = 3 * 60_000;
+
+const findPaged = (messages: Log['messages'], atMs: number): string[] => {
+  const ends = messages.filter((entry) => entry.over && atMs - getTimeMs(entry) > alarmLagMs);
+  return messages
+    .filter((entry) => entry.isPage && atMs - getTimeMs(entry) <= alarmDelayMs)
+    .filter((page) => !ends.some((end) => supersedes(end, page)))
+    .flatMap(({ taken }) => taken);
+};
 
 const pk = itemKeys.relay();
 
@@ -58,6 +74,14 @@ export class RelayLog {
    */
   async takenBy(alert: LoggedMessage, signal?: AbortSignal): Promise<readonly string[]> {
     return findDelivered((await this.#read(signal))?.messages ?? [], alert);
+  }
+
+  /**
+   * The destinations that have a recent page, which would explain an alarm at this time.
+   * @throws BatonError LeaseUnreachable or LeaseInvalid.
+   */
+  async listPaged(at: string, signal?: AbortSignal): Promise<readonly string[]> {
+    return findPaged((await this.#read(signal))?.messages ?? [], Date.parse(at));
   }
 
   /**
@@ -89,7 +113,7 @@ export class RelayLog {
 
 const withNames = (
   found: Log | undefined,
-  { id, key, at, over }: LoggedMessage,
+  { id, key, at, over, stage, isPage }: LoggedMessage,
   names: readonly string[],
 ): Log => {
   const { version, messages } = found ?? { version: 0, messages: [] };
@@ -99,6 +123,6 @@ const withNames = (
   return {
     ...found,
     version: version + 1,
-    messages: [...others, { ...before, id, key, at, over, taken }],
+    messages: [...others, { ...before, id, key, at, over, stage, isPage, taken }],
   };
 };

@@ -86,7 +86,7 @@ const tableStatements = [
     'history#*',
     'quarantine#*',
     'approvals##incident#*',
-    // For drains. One statement must allow every key of a batch.
+    // For drains, and for closing incidents. One statement must allow every key of a batch.
     'batch#*',
     'survey#*',
     ownState,

@@ -1,5 +1,5 @@
 /** The failover state machine, its role and its alarms. */
-import { alarm, metric } from '../helpers/alarms.ts';
+import { alarm, batonMetric, metric } from '../helpers/alarms.ts';
 import {
   getArn,
   logGroup,
@@ -107,11 +107,15 @@ export const workflow = {
 
   ...alarm('FailoverFailed', {
     description:
-      'baton status - A failover ended in a state other than Done. Its message says what ' +
+      'baton status - A failover was refused or has failed. Its message says what ' +
       'happened, who may sign, and what to run next. baton explain EXECUTION shows every step. ' +
       'Risk of two signers: no. Baton releases a key only after proof, even when a failover ' +
       'fails. Runbook: docs/runbooks/FailoverFailed.md',
-    ...anyExecution('ExecutionsFailed'),
+    condition: 'Home',
+    // ExecutionsFailed also counts a denial, and an execution that yields to another.
+    metric: batonMetric('FailoversFailed', 'Sum'),
+    minutes: 1,
+    missingData: 'notBreaching',
   }),
   ...alarm('FailoverTimedOut', {
     description:

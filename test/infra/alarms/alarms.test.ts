@@ -146,7 +146,7 @@ describe('notifications', () => {
   test.each([
     ['WatcherSilent', { WatchRounds: [12, 12] }, 4],
     ['SurveySilent', { SurveyDone: [1, 1] }, 4],
-    ['FailoverFailed', { ExecutionsFailed: after(4, 1) }, 4],
+    ['FailoverFailed', { FailoversFailed: after(4, 1) }, 4],
     ['FailoverTimedOut', { ExecutionsTimedOut: after(4, 1) }, 4],
     ['FailoverAborted', { ExecutionsAborted: after(4, 1) }, 4],
     ['NeedsPerson', { NeedsPerson: after(4, 1, 1) }, 5],
@@ -193,7 +193,7 @@ describe('notifications', () => {
   test('an overdue drill does not mute the page', () => {
     const notifications = notificationsIn(home, 16, {
       DrillAgeDays: Array.from({ length: 16 }, () => 9999),
-      ExecutionsFailed: after(10, 1),
+      FailoversFailed: after(10, 1),
     });
     expect(notifications).toEqual([
       initialOk,
@@ -235,7 +235,7 @@ describe('notifications', () => {
 });
 
 describe('a pause', () => {
-  const failure = { ExecutionsFailed: after(6, 1) };
+  const failure = { FailoversFailed: after(6, 1) };
   test('of the whole fleet suppresses the page, even if it is seen a minute after the failure', () => {
     expect(notificationsIn(home, 20, { ...failure, FleetPaused: after(3, ...ones(17)) })).toEqual([
       initialOk,

@@ -135,7 +135,7 @@ const quiet = times(8, 0);
 export const series: readonly Series[] = [
   ...heartbeat('WatcherSilent', 'WatchRounds', 12),
   ...heartbeat('SurveySilent', 'SurveyDone', 1),
-  ...executions('FailoverFailed', 'ExecutionsFailed'),
+  ...executions('FailoverFailed', 'FailoversFailed'),
   ...executions('FailoverTimedOut', 'ExecutionsTimedOut'),
   ...executions('FailoverAborted', 'ExecutionsAborted'),
   ...sustained('NeedsPerson', 'NeedsPerson', 2),

@@ -2,17 +2,17 @@ import type { Send } from '../../../adapters/os/http-client.ts';
 import { createConnect } from '../../../chains/connect.ts';
 import { createChains, type Chains } from '../../../chains/index.ts';
 import { registry } from '../../../chains/registry.ts';
-import type { Notice } from '../../../core/approvals/notice.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
-import { healthRecord } from '../../../core/health/record.ts';
+import { healthRecord, type HealthRecord } from '../../../core/health/record.ts';
 import { dayMs, epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { checkMissStreaks, hasEarlyWarning } from '../../../functions/watch/early-warning.ts';
+import type { PlannedAlert } from '../../../core/view/health-alerts.ts';
 import { HealthMonitor } from '../../../functions/watch/health-monitor.ts';
 import { Sfc32 } from '../../support/sfc32.ts';
 import { createFlakyVantage } from './flaky-vantage.ts';
 import { dayStartMs, type ScriptedFault, type SimulatedNetwork } from './network.ts';
-import { scoreDay, type DayScore, type SentAlert } from './score.ts';
+import { scoreDay, type DayScore, type Raised, type SentAlert } from './score.ts';
 
 /**
  * Runs the real probes, monitors and alerts against a simulated network for a day of virtual time.
@@ -60,6 +60,9 @@ const buildFleet = ({ validators }: SimulatedNetwork): readonly MonitoredConfig[
   return parseValidatorsFile(file, registry).monitored ?? [];
 };
 
+const listNotified = ({ conditions }: HealthRecord): Raised['type'][] =>
+  conditions.filter(({ notified }) => notified).map(({ type }) => type);
+
 export const runDay = async (
   network: SimulatedNetwork,
   { lengthMs = dayMs, seed = 1 }: { readonly lengthMs?: number; readonly seed?: number } = {},
@@ -71,6 +74,7 @@ export const runDay = async (
   const { signal } = new AbortController();
   const totals = { restarts: 0, requests: 0, bytes: 0, maxRecordBytes: 0 };
   const alerts: SentAlert[] = [];
+  const raised: Raised[] = [];
   const saved = new Map<string, string>();
   let atMs = 0;
 
@@ -100,15 +104,25 @@ export const runDay = async (
   const resolveSecret = (): never => {
     throw new Error('the simulated vantages need no secret');
   };
-  const send = async (notice: Notice): Promise<boolean> =>
-    random() >= 0.1 && alerts.push({ atMs, notice }) > 0;
+  const deliver = async ({ notice, type, validators, update }: PlannedAlert): Promise<boolean> => {
+    if (notice && random() < 0.1) return false;
+    if (notice) alerts.push({ atMs, notice, type });
+    for (const { config, record } of monitor.list()) {
+      if (!validators.includes(config.id)) continue;
+      const before = listNotified(record);
+      const added = listNotified(update(record)).filter((entry) => !before.includes(entry));
+      raised.push(...added.map((entry) => ({ atMs, type: entry, validator: config.id })));
+    }
+    return true;
+  };
   const connect = (): Chains => createChains(createConnect({ clock, resolveSecret, send: route }));
   let chains = connect();
   const start = (): HealthMonitor =>
     new HealthMonitor({
       clock,
       chains,
-      notify: { send },
+      notify: { send: async () => false },
+      deliver,
       load: async (id) => {
         const text = saved.get(id);
         return text === undefined ? undefined : healthRecord.parse(JSON.parse(text));
@@ -142,5 +156,9 @@ export const runDay = async (
       earlyMs += nextInMs;
     }
   }
-  return { ...scoreDay([...network.faults, blackout], alerts, lengthMs), ...totals, alerts };
+  return {
+    ...scoreDay([...network.faults, blackout], { alerts, raised }, lengthMs),
+    ...totals,
+    alerts,
+  };
 };

@@ -1,6 +1,5 @@
 import type { Notice } from '../../../core/approvals/notice.ts';
-import { conditionTypes, type ConditionType } from '../../../core/config/health.ts';
-import { conditionTitles } from '../../../core/view/health-notices.ts';
+import type { ConditionType } from '../../../core/config/health.ts';
 import type { ScriptedFault } from './network.ts';
 
 /** Compares the alerts of a simulated day with its script of faults. */
@@ -8,6 +7,14 @@ import type { ScriptedFault } from './network.ts';
 export interface SentAlert {
   readonly atMs: number;
   readonly notice: Notice;
+  readonly type: ConditionType;
+}
+
+/** A condition that opened an incident, or joined one. */
+export interface Raised {
+  readonly atMs: number;
+  readonly type: ConditionType;
+  readonly validator: string;
 }
 
 export interface DayScore {
@@ -28,17 +35,12 @@ const resolveWithinMs = 10 * 60_000;
 const formatTime = (atMs: number): string => new Date(atMs).toISOString().slice(11, 19);
 const describe = ({ atMs, notice }: SentAlert): string => `${formatTime(atMs)} ${notice.message}`;
 
-const getType = ({ subject }: Notice): ConditionType | undefined =>
-  conditionTypes.find((type) => subject.endsWith(`: ${conditionTitles[type]}`));
-
-const explains = (fault: ScriptedFault, { atMs, notice }: SentAlert): boolean => {
-  const type = getType(notice);
-  if (type === undefined || !(type in fault.expected || fault.allowed?.includes(type)))
-    return false;
+const explains = (fault: ScriptedFault, event: SentAlert | Raised): boolean => {
+  const { type, atMs } = event;
+  const { validator } = 'notice' in event ? event.notice : event;
+  if (!(type in fault.expected || fault.allowed?.includes(type))) return false;
   const isAffected =
-    fault.validator === null ||
-    notice.validator === undefined ||
-    fault.validator === notice.validator;
+    fault.validator === null || validator === undefined || fault.validator === validator;
   return isAffected && atMs >= fault.fromMs && atMs <= (fault.untilMs ?? Infinity);
 };
 
@@ -52,7 +54,14 @@ const replay = (
   for (const alert of alerts) {
     const { page, over, severity } = alert.notice;
     const before = open.get(page);
-    if (over ? before === undefined : before?.notice.severity === severity) duplicates.push(alert);
+    if (
+      over
+        ? before === undefined
+        : before?.notice.severity === severity &&
+          before?.type === alert.type &&
+          before.notice.update === alert.notice.update
+    )
+      duplicates.push(alert);
     if (!over && before === undefined) opened.push(alert);
     if (over) open.delete(page);
     else open.set(page, alert);
@@ -60,7 +69,14 @@ const replay = (
   return { opened, duplicates, open: [...open.values()] };
 };
 
-/** The alerts that open an incident again, with no fault that began since it was last opened. */
+/** The end of an outage closes its incident, and a lesser problem that persists then needs its own. */
+const outlastsOutage = (alert: SentAlert, alerts: readonly SentAlert[]): boolean =>
+  alert.notice.severity === 'warning' &&
+  alert.type !== 'NotSigning' &&
+  alerts.findLast(({ atMs, notice }) => notice.page === alert.notice.page && atMs < alert.atMs)
+    ?.type === 'NotSigning';
+
+/** The alerts that open an incident again, with no fault that began since they last opened it. */
 const listReopened = (
   faults: readonly ScriptedFault[],
   opened: readonly SentAlert[],
@@ -68,7 +84,7 @@ const listReopened = (
   opened.filter((alert, index) => {
     const before = opened
       .slice(0, index)
-      .findLast(({ notice }) => notice.page === alert.notice.page);
+      .findLast(({ notice, type }) => notice.page === alert.notice.page && type === alert.type);
     const causes = faults.filter((fault) => explains(fault, alert));
     return (
       before !== undefined && causes.length > 0 && causes.every((fault) => explains(fault, before))
@@ -77,18 +93,17 @@ const listReopened = (
 
 export const scoreDay = (
   faults: readonly ScriptedFault[],
-  alerts: readonly SentAlert[],
+  { alerts, raised }: { readonly alerts: readonly SentAlert[]; readonly raised: readonly Raised[] },
   endMs: number,
 ): DayScore => {
   const { opened, duplicates, open } = replay(alerts);
   const found: string[] = [];
   const missed: string[] = [];
-  const repeated = [...duplicates, ...listReopened(faults, opened)].map(describe);
+  const reopened = listReopened(faults, opened).filter((alert) => !outlastsOutage(alert, alerts));
+  const repeated = [...duplicates, ...reopened].map(describe);
   for (const fault of faults) {
     for (const [type, withinMs] of Object.entries(fault.expected)) {
-      const first = opened.find(
-        (alert) => getType(alert.notice) === type && explains(fault, alert),
-      );
+      const first = raised.find((event) => event.type === type && explains(fault, event));
       const delayMs = (first?.atMs ?? Infinity) - fault.fromMs;
       const result = `${fault.name}: ${type} ${first ? `after ${Math.round(delayMs / 1_000)} s` : 'never fired'}`;
       if (delayMs <= withinMs) found.push(result);
@@ -97,13 +112,18 @@ export const scoreDay = (
   }
   const isOngoing = (fault: ScriptedFault): boolean =>
     (fault.untilMs ?? Infinity) + resolveWithinMs >= endMs;
+  const isFalse = (event: SentAlert | Raised): boolean =>
+    !faults.some((fault) => explains(fault, event));
   return {
     found,
     missed,
     repeated,
-    falseAlerts: alerts
-      .filter((alert) => !alert.notice.over && !faults.some((fault) => explains(fault, alert)))
-      .map(describe),
+    falseAlerts: [
+      ...alerts.filter((alert) => !alert.notice.over && isFalse(alert)).map(describe),
+      ...raised
+        .filter(isFalse)
+        .map(({ atMs, validator, type }) => `${formatTime(atMs)} ${validator}: ${type}`),
+    ],
     unresolved: open
       .filter((alert) => !faults.some((fault) => explains(fault, alert) && isOngoing(fault)))
       .map(describe),

@@ -1,0 +1,133 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { submitDecision } from '../../../../cli/operations/move/decision.ts';
+import type { ValidatorConfig } from '../../../../core/config/config.ts';
+import { durationMs } from '../../../../core/safety/time.ts';
+import { formatDowntime } from '../../../../core/view/downtime.ts';
+import { relay as contract } from '../../../../functions/contract.ts';
+import { relay } from '../../../../functions/operators/relay.ts';
+import { Receivers } from '../../../support/alerts/relay.ts';
+import { makeSnsEvent, makeSnsMessage } from '../../../support/aws/sns.ts';
+import { alex, amber, birch } from '../../../support/core.ts';
+import { FakeWorld, never } from '../../../support/deps.ts';
+import { listAttempts } from '../on-call.ts';
+import { advance, startUnattended, type UnattendedOptions } from '../unattended.ts';
+import type { World } from '../world.ts';
+
+/** One outage, from the machine's fault through the topic and the relay to each kind of destination. */
+
+const start = async (options: UnattendedOptions): Promise<World> => {
+  const world = await startUnattended(options);
+  Object.assign(world.scenario, { approveAfterMs: 10_000 });
+  const survey = (): void => {
+    void world.lambda.invoke('Survey', {}, undefined);
+    world.scheduler.after(60_000, 'schedule', survey);
+  };
+  survey();
+  return world;
+};
+
+/** @returns also the most alerts that a pager had open after any message. */
+const forward = async (world: World): Promise<{ receivers: Receivers; maxOpen: number }> => {
+  world.scheduler.end();
+  expect(world.violations).toEqual([]);
+  const receivers = new Receivers();
+  await receivers.start();
+  onTestFinished(() => receivers.close());
+  const stack = new FakeWorld();
+  receivers.limits.nowMs = () => stack.clock.epochMs();
+  const destinations = [...receivers.settings().destinations, ...receivers.chats()].map(
+    (destination) => ({ ...destination, minSeverity: 'error' as const }),
+  );
+  stack.relay = { hosts: receivers.hosts(), settings: { destinations } };
+  let maxOpen = 0;
+  for (const [index, { atMs, attributes, ...text }] of world.published.entries()) {
+    const message = makeSnsMessage(
+      { ...text, id: `m${index}` },
+      attributes as Record<string, string>,
+    );
+    const event = makeSnsEvent({ ...message, Timestamp: new Date(atMs).toISOString() });
+    await stack.clock.run(relay(contract.input.parse(event), stack.deps(), never, () => 100_000));
+    maxOpen = Math.max(maxOpen, receivers.pagerduty.size, receivers.opsgenie.size);
+  }
+  return { receivers, maxOpen };
+};
+
+/** A rented server without a power switch. */
+const needsAttestation = (config: ValidatorConfig): ValidatorConfig => ({
+  ...config,
+  policy: {
+    ...config.policy,
+    evidence: ['relinquished', 'stopped', 'attested'],
+    assumptions: { attested: 'Whoever attests has cut the power first.' },
+  },
+  timing: { ...config.timing, fenceDeadlineMs: durationMs(20_000) },
+});
+const attested = { attests: true, configure: needsAttestation };
+
+const loseHolder = (world: World): void => world.machine(amber).crash('power');
+const loseBothForAWhile = (world: World): void => {
+  world.machine(amber).killNode(1e9);
+  world.machine(birch).killNode(140_000);
+};
+
+test.each<[string, UnattendedOptions, (world: World) => void, pages: number]>([
+  ['an automatic failover', { mode: 'auto' }, loseHolder, 0],
+  ['an approved failover', { mode: 'approve' }, loseHolder, 1],
+  ['an attested failover', { mode: 'auto', ...attested }, loseHolder, 1],
+  ['an approved and attested failover', { mode: 'approve', ...attested }, loseHolder, 2],
+  ['a failover that is refused for two surveys', { mode: 'auto' }, loseBothForAWhile, 1],
+])('%s is at most one incident, and all hear its outcome', async (_, options, fault, pages) => {
+  const world = await start(options);
+  fault(world);
+  const getEnd = () => listAttempts(world)[0]?.end;
+  for (let step = 0; step < 60 && getEnd()?.name !== 'Done'; step += 1)
+    await advance(world, 10_000);
+  await advance(world, 60_000);
+  const { receivers, maxOpen } = await forward(world);
+  console.log(
+    world.published
+      .map(
+        (p) =>
+          `${p.atMs} ${p.subject} ${p.attributes['stage']} ${p.attributes['over'] ? p.message : ''}`,
+      )
+      .join('\n'),
+  );
+
+  const { paged, pagerduty, opsgenie, changes, telegram, discord, slack, hooks } = receivers;
+  expect([paged.pagerduty.length, paged.opsgenie.length]).toEqual([pages, pages]);
+  expect([maxOpen, pagerduty.size, opsgenie.size]).toEqual([Math.min(pages, 1), 0, 0]);
+  for (const title of paged.pagerduty) expect(title).toContain('cometbft');
+  const downtime = formatDowntime(getEnd()?.downMs ?? NaN);
+  for (const messages of [changes, telegram, discord, slack, [...hooks.values()]]) {
+    const texts = messages.map((message) => JSON.stringify(message));
+    const facts = ['birch', 'amber', downtime];
+    expect(texts.filter((text) => facts.every((fact) => text.includes(fact)))).toHaveLength(1);
+  }
+  const resolutions = world.published.filter(
+    ({ attributes: { kind, over } }) => kind === 'trouble' && over === 'true',
+  );
+  expect(resolutions.map(({ message }) => message.includes(downtime))).toEqual(
+    pages > 0 ? [true] : [],
+  );
+  expect(world.notices).toMatchSnapshot();
+});
+
+test('a denial pages nobody again, and the incident closes when the holder is repaired', async () => {
+  const world = await start({ mode: 'approve' });
+  Object.assign(world.scenario, { approveAfterMs: 1e9 });
+  world.machine(amber).killNode(170_000);
+  await advance(world, 30_000);
+  const [request] = world.approvals.records.values();
+  if (!request) throw new Error('nothing waits for an answer');
+  const decision = {
+    answer: 'deny',
+    purpose: 'approval',
+    plan: request.planHash.slice(0, 12),
+  } as const;
+  const denied = submitDecision(world.operators.createContext(alex), request.validator, decision);
+  await advance(world, 240_000);
+  await denied;
+  const { paged, pagerduty } = (await forward(world)).receivers;
+  expect([paged.pagerduty.length, pagerduty.size]).toEqual([1, 0]);
+  expect(world.notices).toMatchSnapshot();
+});
