@@ -34,8 +34,8 @@ export const buildMoveReport = (
   { execution, startedMs, planned, end }: Attempt,
 ): Notice | null => {
   const { validator, config, lease, outage } = snapshot;
-  if (end?.name !== 'Done' || !config || isDrainMove(execution) || isThrowaway(validator))
-    return null;
+  if (end?.name !== 'Done' && end?.name !== 'RejoinFailed') return null;
+  if (!config || isDrainMove(execution) || isThrowaway(validator)) return null;
   // Another move may have begun during the quarantine.
   const own = lease?.claim === execution ? lease : undefined;
   const outcome = own ? `signs on ${getNodeName(snapshot, own.holder)}` : 'has moved';

@@ -2,7 +2,7 @@ import type { Notice } from '../approvals/notice.ts';
 import type { ValidatorConfig } from '../config/config.ts';
 import { formatDuration } from '../format.ts';
 import { outageStages, type Outage } from '../watch/outage.ts';
-import { formatDowntime, measureDowntimeMs } from './downtime.ts';
+import { formatDowntime, getMoveDowntimeMs } from './downtime.ts';
 import { getScope, nameWithChain } from './scope.ts';
 import { formatWhoMaySign } from './signing-status.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -21,7 +21,9 @@ export interface OutageEnd extends Pick<
 const getDowntimeMs = (end: OutageEnd): number | null => {
   const { outage, history, atMs } = end;
   const [move] = history.toSorted((a, b) => b.atMs - a.atMs);
-  if (move && move.atMs >= outage.beganMs) return measureDowntimeMs(end, move.execution);
+  const afterMoveMs =
+    move && move.atMs >= outage.beganMs ? getMoveDowntimeMs(end, move.execution) : null;
+  if (afterMoveMs !== null && end.verdict === 'healthy') return afterMoveMs;
   return outage.sinceMs === null ? null : (outage.backMs ?? atMs) - outage.sinceMs;
 };
 

@@ -165,7 +165,7 @@ describe('the timeline', () => {
 
 test('a finished failover links to the request of another, and offers no command to approve it', async () => {
   const world = Object.assign(new FakeWorld(), { running: true });
-  const request = makeApproval();
+  const request = makeApproval({ expiresAtMs: world.clock.epochMs() + 60_000 });
   world.approvals.set(request.id, request);
   const now = buildValidatorStatus(await readSnapshot(world.deps(), request.validator, never));
   const page = toHtmlString(renderFailoverBody({ kind: 'page' }, { ...ended(), now }));

@@ -79,8 +79,17 @@ const readNextCommand = async (world: World): Promise<string | null | undefined>
   return buildValidatorStatus(await runInWorld(world, reading)).remarks[0]?.command;
 };
 
-const listNotices = (world: World): Published[] =>
-  world.published.filter(({ subject }) => subject.includes('kept down'));
+/** The page about the lockout, and the resolution of its incident. */
+const listNotices = ({ published }: World): Published[] => {
+  const pages = published.filter(
+    ({ subject, attributes }) => subject.includes('kept down') && !attributes['over'],
+  );
+  const ends = published.filter(
+    ({ attributes: { kind, page, over } }) =>
+      kind === 'trouble' && over === 'true' && page === pages[0]?.attributes['page'],
+  );
+  return [...pages, ...ends];
+};
 
 const reset = (world: World): void => world.injectFault(amber, 'reboot', 0);
 

@@ -79,19 +79,10 @@ test.each<[string, UnattendedOptions, (world: World) => void, pages: number]>([
 ])('%s is at most one incident, and all hear its outcome', async (_, options, fault, pages) => {
   const world = await start(options);
   fault(world);
-  const getEnd = () => listAttempts(world)[0]?.end;
-  for (let step = 0; step < 60 && getEnd()?.name !== 'Done'; step += 1)
-    await advance(world, 10_000);
+  const getEnd = () => listAttempts(world).find(({ end }) => end?.name === 'Done')?.end;
+  for (let step = 0; step < 60 && !getEnd(); step += 1) await advance(world, 10_000);
   await advance(world, 60_000);
   const { receivers, maxOpen } = await forward(world);
-  console.log(
-    world.published
-      .map(
-        (p) =>
-          `${p.atMs} ${p.subject} ${p.attributes['stage']} ${p.attributes['over'] ? p.message : ''}`,
-      )
-      .join('\n'),
-  );
 
   const { paged, pagerduty, opsgenie, changes, telegram, discord, slack, hooks } = receivers;
   expect([paged.pagerduty.length, paged.opsgenie.length]).toEqual([pages, pages]);
