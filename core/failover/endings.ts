@@ -36,8 +36,8 @@ export const isFailure = (
   return !(isRefusal && harmlessRefusals.includes(end.code ?? ''));
 };
 
-/** Watch may start an execution shortly before it records the outage. */
-const earlyStartMs = 30_000;
+/** Watch may start an execution shortly before it records the outage, or the loss of a machine. */
+export const earlyStartMs = 30_000;
 
 /** The failovers that Watch started for this outage. */
 export const isStartedFor = (attempt: Attempt, { beganMs }: Outage): boolean =>

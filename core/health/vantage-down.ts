@@ -41,6 +41,7 @@ export const applyVantages = (
   return applyConditions(
     down.length === 0 ? rest : { ...rest, vantagesDown },
     { VantageDown: lost.length === 0 ? null : condition },
-    nowMs,
+    // The condition dates from the vantage's loss.
+    Math.min(nowMs, ...lost.map(({ name }) => getSinceMs(name))),
   );
 };

@@ -252,8 +252,8 @@ describe('an alert is sent once', () => {
     stack.chains = chains;
     await stack.run(3);
     expect(stack.notices).toMatchObject([
-      { severity: 'warning', message: wording(name, 'VantageDown') },
-      { over: true, message: wording('hub-1, solo') },
+      { severity: 'warning', message: wording(name, 'hub-1, solo', 'VantageDown') },
+      { over: true, scope: { validators: ['hub-1', 'solo'] } },
     ]);
   });
 

@@ -1,7 +1,9 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/index.ts';
+import type { NoticeScope } from '../../core/approvals/notice.ts';
 import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
 import type { ConditionType } from '../../core/config/health.ts';
+import { networkLabel } from '../../core/config/networks.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
@@ -271,16 +273,19 @@ export class HealthWatcher {
     return this.#paused.has(id);
   }
 
-  /** A shared alert also stands for the validators of other shards, which this one cannot name. */
+  /** A shared alert also stands for records that are still loading, and for other shards. */
+  #widenScope({ chain }: NoticeScope): NoticeScope {
+    if (this.#options.sharding.getCount() > 1 || !this.#monitored) return { chain };
+    const own = [...this.#own.values()].filter((config) => networkLabel(config.chain) === chain);
+    return { chain, validators: own.map(({ id }) => id) };
+  }
+
   #deliver(alert: PlannedAlert): Promise<boolean> {
     const { notice, type } = alert;
-    const isPartial = isShared(type) && this.#options.sharding.getCount() > 1;
-    const widened = isPartial &&
-      notice?.scope && { ...notice, scope: { chain: notice.scope.chain } };
-    return deliverAlert(
-      this.#deps,
-      widened ? { ...alert, notice: widened } : alert,
-      this.#invocationSignal,
-    );
+    const addressed =
+      notice?.scope && isShared(type)
+        ? { ...notice, scope: this.#widenScope(notice.scope) }
+        : notice;
+    return deliverAlert(this.#deps, { ...alert, notice: addressed }, this.#invocationSignal);
   }
 }

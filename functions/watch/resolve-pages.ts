@@ -1,7 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { networkLabel } from '../../core/config/networks.ts';
-import { hasFailedDuring, isStartedFor } from '../../core/failover/endings.ts';
+import { earlyStartMs, hasFailedDuring, isStartedFor } from '../../core/failover/endings.ts';
 import { formatList } from '../../core/format.ts';
 import { buildOutageResolution, type OutageEnd } from '../../core/view/outage-end.ts';
 import { getOngoingOutage, getOutagePage, outageStages } from '../../core/watch/outage.ts';
@@ -28,11 +28,18 @@ const hasWorkflowPaged = async (
     deps.approvals.findOpen(config.id, signal),
     Promise.all(config.nodes.map(({ id }) => readIncident(deps, config, id, signal))),
   ]);
-  const hasAsked = (request?.createdAtMs ?? -Infinity) >= outage.beganMs;
+  const hasAsked =
+    request !== undefined &&
+    (own.some(({ execution }) => execution === request.execution) ||
+      (request.createdAtMs ?? -Infinity) >= outage.beganMs);
+  if (hasAsked && request.purpose === 'approval' && !request.batch && !request.joins) return true;
   const firstMs = Math.min(...[...own, ...failed].map(({ startedMs }) => startedMs));
   // The executions of a lost machine report under that machine's page.
   const wasLost = incidents.some(
-    (found) => found && found.openedMs <= firstMs && (found.closedMs ?? Infinity) >= firstMs,
+    (found) =>
+      found &&
+      found.openedMs <= firstMs + earlyStartMs &&
+      (found.closedMs ?? Infinity) >= outage.beganMs,
   );
   return (hasAsked || failed.length > 0) && !wasLost;
 };

@@ -147,7 +147,12 @@ describe('when the validator recovers', () => {
     const [attempt] = listAttempts(world);
     expect(listEnds(world)).toEqual(['Withdrawn']);
     expect(world.states.executions.get(attempt!.execution)?.status).toBe('SUCCEEDED');
-    expect(listKinds(world)).toEqual(['waiting', 'answered']);
+    const [request, ...ends] = world.published.map(({ attributes }) => attributes);
+    expect(request).toMatchObject({ kind: 'waiting' });
+    expect(ends).toMatchObject([
+      { kind: 'trouble', over: 'true', page: request?.['page'] },
+      { kind: 'answered', over: 'true' },
+    ]);
     expect(world.notices).toMatchSnapshot();
     expect(readSlots(world)).not.toContain(attempt!.execution);
     expect(world.lease()).toMatchObject({ holder: amber, term: 1 });

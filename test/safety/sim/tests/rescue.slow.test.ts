@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
+import { outageStages } from '../../../../core/watch/outage.ts';
 import { amber, birch } from '../../../support/core.ts';
 import { startDrain } from '../machines/commands.ts';
 import { listAttempts } from '../on-call.ts';
@@ -144,8 +145,9 @@ test.each(['auto', 'approve'] as const)(
     if (!request) throw new Error('no attestation was requested');
     await advance(world, 130_000);
     const pages = world.published.filter(({ attributes }) => attributes['kind'] !== 'answered');
-    expect(pages.map(({ attributes }) => attributes['page'])).toEqual(
-      listRequests(world).map(({ id }) => id),
+    const page = pages[0]?.attributes['page'];
+    expect(pages.map(({ attributes }) => attributes)).toMatchObject(
+      listRequests(world).map(({ purpose }) => ({ page, stage: String(outageStages[purpose]) })),
     );
     world.operators.attest(request);
     await advance(world, 30_000);
