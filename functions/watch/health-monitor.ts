@@ -123,6 +123,10 @@ export class HealthMonitor {
     }
   }
 
+  find(validator: ValidatorId): ValidatorHealth | undefined {
+    return this.#entries.get(validator);
+  }
+
   updateRecord(validator: ValidatorId, update: (record: HealthRecord) => HealthRecord): void {
     const entry = this.#entries.get(validator);
     if (entry) entry.record = update(entry.record);

@@ -4,7 +4,6 @@ import {
   type GaugeName,
 } from '../../../core/health/reading.ts';
 import { isReadingOutdated } from '../../../core/health/record.ts';
-import { isHeldByPause } from '../../../core/health/stored.ts';
 import {
   buildInfo,
   formatMetrics,
@@ -14,6 +13,7 @@ import {
 } from '../../../core/prometheus.ts';
 import { healthLevels, type HealthSummary } from '../../../core/view/duty-health.ts';
 import { allVerdictStates } from '../../../core/watch/verdict.ts';
+import { isHeldBy } from './pauses.ts';
 import { isProbeOutdated, summarizeCurrent, type WatchedSummary, type WatchView } from './view.ts';
 
 /** The metrics of `baton watch`. Their names and labels are public. */
@@ -79,12 +79,12 @@ export const validatorMetrics: readonly Metric<WatchedSummary>[] = [
   {
     name: 'baton_validator_condition',
     help: '1 for each condition that holds; absent otherwise.',
-    read: ({ conditions, pause }) =>
-      conditions.map(({ type, severity, muted }) => ({
+    read: (health) =>
+      health.conditions.map(({ type, severity, muted }) => ({
         labels: {
           type,
           severity,
-          muted: String(muted || (pause !== undefined && isHeldByPause(type))),
+          muted: String(muted || isHeldBy(health.pause, type, health)),
         },
         value: 1,
       })),

@@ -1,10 +1,31 @@
+import type { ConditionType } from '../../../core/config/health.ts';
 import { getActivePause, type Pause } from '../../../core/failover/limits/pause.ts';
+import { isHeldByPause } from '../../../core/health/stored.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Clock } from '../../../core/safety/time.ts';
+import type { HealthSummary } from '../../../core/view/duty-health.ts';
+import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { describePause } from '../../../core/view/pause.ts';
 import type { WatchEvent } from './json.ts';
 
 export type PausesByValidator = ReadonlyMap<ValidatorId, Pause>;
+
+/** The time to act that must remain when a pause ends. */
+const penaltyMarginMs = 3_600_000;
+
+/** Every outage on a Cosmos chain forecasts a jailing, so a distant one waits for the pause's end. */
+export const isHeldBy = (
+  pause: Pause | undefined,
+  type: ConditionType,
+  { readAtMs, gauges }: Pick<HealthSummary, 'readAtMs' | 'gauges'>,
+): boolean => {
+  if (pause === undefined) return false;
+  if (type !== 'PenaltyAhead') return isHeldByPause(type);
+  const { penaltyInSeconds } = gauges;
+  if (pause.untilMs === undefined || readAtMs === null || penaltyInSeconds === undefined)
+    return false;
+  return readAtMs + penaltyInSeconds * 1_000 >= pause.untilMs + penaltyMarginMs;
+};
 
 /** The pauses of a watch's validators. Each change returns the events that report it. */
 export class Pauses {
@@ -16,12 +37,13 @@ export class Pauses {
     this.#pauses = new Map(saved);
   }
 
-  isPaused(validator: ValidatorId): boolean {
-    return getActivePause(this.#pauses.get(validator), this.#clock.epochMs()) !== undefined;
+  holds({ config, record: { reading } }: ValidatorHealth, type: ConditionType): boolean {
+    const forecast = { readAtMs: reading?.atMs ?? null, gauges: reading?.gauges ?? {} };
+    return isHeldBy(this.#findActive(config.id), type, forecast);
   }
 
   listActive(): PausesByValidator {
-    return new Map([...this.#pauses].filter(([validator]) => this.isPaused(validator)));
+    return new Map([...this.#pauses].filter(([validator]) => this.#findActive(validator)));
   }
 
   /** A restart reports the pauses that still hold. */
@@ -52,6 +74,10 @@ export class Pauses {
   }
 
   endExpired(): WatchEvent[] {
-    return this.end([...this.#pauses.keys()].filter((validator) => !this.isPaused(validator)));
+    return this.end([...this.#pauses.keys()].filter((validator) => !this.#findActive(validator)));
+  }
+
+  #findActive(validator: ValidatorId): Pause | undefined {
+    return getActivePause(this.#pauses.get(validator), this.#clock.epochMs());
   }
 }

@@ -7,6 +7,7 @@ import type { Notice } from '../../../core/approvals/notice.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { conditionTitles } from '../../../core/view/health-notices.ts';
+import { createCosmosChain } from '../../../test/support/chains/cosmos/chain.ts';
 import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
@@ -388,6 +389,31 @@ describe('a pause', () => {
     };
     const session = await run(120, { script });
     expect([pager.received, session.getView().pauses.size]).toEqual([[], 0]);
+  });
+
+  test.each([
+    { hours: 1, isSent: false },
+    { hours: 2.5, isSent: true },
+    { hours: undefined, isSent: true },
+  ])('of $hours h, with a jailing in 3 h, alerts: $isSent', async ({ hours, isSent }) => {
+    const { run, clock, chain, pager } = await setUp();
+    const cosmos = createCosmosChain({
+      seats: 20,
+      candidates: 20,
+      window: 2_000,
+      missRate: (validator, atMs) => Number(validator === 10 && atMs > 0),
+    });
+    const chains = createChains(() => async ({ pathname, search }) => {
+      return cosmos.respond({ path: pathname + search }, clock.monotonicMs());
+    });
+    const entries = [{ ...chain.getEntry(0), chain: cosmos.getConfig(10) }];
+    const untilMs = hours && clock.epochMs() + hours * 3_600_000;
+    const script = async (session: WatchSession): Promise<void> => {
+      session.setPause(paused, { ...pause, untilMs });
+    };
+    const [health] = (await run(600, { entries, chains, script })).summarize();
+    expect(health?.conditions.map(({ type }) => type)).toContain('PenaltyAhead');
+    expect(pager.received.length > 0).toBe(isSent);
   });
 
   test('still resolves an alert from before it', async () => {

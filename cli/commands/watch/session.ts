@@ -159,7 +159,7 @@ export class WatchSession {
           return true;
         },
       },
-      isPaused: (validator) => this.#pauses.isPaused(validator),
+      isHeld: (health, type) => this.#pauses.holds(health, type),
       onRound: (view) => this.#onRound(view),
     });
     return { watcher, outbox, notifier, ended: new AbortController() };

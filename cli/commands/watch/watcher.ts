@@ -1,9 +1,8 @@
 import { setMaxListeners } from 'node:events';
 import { RoundCache, type Chains } from '../../../chains/index.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
+import type { ConditionType } from '../../../core/config/health.ts';
 import { emptyHealthRecord, type HealthRecord } from '../../../core/health/record.ts';
-import { isHeldByPause } from '../../../core/health/stored.ts';
-import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
 import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { getShardKey } from '../../../core/watch/shard.ts';
@@ -20,7 +19,7 @@ export interface WatcherDeps {
   /** The records of the previous run, by validator. */
   readonly records: ReadonlyMap<string, HealthRecord>;
   readonly notify: HealthMonitorDeps['notify'];
-  readonly isPaused?: (validator: ValidatorId) => boolean;
+  readonly isHeld?: (health: ValidatorHealth, type: ConditionType) => boolean;
   /** Called after each round or early warning, and its alerts. If it throws, `run` rejects. */
   readonly onRound: (view: FleetView) => void;
 }
@@ -41,17 +40,16 @@ export class Watcher {
   #lastRoundMs: number | null = null;
 
   constructor(deps: WatcherDeps) {
-    const { clock, chains, notify, records, isPaused = () => false } = deps;
+    const { clock, chains, notify, records, isHeld = () => false } = deps;
     this.#deps = deps;
     this.#startedMs = clock.epochMs();
     this.#monitor = new HealthMonitor({
       clock,
       chains,
       notify,
-      deliver: async ({ notice, validators, type }) => {
-        if (notice && !notice.over && isHeldByPause(type) && validators.every(isPaused))
-          return false;
-        return !notice || notify.send(notice, new AbortController().signal);
+      isHeld: (id, { type }) => {
+        const health = this.#monitor.find(id);
+        return health !== undefined && isHeld(health, type);
       },
       load: async (id) => records.get(id),
       schedule: createTurnScheduler(clock),

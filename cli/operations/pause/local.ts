@@ -87,10 +87,11 @@ export const pauseWatches = async (
   }
   const target =
     options.state === undefined ? '--watch' : `--state ${quoteForShell(options.state)}`;
+  const exception =
+    pause.untilMs === undefined ? '' : ', unless it is due over an hour after the pause';
   const { lines, json } = reportPaused([...results.values()], {
     pause,
-    effect:
-      'On this machine, baton watch sends no alert about missed duties. A coming penalty still alerts.',
+    effect: `On this machine, baton watch sends no alert about missed duties. A coming penalty still alerts${exception}.`,
     resumeCommand: `baton resume ${target}`,
     selection: options.all ? '--all' : names.join(' '),
   });

@@ -28,7 +28,7 @@ test.each([
   ['--stack prod sta', 'status'],
   ['status --', '--all --watch --help'],
   ['--json status --w', '--watch'],
-  ['pause hub-1 --', '--label --all --reason --for --help'],
+  ['pause hub-1 --', '--label --all --reason --for --watch --state --help'],
   ['pause hub-1 --for ', ''],
   ['status ', 'hub-1'],
   ['status hub-1 ', ''],
