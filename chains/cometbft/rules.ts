@@ -27,7 +27,7 @@ export const rules: ChainRules = {
       field: 'chain.publicKey',
       message:
         'a validator with nodes needs an Ed25519 key of 32 bytes as chain.publicKey, and no chain.address: the guard signs with no other type of key',
-      fix: 'Give the key that "cometbft show-validator" prints. If it has another type, remove nodes and holder: Baton then only watches the validator.',
+      fix: 'Give the key that "cometbft show-validator" prints. If it has another type, Baton can only watch the validator, without nodes and holder: baton watch',
     },
   },
   check: checkIdentity,

@@ -134,12 +134,21 @@ const proposeChoices = (entry: Entry, approver: string | undefined): Choices => 
   };
 };
 
+/** No later answer could correct this. */
+const requireSignable = ({ id, chain }: Entry): void => {
+  const withNodes = registry[chain.kind]?.withNodes;
+  if (!withNodes || withNodes.config.safeParse(chain).success) return;
+  const { message, field, fix } = withNodes.problem;
+  throw new BatonError('InputInvalid', `${id}: ${message}`, { field, fix });
+};
+
 /** Everything that a validator with a chain still needs for failover. */
 const promptProtection = async (
   terminal: Terminal,
   { lookup, stackName, fleet }: PromptDeps,
   entry: Entry,
 ): Promise<InitAnswers> => {
+  requireSignable(entry);
   const check = (part: object): ValidatorConfig => {
     const validators = [withOutagePolicy({ ...entry, ...part })];
     const file = parseDraftFile({ version: 1, groups: fleet.groups, validators }, registry);

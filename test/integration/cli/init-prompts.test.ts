@@ -14,6 +14,7 @@ import { parseGuardConfig } from '../../../guard/config.ts';
 import { amber, birch } from '../../support/core.ts';
 import { fakeLookup, hubChain } from '../../support/cli/init.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
+import { createCosmosChain } from '../../support/chains/cosmos/chain.ts';
 import { networks } from '../../system/watch/networks.ts';
 import { linesWith } from '../../support/cli/messages.ts';
 import { toStableText } from '../../support/wording.ts';
@@ -181,6 +182,17 @@ describe('with an endpoint', () => {
     expect(read().chain).toMatchObject(chain);
     expect(readGuard('birch')).toMatchObject({ chain: expected });
     expect(questions.length).toBeLessThanOrEqual(kind === 'ethereum' ? 18 : 21);
+  });
+
+  test('a key that the guard cannot sign with is refused before the nodes', async () => {
+    const chain = createCosmosChain({ keyType: 'secp256k1', seats: 4, candidates: 4, window: 10 });
+    const connect: Connect =
+      () =>
+      async ({ pathname, search }) =>
+        chain.respond({ path: `${pathname}${search}` }, 0);
+    await expect(
+      run({ ...online, validator: 'Validator 2' }, { lookup: { ...fakeLookup, connect } }),
+    ).rejects.toMatchObject({ code: 'InputInvalid', field: 'chain.publicKey' });
   });
 
   test('only the owner can read a file with a secret in a URL', async () => {
