@@ -1,6 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Chains, RoundCache } from '../../chains/index.ts';
-import type { MonitoredConfig } from '../../core/config/config.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import type { ValidatorHealth } from '../../core/view/health-alerts.ts';
 import { findMonitor } from './read-health.ts';
@@ -29,28 +28,29 @@ export const listUnreadDuties = (
   const counted = record.duties[kind]?.at ?? 0;
   const heights = seen.filter((duty) => duty.kind === kind).map(({ at }) => at);
   const newest = Math.max(...heights);
-  const unread: UnreadDuty[] = seen.filter((duty) => isUndecided(duty) && duty.at > counted);
+  const undecided = seen.filter((duty) => isUndecided(duty) && duty.at > counted);
   const after = Math.max(counted, ...seen.filter(({ isFirst }) => isFirst).map(({ at }) => at));
-  if (after === 0 || newest - after > maxGapBlocks) return unread;
+  if (after === 0 || newest - after > maxGapBlocks) return undecided;
+  const skipped: UnreadDuty[] = [];
   for (let at = after + 1; at < newest; at += 1) {
-    if (!heights.includes(at)) unread.push({ kind, at });
+    if (!heights.includes(at)) skipped.push({ kind, at });
   }
-  return unread;
+  return [...skipped, ...undecided];
 };
 
 /** After a failure the next vantage takes over. What none can show stays uncounted. */
 export const readDuties = async (
   chains: Chains,
-  request: { config: MonitoredConfig; unread: readonly UnreadDuty[]; round: RoundCache },
+  request: ValidatorHealth & { unread: readonly UnreadDuty[]; round: RoundCache },
   signal: AbortSignal,
 ): Promise<DutyResult[]> => {
-  const { config, round } = request;
+  const { config, record, round } = request;
   const read = findMonitor(config)?.readBlockDuties;
   const unread = [...request.unread];
   const found: DutyResult[] = [];
   for (const { name } of config.vantages) {
     const endpoint = chains.openVantage?.(config, name, signal, round);
-    if (!endpoint || !read) continue;
+    if (!endpoint || !read || record.probe?.vantages[name] === false) continue;
     const failed: UnreadDuty[] = [];
     const readUntilFailure = async (): Promise<void> => {
       for (let duty = unread.shift(); duty; duty = unread.shift()) {

@@ -208,9 +208,9 @@ export class HealthMonitor {
   }
 
   async #count(entry: Entry, round: RoundCache, signal: AbortSignal): Promise<void> {
-    const { config, uncounted } = entry;
+    const { config, record, uncounted } = entry;
     const unread = listUnreadDuties(entry, uncounted);
-    const read = await readDuties(this.#deps.chains, { config, unread, round }, signal);
+    const read = await readDuties(this.#deps.chains, { config, record, unread, round }, signal);
     entry.record = applyDuties(entry.record, [...uncounted, ...read], getMainDuty(config));
     entry.uncounted = entry.uncounted.slice(uncounted.length);
   }
