@@ -123,9 +123,12 @@ const isPartlyDown = async (
     const absent = await readAbsentKeys(endpoint, { ...due, head: sync.headSlot, slotsPerEpoch });
     return { ...due, live: Math.max(due.live ?? 0, due.duties.length - absent.length) };
   });
-  return isExplainedByEarlierMisses(
-    await Promise.all(counted).catch(logAndReturn('Reading earlier attestations', slots)),
+  const recounted = await Promise.all(counted).catch(
+    logAndReturn('Reading earlier attestations', slots),
   );
+  // Liveness that the sample confirms is the better estimate, because it covers more duties.
+  const hasOverlooked = recounted.some(({ live }, at) => (live ?? 0) > (slots[at]?.live ?? 0));
+  return isExplainedByEarlierMisses(hasOverlooked ? recounted : slots);
 };
 
 /** The misses since the last signature, as far back as is needed to call the keys stopped. */
