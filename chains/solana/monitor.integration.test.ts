@@ -105,9 +105,10 @@ describe('votes', () => {
       if ('nodes' in config) expect(before.state).not.toBe('failing');
     }
     expect(config.vantages).toHaveLength(2);
-    expect(notices.filter(({ subject }) => subject.endsWith(': delinquent'))).toMatchObject([
-      { severity: 'critical' },
-    ]);
+    expect(notices).toMatchObject([{ severity: 'critical' }]);
+    expect(monitor.list()[0]?.record.conditions).toContainEqual(
+      expect.objectContaining({ type: 'Delinquent', notified: 'critical' }),
+    );
   });
 });
 
