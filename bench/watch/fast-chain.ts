@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { systemClock as clock } from '../../adapters/os/clock.ts';
 import { root } from '../../adapters/os/installation.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { HealthSummary } from '../../core/view/duty-health.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { createCosmosChain } from '../../test/support/chains/cosmos/chain.ts';
@@ -24,10 +25,10 @@ export interface FastChainRow {
 
 const seats = [100, 101, 102, 103, 104, 105];
 const firstStopMs = 12_000;
-/** No multiple of an interval of the watch, so that each stop falls into another phase. */
+/** No multiple of the probe interval, so that each stop falls into another phase of it. */
 const stopEveryMs = 7_200;
 const maxRunMs = 90_000;
-const latencyMs = 50;
+const latencyMs = durationMs(50);
 
 const getStopMs = (position: number): number => firstStopMs + position * stopEveryMs;
 
@@ -48,7 +49,7 @@ export const measureFastChain = async (blockMs: number): Promise<FastChainRow> =
   const server = createServer(({ url: path = '/' }, response) => {
     if (getElapsedMs() > firstStopMs) requests += 1;
     const { status, text } = chain.respond({ path }, getElapsedMs());
-    setTimeout(() => response.writeHead(status).end(text), latencyMs);
+    void clock.sleep(latencyMs).then(() => response.writeHead(status).end(text));
   });
   const names = seats.flatMap((seat) => ['--validator', getMoniker(seat)]);
   const args = ['watch', '--rpc', await listen(server), ...names, '--no-state', '--json'];
