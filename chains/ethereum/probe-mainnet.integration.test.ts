@@ -124,13 +124,13 @@ describe.each(['nimbus', 'teku'] as const)(
       expect(findFailure(await probeSlots(node, { from: from + 7, to: from + 8 }))).toBe(from + 7);
     });
 
-    test('half of a set that stops is no failure of the holder', async () => {
+    test('three quarters of a set that stop are no failure of the holder', async () => {
       const node = new MainnetNode({
         client,
         watched,
-        outages: stopped(listKeys(10, 32), epochSlot(-3)),
+        outages: stopped(listKeys(10, 48), epochSlot(-3)),
       });
-      const results = await probeSlots(node, { from: epochSlot(0), to: epochSlot(1) });
+      const results = await probeSlots(node, { from: epochSlot(0), to: epochSlot(0) + 10 });
       expect(findFailure(results)).toBeUndefined();
     });
   },
