@@ -93,7 +93,7 @@ const typeSearch = async (page: Page): Promise<void> => {
   await page.getByText('Showing 11 of 1000.').waitFor();
 };
 const click = async (page: Page): Promise<void> => {
-  await page.locator('table.fleet tbody tr').nth(3).locator('td').nth(3).click();
+  await page.locator('table.fleet tbody tr').nth(3).locator('td').nth(2).click();
 };
 
 /** The median duration of a call, after one warm-up call. */

@@ -109,7 +109,9 @@ const summarizeChecks = (
     const { skipped, unknown = isOutdated ? 'the last reading is outdated' : undefined } = outcome;
     if (unknown !== undefined) return { name, result: 'unknown', reason: unknown, muted };
     if (skipped !== undefined) return { name, result: 'skipped', reason: skipped, muted };
-    const hasFailed = conditionsByCheck[name].some((type) => problems.includes(type));
+    // The verdict sees an outage before the monitor does.
+    const isDown = name === 'duties' && problems.includes('NotSigning');
+    const hasFailed = isDown || conditionsByCheck[name].some((type) => problems.includes(type));
     return { name, result: hasFailed ? 'failed' : 'passed', reason: null, muted };
   });
 };

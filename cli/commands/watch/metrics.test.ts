@@ -33,6 +33,7 @@ test('reports the watcher, and a validator that is down', () => {
       'baton_validator_status{status="active"} 1',
       'baton_validator_condition{type="NotSigning",severity="critical",muted="false"} 1',
       'baton_duties_total{duty="vote",outcome="missed"} 12',
+      'baton_validator_check{check="duties",result="failed",muted="false"} 1',
       'baton_would_fail_over 1',
       `baton_would_fail_over_timestamp_seconds ${watchedAtMs / 1_000}`,
       'baton_vantage_up{vantage="own"} 1',
