@@ -388,7 +388,7 @@ const noticeEvent = z.looseObject({
           Message: z.string().max(262_144),
           Timestamp: z.string().max(40).optional(),
           MessageAttributes: z
-            .record(z.string(), z.looseObject({ Value: z.string().max(1_000) }))
+            .record(z.string(), z.looseObject({ Value: z.string() }))
             .default({}),
         }),
       }),
