@@ -59,6 +59,7 @@ test('a validator without nodes has a verdict, and nothing that could move', () 
     signer: wording(),
     outage: null,
     checks: [],
+    dutySavedMs: makeSnapshot().dutyHealth?.savedMs,
     term: null,
     phase: null,
     execution: null,

@@ -25,6 +25,7 @@ const outagePage = hashJson(JSON.stringify(['NotSigning', 'hub-0'])).slice(0, 32
 
 interface OutageAlert {
   readonly subject: string;
+  readonly severity: string;
   readonly over: boolean;
 }
 
@@ -78,11 +79,12 @@ const setUpAlerts = async (cwd: string) => {
     writeFileSync(join(cwd, 'alerts.yaml'), JSON.stringify({ destinations, heartbeat }));
   };
   const count = (pattern: RegExp): number => received.filter((line) => pattern.test(line)).length;
-  /** The alerts that say that hub-0 does not sign. */
+  /** The alerts that say that hub-0 does not sign. Its incident may open earlier, with a warning. */
   const listOutages = () =>
     received
       .filter((line) => line.includes(outagePage))
-      .map((line) => (JSON.parse(line.slice(line.indexOf(' '))) as { data: OutageAlert }).data);
+      .map((line) => (JSON.parse(line.slice(line.indexOf(' '))) as { data: OutageAlert }).data)
+      .filter(({ severity }) => severity === 'critical');
   return { writeAlerts, count, listOutages, env: { SECRET: webhookSecret } };
 };
 
