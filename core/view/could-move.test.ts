@@ -13,6 +13,7 @@ import {
   withOneNode,
 } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import { adviseRoom } from '../failover/placement/placement.ts';
 import { toPredictionState } from './could-move.ts';
 import { buildValidatorStatus } from './status.ts';
 
@@ -71,6 +72,16 @@ test.each<[string, string, SnapshotOverrides]>([
   ],
 ])('it could not move (case %#)', (reason, next, change) => {
   expect(check(change)).toEqual({ answer: 'no', reason, next });
+});
+
+test('it advises room on a full machine that works before the repair of another', () => {
+  const { next } = check({
+    config: makeConfig(withCedar),
+    reports: { [amber]: makeReport(), [cedar]: makeReport({ node: cedar, signing: false }) },
+    silent: [birch],
+    loads: { [cedar]: { held: 3, capacity: 3 } },
+  });
+  expect(next).toBe(adviseRoom('cedar'));
 });
 
 test.each([{ drains: null }, { loads: null }])('it is unknown with %o', (change) => {

@@ -11,7 +11,7 @@ import {
 } from '../fencing/proof-outlook.ts';
 import { isPlacementKnown } from '../placement/placement.ts';
 import { needsProof, type Cause, type Plan } from '../plan.ts';
-import { getReadiness, moveKinds } from '../readiness/standby.ts';
+import { explainNotReady, getReadiness, moveKinds } from '../readiness/standby.ts';
 import { findBlockingError, type ValidatorState } from '../readiness/validator-state.ts';
 import { assessRequest, type Assessment } from './assess.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
@@ -67,10 +67,17 @@ const describeObstacle = (
   if (code === 'NoCandidate' && lease && !findOwnKeyRefusal(state, lease)) {
     return { message, next: 'baton recover --help' };
   }
-  const available = config.nodes.filter(
-    ({ id }) => id !== lease?.holder && !getReadiness(state, id, moveKinds.manual).unavailable,
-  );
+  const standbys = config.nodes
+    .filter(({ id }) => id !== lease?.holder)
+    .map((node) => ({ ...node, ...getReadiness(state, node.id, moveKinds.manual) }));
+  const available = standbys.filter(({ unavailable }) => !unavailable);
   if (code !== 'CandidateNotReady' || available.length === 0) return { message, next };
+  // Making room on a machine that works is quicker than repairing another.
+  const full = standbys.find(
+    ({ id, unavailable }) =>
+      unavailable?.code === 'MachineFull' && explainNotReady(state, id, moveKinds.manual) === null,
+  )?.unavailable;
+  if (full) return { message, next: full.next };
   const fenced = available.find(({ id }) => state.quarantined.includes(id));
   if (!fenced) return { message, next: `baton doctor ${config.id}` };
   return {
