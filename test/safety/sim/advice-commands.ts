@@ -28,6 +28,7 @@ export interface Desk {
   /** The status shows the age of a report only while the survey runs. */
   readonly lambda: Lambda;
   readonly folder: string;
+  readonly listConfigs?: () => ValidatorConfig[];
   readonly onApplied?: (config: ValidatorConfig) => void;
 }
 
@@ -44,9 +45,9 @@ const findMachine = ({ inspect }: Desk, name: string | undefined): Machine | und
   return machines.get(config.nodes.find((node) => node.name === name)?.id ?? '');
 };
 
-const writeValidators = ({ folder }: Desk, config: ValidatorConfig): string => {
+const writeValidators = ({ folder }: Desk, ...validators: ValidatorConfig[]): string => {
   const file = join(folder, 'validators.yaml');
-  writeFileSync(file, JSON.stringify({ version: 1, validators: [config] }));
+  writeFileSync(file, JSON.stringify({ version: 1, validators }));
   return file;
 };
 
@@ -59,6 +60,18 @@ const editAndApply = async (desk: Desk, context: Context, text: string): Promise
   }
   desk.onApplied?.(config);
   return apply(context, writeValidators(desk, config), answers);
+};
+
+/** The lowest stated capacity applies, so every validator on the machine states the new one. */
+const raiseCapacity = (desk: Desk, { id, host, options }: Machine): Promise<CommandResult> => {
+  const capacity = (options.node.capacity ?? 0) + 1;
+  const fleet = desk.listConfigs?.() ?? [desk.inspect().config];
+  const nodes = [
+    ...fleet.flatMap((config) => config.nodes),
+    ...host.nodes.map((machine) => machine.options.node),
+  ];
+  for (const node of nodes) if (node.id === id) node.capacity = capacity;
+  return apply(desk.operators.createContext(jo), writeValidators(desk, ...fleet), answers);
 };
 
 const adopt = (desk: Desk, context: Context, without?: string): Promise<CommandResult> | null => {
@@ -116,6 +129,8 @@ export const runStep = async (desk: Desk, step: Step): Promise<readonly string[]
     if (record) desk.operators.attest(record);
     return [];
   }
+  const full = findMachine(desk, /off ([\w-]+) .* raise its capacity/.exec(step.command)?.[1]);
+  if (full) return (await raiseCapacity(desk, full)).lines;
   if (step.command.startsWith('baton ')) return (await runBaton(desk, step))?.lines ?? [];
   runOnNode(desk, step);
   return [];

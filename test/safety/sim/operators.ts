@@ -253,8 +253,11 @@ export class Operators {
           await context.clock.sleep(durationMs(2_000));
           continue;
         }
-        if (name === 'ApprovalUnknown' && kind === 'honest' && tries === 0) {
-          // This approver sees a request when it is stored, which can be before Baton has opened it.
+        // This approver sees a request when it is stored, which can be before Baton has opened it.
+        const isEarly = (name === 'ApprovalUnknown' || name === 'PlanChanged') && waits === 0;
+        const isOutage = name === 'LeaseUnreachable' && tries === 2;
+        if (kind === 'honest' && (isEarly || isOutage)) {
+          [tries, waits] = [tries - 1, waits + 1];
           await context.clock.sleep(durationMs(15_000));
           continue;
         }

@@ -76,12 +76,20 @@ export const followAdvice = async (world: World, folder: string): Promise<number
   const { scheduler, checker, operators, lambda } = world;
   const log = (message: string): void => world.log(message);
   const run = { scheduler, checker, afterEach: () => world.afterEvent(), log };
+  const listConfigs = () => world.validators.map(({ config }) => config);
   let advised = 0;
   for (const entry of world.validators) {
     const onApplied = (config: SimValidator['config']): void => {
       entry.config = config;
     };
-    const desk = { operators, lambda, folder, inspect: () => entry.inspect(), onApplied };
+    const desk = {
+      operators,
+      lambda,
+      folder,
+      inspect: () => entry.inspect(),
+      listConfigs,
+      onApplied,
+    };
     if (await requireAdviceWorks(run, desk)) advised += 1;
   }
   return advised;

@@ -13,7 +13,7 @@ import { readWriterId } from '../cloud/documents.ts';
 import type { SimEc2 } from '../cloud/ec2.ts';
 import { publicKey as enrolledKey } from '../enrolment.ts';
 import type { Machine } from '../node/machine.ts';
-import { countFreePlaces } from '../machines/checker.ts';
+import { countArrivals, countFreePlaces } from '../machines/checker.ts';
 import type { Execution } from '../cloud/step-functions.ts';
 import type { Table } from '../cloud/table.ts';
 
@@ -142,7 +142,7 @@ const isHealthy = (deployment: Deployment, machine: Machine): boolean => {
 
 /** Operators have allowed the machine no further key. */
 const isClosed = ({ table, lease }: Deployment, machine: Machine): boolean =>
-  machine.id !== lease.holder && countFreePlaces(table, machine) <= 0;
+  machine.id !== lease.holder && countFreePlaces(table, machine) <= countArrivals(table, machine);
 
 const hasHealthyNode = (deployment: Deployment): boolean =>
   deployment.config.nodes.some(({ id }) => {

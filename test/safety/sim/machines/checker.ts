@@ -20,6 +20,16 @@ const listLeases = (table: Table, { host }: Machine): Lease[] =>
     return item ? [unmarshall(item) as Lease] : [];
   });
 
+/** The unfinished moves of other validators, each of which keeps a place on the machine. */
+export const countArrivals = (table: Table, machine: Machine): number =>
+  listLeases(table, machine).filter(
+    ({ validator, phase, holder, candidate }) =>
+      validator !== machine.options.config.id &&
+      (phase === 'FENCING' || phase === 'FENCED') &&
+      holder !== machine.id &&
+      candidate === machine.id,
+  ).length;
+
 /** How many more keys the machine may hold. */
 export const countFreePlaces = (table: Table, machine: Machine): number => {
   const { capacity } = machine.options.node;

@@ -3,6 +3,7 @@ import { getMachineId, listHolders, requireFleetRecovery } from '../fleet.ts';
 import type { Liveness } from '../checks/liveness.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Prng } from '../prng.ts';
+import { robin } from '../operators.ts';
 import { followAdvice, repair } from '../repair.ts';
 import { advance } from '../unattended.ts';
 import type { Published } from '../cloud/topic.ts';
@@ -122,8 +123,16 @@ export class Stage {
         return;
       }
       await this.repairMachines();
+      // A new holder that failed without a known cause needs an operator to leave its quarantine.
+      if (run === 1) await this.#readmitAll();
     }
     this.expect(`${name} is safe to reboot after ${maxDrains} more drains`, false, true);
+  }
+
+  async #readmitAll(): Promise<void> {
+    const { operators, validators } = this.world;
+    for (const { config } of validators) void operators.readmitAll(robin, config);
+    await this.wait(rejoinMs);
   }
 
   async repairMachines(): Promise<void> {
