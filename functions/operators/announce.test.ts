@@ -38,6 +38,17 @@ describe('a message published to the topic', () => {
       expect(getPostedBlocks(world)).toContain(link);
     },
   );
+  test('is posted however many validators it lists', async () => {
+    const validators = Array.from({ length: 1_000 }, (_, index) => `hub-${index}`);
+    const attributes = { kind: 'trouble', scope: JSON.stringify({ chain: 'near', validators }) };
+    const result = await invokeAnnounce(makeWaitingWorld(), makeNoticeEvent({ attributes }));
+    expect(result.posted).toBe(1);
+  });
+  test("is not posted if it reports a move, because the execution's end is", async () => {
+    const attributes = { kind: 'ended', over: 'true', execution };
+    const result = await invokeAnnounce(makeWaitingWorld(), makeNoticeEvent({ attributes }));
+    expect(result.posted).toBe(0);
+  });
   test("is posted in the thread of its validator's open request if it names no execution", async () => {
     const world = makeWaitingWorld();
     await invokeAnnounce(

@@ -61,7 +61,7 @@ const readOutageResolution = async (
     journal.readAttempts(validator, signal),
   ]);
   if (!config || !outage || getOutagePage(validator, outage) !== page) return null;
-  const verdict = outage.inactive ? 'inactive' : 'healthy';
+  const verdict = outage.inactive || reading.verdict === 'inactive' ? 'inactive' : 'healthy';
   return buildOutageResolution({ ...reading, config, outage, attempts, verdict }, page);
 };
 

@@ -85,7 +85,6 @@ export const unseen: Readonly<Record<string, string>> = {
   'WatchRole FindPing ': searchesFirst,
   'AssessRole ReadItems dynamodb:GetItem planned#*':
     'read for a planned move, which the simulator never requests; see functions/failover/assess-planned.test.ts',
-  'SlackRole ReadItems dynamodb:GetItem config#*': attesting,
   'SlackRole ReadItems dynamodb:GetItem looks#*': attesting,
   'SlackRole CountAnswer dynamodb:PutItem looks#*': attesting,
   'AssessRole ReadImportedVote ': heldByFloor,
