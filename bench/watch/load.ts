@@ -47,7 +47,7 @@ const cases: readonly LoadCase[] = [
   {
     name: 'NEAR, a pool that only endorses',
     create: createNear(0),
-    limits: { verdictSeconds: 15 },
+    limits: { gigabytes: 1.3, verdictSeconds: 45 },
   },
   {
     name: 'Polkadot',
@@ -58,7 +58,7 @@ const cases: readonly LoadCase[] = [
 
 /** The requests of the start are not repeated during a day. */
 const warmUpMs = minutes(1);
-/** Spreads the moment of the failure over the interval between two probes. */
+/** Spreads the moment of the failure over the interval between two probes, and two readings. */
 const leadsMs = [30_000, 41_000, 52_000, 63_000, 74_000];
 
 /** Watches one validator until `untilMs`, or until its verdict is `failing`. */
@@ -68,7 +68,8 @@ const watch = async (
 ): Promise<{ requests: number; bytes: number; endedMs: number }> => {
   const clock = new VirtualClock();
   const getTime = (): number => fromMs + clock.monotonicMs();
-  clock.epochMs = () => epochMs(dayStartMs + getTime());
+  // Readings follow the wall clock. Starting it at a full minute lets the failure fall between them.
+  clock.epochMs = () => epochMs(dayStartMs + getTime() - (fromMs % minutes(1)));
   const totals = { requests: 0, bytes: 0 };
   const request: HttpRequest = async ({ pathname, search }, { body }) => {
     const response = network.respond({ path: pathname + search, body }, getTime());
@@ -146,7 +147,7 @@ const formatSection = (rows: readonly LoadRow[], lengthMs: number): string => `
 
 ${formatTable(rows)}
 
-A NEAR validator with nodes causes the load of a pool that only endorses; see [how NEAR is probed](../chains/near/README.md#behaviour).
+For a NEAR validator with nodes, the stack reads the counters in every probe; see [how NEAR is probed](../chains/near/README.md#behaviour).
 
 *npm run bench:watch -- --only load --write*`;
 

@@ -18,7 +18,12 @@ const outages = [
   { ...during(epochEndMs - 3_000, minutes(5)), share: 1 },
   { ...during(idleMs, minutes(5)), share: 1, kinds: ['block', 'chunk', 'endorsement'] as const },
 ];
-const network = createNearChain({ pools: [{ name: 'amber', share: 0.01, outages }] });
+const network = createNearChain({
+  pools: [
+    { name: 'amber', share: 0.01, outages },
+    { name: 'birch', share: 0, outages },
+  ],
+});
 const withNodes = {
   ...makeConfig(),
   chain: { kind: 'near', chainId: 'mainnet', accountId: toAccount('amber') },
@@ -45,6 +50,22 @@ test.each([
   expect(approvals.atMs).toBeLessThanOrEqual(counters.atMs);
   expect(approvals.sets).toBeLessThanOrEqual(counters.sets / 2);
 });
+
+test.each([100, 108, 116, 124, 132])(
+  'a pool that only endorses and dies after %i s is found with few counts',
+  async (seconds) => {
+    const config = { ...withNodes, chain: { ...withNodes.chain, accountId: toAccount('birch') } };
+    const fromMs = deathMs - seconds * 1_000;
+    const [watched, counted] = [
+      await follow(fromMs, toMonitored(config)),
+      await follow(fromMs, config),
+    ];
+    expect(counted.atMs - deathMs).toBeLessThanOrEqual(10_000);
+    expect(watched.atMs).toBeGreaterThan(deathMs);
+    expect(watched.atMs - counted.atMs).toBeLessThanOrEqual(40_000);
+    expect(watched.sets).toBeLessThanOrEqual(counted.sets / 3);
+  },
+);
 
 test('a node that approves, and does nothing else, still fails', async () => {
   expect((await follow(idleMs - 40_000)).atMs).toBeLessThanOrEqual(idleMs + 100_000);

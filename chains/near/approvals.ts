@@ -25,6 +25,12 @@ const block = z.object({
   }),
 });
 
+/** False if the status does not say. */
+export const onlyEndorses = (status: Status, account: string): boolean =>
+  producers
+    .safeParse(status)
+    .data?.validators.every((producer) => producer.account_id !== account) ?? false;
+
 /**
  * Whether one of the newest blocks above a height has this account's approval.
  * @throws Error if a block cannot be read.

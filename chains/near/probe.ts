@@ -18,7 +18,7 @@ import {
 } from '../probe.ts';
 import { findBestWindow } from '../quiet-time.ts';
 import { cachedRpc, type Endpoint } from '../round-cache.ts';
-import { findApproval } from './approvals.ts';
+import { findApproval, onlyEndorses } from './approvals.ts';
 import { parseConfig, type NearChain } from './config.ts';
 import { fetchAuthors, fetchSyncedStatus, type Status } from './node-rpc.ts';
 import {
@@ -49,6 +49,10 @@ const blocksPerDuty = 8;
 
 /** A little over a minute, so that the counters usually come with the monitor's request. */
 const maxUncountedBlocks = 110;
+/** A pool that only endorses shows no other sign of life, so its counters are read twice as often. */
+const maxUnseenBlocks = maxUncountedBlocks / 2;
+/** With more misses than this share, every probe reads its counters. */
+const maxSteadyMissShare = 0.1;
 
 /** The shortest block time. A caller that waits must check again afterwards. */
 const blockMs = 600;
@@ -58,8 +62,8 @@ const quietBlocks = 300;
 interface ProbeConfig {
   readonly chain: NearChain;
   readonly policy: Pick<Policy, 'haltAfterMs'>;
-  /** No failover depends on the probe, so an approval may stand in for the counters. */
-  readonly acceptsApprovals: boolean;
+  /** No failover depends on the probe, so it need not read the counters every time. */
+  readonly isOnlyWatched: boolean;
 }
 
 /** @throws Error if this vantage is unusable. */
@@ -84,13 +88,13 @@ const toCounts = ({ account, work }: Member, set: ValidatorSet): Counts => {
 };
 
 /**
- * The share of the blocks since the last counters in which the validator was not seen approving.
+ * The share of the blocks since the last counters in which the validator was not seen working.
  * Its misses are attributed to those, or its earlier work would hide a failure for one more probe.
  */
 const getUnseenShare = (head: number, counts: Counts, previous: PreviousProbe | null): number => {
-  const { approvedAt, countedAt = 0 } = previous?.memory.counts ?? {};
+  const { seenAt, countedAt = 0 } = previous?.memory.counts ?? {};
   const from = Math.max(countedAt, counts['epochStart'] ?? 0);
-  return approvedAt === undefined || approvedAt <= from ? 1 : (head - approvedAt) / (head - from);
+  return seenAt === undefined || seenAt <= from ? 1 : (head - seenAt) / (head - from);
 };
 
 /**
@@ -158,9 +162,10 @@ const evaluate = (
   } as const;
   const isRecent = baseline?.['endorsed'] !== undefined && duty.done >= 0 && duty.missed >= 0;
   if (!isRecent) return withCounts({ result, memory }, counts);
-  const { approvedAt, countedAt = head } = baseline;
-  const duties = approvedAt === undefined ? [duty] : spreadDuty(duty, countedAt, !signed);
-  return withCounts({ result: { ...result, duties }, memory }, counts);
+  const steady = Number(missed <= expected * maxSteadyMissShare);
+  const { seenAt, countedAt = head } = baseline;
+  const duties = seenAt === undefined ? [duty] : spreadDuty(duty, countedAt, !signed);
+  return withCounts({ result: { ...result, duties }, memory }, { ...counts, steady });
 };
 
 const withSlashing = (
@@ -183,22 +188,29 @@ const observeInactive = (account: string, set: ValidatorSet, head: number): Prob
 };
 
 const observeNewBlocks = async (
-  { chain: { accountId: account }, acceptsApprovals }: ProbeConfig,
+  { chain: { accountId: account }, isOnlyWatched }: ProbeConfig,
   endpoint: Endpoint,
   { status, previous }: { readonly status: Status; readonly previous: PreviousProbe | null },
 ): Promise<ProbeReading> => {
   const head = status.sync_info.latest_block_height;
   const before = previous?.memory;
+  const mayWait = isOnlyWatched && before?.observation === 'signing';
   const hasApproved =
-    acceptsApprovals &&
-    before?.observation === 'signing' &&
+    mayWait &&
     (await findApproval(endpoint, { status, account, above: before.head ?? head }).catch(
       logAndReturn('Reading the approvals', false),
     ));
-  const isCountDue = head - (before?.counts?.['countedAt'] ?? -Infinity) > maxUncountedBlocks;
-  if (hasApproved && !isCountDue && !hasValidatorSet(endpoint)) {
+  const { countedAt = -Infinity, steady } = before?.counts ?? {};
+  const maySkip = (blocks: number): boolean =>
+    head - countedAt <= blocks && !hasValidatorSet(endpoint);
+  if (hasApproved && maySkip(maxUncountedBlocks)) {
     const reading = advancedHead(head, head, true, `It approved a new block, head ${head}.`);
-    return withCounts(reading, { ...before.counts, approvedAt: head });
+    return withCounts(reading, { ...before.counts, seenAt: head });
+  }
+  if (mayWait && steady === 1 && maySkip(maxUnseenBlocks) && onlyEndorses(status, account)) {
+    const message = `It endorsed up to block ${countedAt}, when its work was last counted.`;
+    const reading = advancedHead(head, before.lastSigned, true, message);
+    return withCounts(reading, { ...before.counts, seenAt: countedAt });
   }
   const set = await fetchValidatorSet(endpoint);
   const member = findMember(set, account);
@@ -288,7 +300,7 @@ const probe = {
 const toProbeConfig = (config: MonitoredConfig): ProbeConfig => ({
   chain: parseConfig(config.chain),
   policy: config.policy,
-  acceptsApprovals: !hasNodes(config),
+  isOnlyWatched: !hasNodes(config),
 });
 
 export const nearProbe: ChainProbe = withParsedConfig(toProbeConfig, probe);
