@@ -144,6 +144,11 @@ describe('a reading that the power is off', () => {
     ];
     for (const [reading, reason] of others) expect(prove(reading)).toEqual(noProof(reason));
   });
+  test('names a response about another node as a mix-up of the webhook', () => {
+    const respond = (change: object) =>
+      prove({ ...webhookReading, received: { ...response, ...change } });
+    expect(respond({ node: amber })).toEqual(respond({ term: 1 }));
+  });
   test("is not proof if the request was not about this term's holder", () => {
     for (const change of [{ node: birch }, { term: t(1) }, { validator: 'hub-2' as typeof v }]) {
       expect(prove(redfishReading, { ask: { ...requestFor(redfish), ...change } })).toEqual(

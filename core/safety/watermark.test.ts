@@ -10,6 +10,7 @@ import {
   getLastCoveredHeight,
   computeStartingWatermark,
   getHeight,
+  getWideMargin,
   maxWatermark,
   isSameWatermark,
   checkDuty,
@@ -458,4 +459,12 @@ describe('a last duty that too few vantages can check', () => {
   test('is unknown if a node is too far ahead of the vantages', () => {
     expect(bound(100, [106])).toBeNull();
   });
+});
+
+test('the wide margin covers the usual estimate from any view that lags by at most maxLag', () => {
+  const estimate = (head: number, margin: number) =>
+    findLastPossibleDuty({ duty: { kind: 'consensus' }, evidence: {}, head, margin })!;
+  for (const lag of [0, 1, 5]) {
+    expect(covers(estimate(100 - lag, getWideMargin(2, 5)), estimate(100, 2))).toBe(true);
+  }
 });
