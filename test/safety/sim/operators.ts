@@ -255,8 +255,8 @@ export class Operators {
         }
         // This approver sees a request when it is stored, which can be before Baton has opened it.
         const isEarly = (name === 'ApprovalUnknown' || name === 'PlanChanged') && waits === 0;
-        const isOutage = name === 'LeaseUnreachable' && tries === 2;
-        if (kind === 'honest' && (isEarly || isOutage)) {
+        const isOutage = name === 'LeaseUnreachable' || name === 'WorkflowFailed';
+        if (kind === 'honest' && (isEarly || (isOutage && tries === 2))) {
           [tries, waits] = [tries - 1, waits + 1];
           await context.clock.sleep(durationMs(15_000));
           continue;
@@ -266,7 +266,7 @@ export class Operators {
           options.statement = `${options.statement}; ${chainNotSeenPhrase}`;
           continue;
         }
-        if (name !== 'LeaseUnreachable' && name !== 'WorkflowFailed') return;
+        if (!isOutage) return;
       }
     }
   }

@@ -8,6 +8,7 @@ import {
 } from '../../../../local/asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from '../../../../local/asl/tokens.ts';
 import { StateError } from '../../../../local/asl/state-error.ts';
+import { epochAtStartMs } from '../node/proc.ts';
 import { ServiceError, getText } from '../../../../local/aws/server.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { Input } from './clients.ts';
@@ -120,6 +121,9 @@ export class SimStates {
     }
     return {
       status: execution.endedMs > viewMs ? 'RUNNING' : execution.status,
+      ...(execution.endedMs <= viewMs && {
+        stopDate: new Date(epochAtStartMs + execution.endedMs),
+      }),
       error: execution.error,
       cause: execution.cause,
     };

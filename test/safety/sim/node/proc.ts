@@ -2,7 +2,7 @@ import { epochMs, monotonicMs, type Clock, type DurationMs } from '../../../../c
 import type { Scheduler } from '../scheduler.ts';
 
 const timedOut = new DOMException('timed out', 'TimeoutError');
-const epochAtStartMs = 1_700_000_000_000;
+export const epochAtStartMs = 1_700_000_000_000;
 
 /**
  * A process: code that can be paused and killed, with its own clock. Everything reaches it through
