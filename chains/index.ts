@@ -145,7 +145,7 @@ export const createChains = (
     if (!cache) return open(vantage, signal);
     const kept = recent.get(url) ?? new RecentCache();
     recent.set(url, kept);
-    return { ...open(vantage, signal, cache), recent: kept };
+    return { recent: kept, ...open(vantage, signal, cache) };
   };
   const queryAll = <T>(
     config: MonitoredConfig,

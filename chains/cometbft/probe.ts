@@ -152,7 +152,8 @@ const listOwedDuties = (
   isNew: boolean,
 ): DutyResult[] => {
   const first = isNew ? commits.findIndex(({ signers }) => signers.has(address)) : 0;
-  const duties = commits.slice(first).flatMap((commit) => listDuties(commit, address));
+  const duties: DutyResult[] = [];
+  for (const commit of commits.slice(first)) duties.push(...listDuties(commit, address));
   return isNew && duties[0] ? duties.with(0, { ...duties[0], isFirst: true }) : duties;
 };
 
@@ -201,8 +202,8 @@ const observeNewBlocks = async (
   };
   const sentence = reading.result.sentence + evidence.note;
   return {
-    result: { ...reading.result, sentence, duties, ...evidence.found },
-    memory: Object.keys(counts).length > 0 ? { ...reading.memory, counts } : reading.memory,
+    result: { duties, ...reading.result, sentence, ...evidence.found },
+    memory: Object.keys(counts).length > 0 ? { counts, ...reading.memory } : reading.memory,
   };
 };
 

@@ -102,9 +102,9 @@ const summarizeChecks = (
 ): CheckSummary[] => {
   const isOutdated = isReadingOutdated(record.reading?.atMs ?? null, nowMs);
   const problems = conditions.filter(({ severity }) => severity !== 'info').map(({ type }) => type);
-  return checkNames.flatMap((name): CheckSummary | [] => {
-    const outcome = record.checks?.[name];
-    if (outcome === undefined) return [];
+  const names = checkNames.filter((name) => record.checks?.[name] !== undefined);
+  return names.map((name): CheckSummary => {
+    const outcome = record.checks?.[name] ?? {};
     const muted = isCheckMuted(name, config.health?.mute);
     const { skipped, unknown = isOutdated ? 'the last reading is outdated' : undefined } = outcome;
     if (unknown !== undefined) return { name, result: 'unknown', reason: unknown, muted };

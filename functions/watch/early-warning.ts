@@ -20,7 +20,7 @@ const idleIntervalMs = 4_000;
 interface EarlyWarningDeps {
   readonly clock: Clock;
   readonly chains: Chains;
-  readonly monitor: Pick<HealthMonitor, 'getRecord' | 'updateRecord'>;
+  readonly monitor: Pick<HealthMonitor, 'find' | 'updateRecord'>;
 }
 
 export const hasEarlyWarning = (config: MonitoredConfig): boolean =>
@@ -55,7 +55,7 @@ export const checkMissStreaks = async (
   const delaysMs: number[] = [];
   let hasWarned = false;
   for (const config of group) {
-    const record = monitor.getRecord(config.id);
+    const record = monitor.find(config.id)?.record;
     if (!record || !mayWarnEarly(record)) continue;
     const streak = await readStreak(chains, { config, record, round }, signal);
     if (!streak) break;

@@ -89,10 +89,6 @@ export class HealthMonitor {
     return [...this.#entries.values()].map(({ config, record }) => ({ config, record }));
   }
 
-  getRecord(validator: ValidatorId): HealthRecord | undefined {
-    return this.#entries.get(validator)?.record;
-  }
-
   /**
    * Probes the validators without nodes, and reads duty health where it is due. Never rejects. The
    * next round may start before this resolves, so that a slow vantage delays no other validator.
@@ -218,7 +214,7 @@ export class HealthMonitor {
   #getHistory({ record: { probe }, probedMs }: Entry): ProbeHistory & { state: VerdictState } {
     const { clock } = this.#deps;
     const agoMs = clock.epochMs() - (probe?.atMs ?? 0);
-    if (probe && probedMs !== null) return { ...probe, probedMs };
+    if (probe && probedMs !== null) return { probedMs, ...probe };
     if (!probe || agoMs < 0 || agoMs > maxProbeGapMs)
       return { ...emptyProbeHistory, state: 'healthy' };
     return { ...probe, probedMs: monotonicMs(clock.monotonicMs() - agoMs) };

@@ -126,13 +126,10 @@ export const probeAndEvaluate = async (
   const rule = options.config.policy.verdict;
   // Keeps only as many samples as any rule uses, so that a steady state is stored once.
   const maxSamples = Math.max(rule.window, rule.healthy, unobservableRounds);
-  const history = await probeAgain(deps, { ...options, maxSamples }, signal);
+  const history = await probeAgain(deps, { maxSamples, ...options }, signal);
   // If another watcher has taken over meanwhile, the result is no longer ours to report.
   signal.throwIfAborted();
   const samples = keepFastVerdict(options.config, options.before, history.samples);
-  return {
-    ...history,
-    samples,
-    verdict: computeVerdict(samples, rule, options.before.state, history.result.noDuty),
-  };
+  const verdict = computeVerdict(samples, rule, options.before.state, history.result.noDuty);
+  return { verdict, ...history, samples };
 };

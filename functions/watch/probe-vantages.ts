@@ -76,6 +76,8 @@ const readGuardReports = async (
   };
 };
 
+const isNumber = (value: unknown): value is number => typeof value === 'number';
+
 /** Vantages with the same message share it. Each ends as a sentence, because callers join them. */
 const listMessages = (
   views: readonly { readonly name: string; readonly sentence: string }[],
@@ -116,10 +118,10 @@ export const probeAll = async (
     }),
   );
   const seen = probes.map(({ name, result, memory }) => ({
-    ...result,
     name,
     stillMs: memory.stillMs,
     lastHead: memory.head,
+    ...result,
   }));
   const guards = needsReports(seen)
     ? await readGuardReports(deps, config, signal).catch(
@@ -128,9 +130,9 @@ export const probeAll = async (
     : noReports;
   const { views: checked, upgradeHeight } = crossCheck(seen, guards, config.policy);
   const views = hasNodes(config) ? checked : fillInForBlind(checked);
-  const heads = views.flatMap(({ head }) => head ?? []);
-  const signed = probes.flatMap(({ result }) => result.lastSigned ?? []);
-  const missed = probes.flatMap(({ result }) => result.lastMissed ?? []);
+  const heads = views.map(({ head }) => head).filter(isNumber);
+  const signed = probes.map(({ result }) => result.lastSigned).filter(isNumber);
+  const missed = probes.map(({ result }) => result.lastMissed).filter(isNumber);
   // A lagging vantage, which knows only the old offences, must not hide a new one.
   const countOffences = ({ result }: (typeof probes)[number]): number =>
     result.offences?.length ?? Number.MAX_SAFE_INTEGER;

@@ -18,7 +18,7 @@ import {
 
 /**
  * Counts the misses since the previous reading. The chain's counter is exact, but nets new misses
- * against those that leave the window. The probes see new misses, but trail the counter and can have gaps.
+ * against those that leave the window. The probes see new misses, but can have gaps.
  */
 
 /** How far back the history goes on a chain without a slashing window. */
