@@ -17,7 +17,7 @@ const admissionGate = 'VAT9huvhPjRN9cyrPytq9rwvEJ3J4ADtjdncgZRyANJ';
 
 /** The ticket falls with the slot time. Without any of these gates, it costs the most. */
 const maxTicketLamports = 1_600_000_000;
-const ticketsByFeature: Readonly<Record<string, number>> = {
+export const ticketsByFeature: Readonly<Record<string, number>> = {
   iBRL5RuWhw4yqaAZu96RUULHckHTZAoe2b77qaV38JZ: 1_400_000_000,
   iBRLL3k18HST852F1Mf3Lv83waTNQmmqvKDxvYGwQFL: 1_200_000_000,
   iBRLMc81UjRa8fn8A6eE8bJTnRbgQoPTynM51akENCV: 1_000_000_000,

@@ -27,7 +27,7 @@ const replaying = (exchanges: readonly SolanaExchange[]): RpcCall => {
   return async (_, call) => {
     const { result, error, ...request } = left.shift() ?? {};
     expect(call).toEqual(request);
-    if (error) throw new RpcRefused(error.code, 'as recorded');
+    if (error) throw new RpcRefused(call.method, error.code, 'as recorded');
     return result;
   };
 };
@@ -71,7 +71,7 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
         recording.health.find(
           (exchange) => exchange.method === method && isDeepStrictEqual(exchange.params, params),
         ) ?? expect.fail(`${method} ${JSON.stringify(params)} was not recorded`);
-      if (error) throw new RpcRefused(error.code, 'as recorded');
+      if (error) throw new RpcRefused(method, error.code, 'as recorded');
       return result;
     };
     // The recorded version predates this gate, so its cluster had no such account.

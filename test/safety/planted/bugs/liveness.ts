@@ -41,7 +41,7 @@ export const livenessBugs: readonly Bug[] = [
     name: 'rejoin-is-tried-once',
     story: 'A node whose execution ended before Rejoin stays in quarantine for good.',
     edits: [
-      edit('functions/failover/rejoin-sweep.ts', '!record || !isQuarantined(record)', 'true'),
+      edit('functions/failover/rejoin-sweep.ts', '!record || !needsRejoin(record, nowMs)', 'true'),
     ],
     catchers: [replay('twice', 'task Rejoin#all=unsent')],
   },

@@ -4,7 +4,7 @@ import type { NetworkProfile, ProfileCase } from './profile.ts';
 
 const source = 'https://github.com/near/nearcore/blob/master';
 
-const buildCases = (share: number): NetworkProfile['cases'] => {
+const buildCases = (share: number, foundMs: number): NetworkProfile['cases'] => {
   const create =
     (outages: Outage[]): ProfileCase['create'] =>
     () => ({
@@ -20,7 +20,7 @@ const buildCases = (share: number): NetworkProfile['cases'] => {
     },
     failing: {
       create: dead,
-      untilMs: 25_000,
+      untilMs: foundMs,
       expected: {
         level: 'critical',
         verdict: 'failing',
@@ -48,14 +48,15 @@ export const nearProfiles: readonly NetworkProfile[] = [
     behaviour: 'Most blocks carry its approval. A kick-out takes effect an epoch later.',
     effect: 'Approvals show that it runs, so Baton rarely downloads the validator set.',
     sources: [`${source}/chain/epoch-manager/src/lib.rs`],
-    cases: buildCases(0.01),
+    cases: buildCases(0.01, 25_000),
   },
   {
     name: 'NEAR, a pool that only endorses',
     kind: 'near',
     behaviour: "No block names it. Only the epoch's counters show its work.",
-    effect: 'Every probe downloads the validator set.',
+    effect:
+      'Baton downloads the validator set twice a minute, and in every probe once it misses work or has nodes.',
     sources: [`${source}/core/primitives/src/views.rs`],
-    cases: buildCases(0),
+    cases: buildCases(0, 60_000),
   },
 ];
