@@ -370,8 +370,8 @@ test('responses recorded from Prysm name the stopped key', async () => {
   const query = { config, endpoint, memory: {}, open: new Set<ConditionType>(), nowMs: 0 };
   const { conditions, gauges, checks, duties = [] } = await readMonitor(ethereumMonitor, query);
   expect(gauges).toMatchObject({ activeKeys: 4, failingKeys: 1, syncCommitteeKeys: 4 });
-  // The rewards show two misses. For the third, the recording has only liveness, which proves none.
-  expect(checks?.['duties']?.unknown).toContain('/duties/attester/12');
+  expect(checks?.['duties']).toEqual({});
+  expect(conditions.MissingDuties?.message).toMatch(`Key ${recorded.stoppedKey} `);
   expect(conditions.MissingSyncDuties?.message).toMatch(`Key ${recorded.stoppedKey} `);
   expect(duties.findLast(({ kind }) => kind === 'attestation')).toMatchObject({
     done: 3,

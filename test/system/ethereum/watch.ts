@@ -118,6 +118,13 @@ class Watcher {
     return this.alerts.find((alert) => alert.subject === `Baton: ${subject}`);
   }
 
+  /** A resolution is named after the worst condition of its incident, so only the key links them. */
+  isResolved(subject: string): boolean {
+    const opened = this.find(subject);
+    const later = opened ? this.alerts.slice(this.alerts.indexOf(opened)) : [];
+    return later.some(({ page, over }) => over === true && page === opened?.page);
+  }
+
   summarize() {
     return this.#monitor.list().map((health) => {
       const { validator, level, verdict, summary, recent, duties, gauges } = summarizeHealth(
@@ -158,7 +165,7 @@ const runOnce = async ({ url }: PrysmNet): Promise<{ exitCode: number | null; ou
 const dropLostBlocks = async ({ url }: PrysmNet, alerts: readonly Notice[]): Promise<string[]> => {
   const messages: string[] = [];
   for (const { message } of alerts.filter(({ over }) => !over)) {
-    const slot = /missed its proposal in slot (\d+)/.exec(message)?.[1];
+    const slot = /^.*missed its proposal in slot (\d+)/.exec(message)?.[1];
     const path = `/eth/v2/beacon/blocks/${slot}`;
     const isLost =
       slot !== undefined && (await send(createEndpoint(url, never), path)).status === 404;
@@ -203,7 +210,7 @@ const run = async (net: PrysmNet) => {
 
   log(`Stopping the keys ${singleKey} and ${stoppedKey}.`);
   await Promise.all(clients.map((client) => stopSupervised(client)));
-  const expected = ['single: not signing', 'single: missing duties', 'many: missing duties'];
+  const expected = ['single on ethereum: not signing', 'many on ethereum: missing duties'];
   const foundInSlots = await watcher.run(8, () => expected.every((name) => watcher.find(name)));
   const rewards = await checkRewards(net);
   if (values.record) await recordReading(net);
@@ -213,7 +220,7 @@ const run = async (net: PrysmNet) => {
   log('Starting them again.');
   for (const index of [singleKey, stoppedKey]) startClient(index, 1);
   const resolvedInSlots = await watcher.run(16, () =>
-    expected.every((name) => watcher.find(`resolved, ${name}`)),
+    expected.every((name) => watcher.isResolved(name)),
   );
 
   // On so small a chain every key is in the sync committee, and soon has a proposal.
@@ -221,7 +228,7 @@ const run = async (net: PrysmNet) => {
   const keyName = `Key ${stoppedKey} (${publicKey.slice(0, 10)}…) `;
   const others = watcher.alerts.filter(({ validator }) => validator !== 'single');
   const falseAlerts = (await dropLostBlocks(net, others)).filter(
-    (message) => !message.startsWith(`many: ${keyName}`),
+    (message) => !message.startsWith(`many on ethereum: ${keyName}`),
   );
   const ok =
     healthy.alerts.length + falseAlerts.length === 0 &&
@@ -233,7 +240,7 @@ const run = async (net: PrysmNet) => {
     command.exitCode === problemExitCode &&
     command.output.includes(keyName) &&
     rewards.isRight;
-  const named = watcher.find('many: missing duties')?.message;
+  const named = watcher.find('many on ethereum: missing duties')?.message;
   return { ok, healthy, stopped, named, falseAlerts, resolvedInSlots, rewards, command };
 };
 
