@@ -95,7 +95,7 @@ export interface HealthSummary {
 /** These are faults of the vantages, and say nothing about the validator. */
 const blindTypes: readonly ConditionType[] = ['Unobservable', 'HealthUnknown'];
 
-const summarizeChecks = (
+const listChecks = (
   { config, record }: ValidatorHealth,
   conditions: readonly ConditionSummary[],
   nowMs: number,
@@ -114,6 +114,21 @@ const summarizeChecks = (
     const hasFailed = isDown || conditionsByCheck[name].some((type) => problems.includes(type));
     return { name, result: hasFailed ? 'failed' : 'passed', reason: null, muted };
   });
+};
+
+/** A watch summarizes its whole fleet in every round, but the checks change only with a reading. */
+const quietChecks = new WeakMap<object, CheckSummary[]>();
+
+const summarizeChecks: typeof listChecks = (health, conditions, nowMs) => {
+  const { checks, reading } = health.record;
+  const isQuiet =
+    conditions.length === 0 &&
+    health.config.health === undefined &&
+    !isReadingOutdated(reading?.atMs ?? null, nowMs);
+  if (!checks || !isQuiet) return listChecks(health, conditions, nowMs);
+  const summaries = quietChecks.get(checks) ?? listChecks(health, conditions, nowMs);
+  quietChecks.set(checks, summaries);
+  return summaries;
 };
 
 /** The checks that keep the level from being `ok`. */

@@ -231,7 +231,7 @@ export class HealthMonitor {
     const probe: ProbeState = {
       atMs: this.#deps.clock.epochMs(),
       state: verdict.state,
-      details: [verdict.sentence, ...(isNormal ? [] : result.messages)].join(' '),
+      details: [verdict.sentence, ...(isNormal ? [] : result.listMessages())].join(' '),
       head: result.head,
       samples,
       uncounted,

@@ -207,7 +207,7 @@ export const observe = async (
     details: [
       probe.verdict.sentence,
       ...(holder?.down === true && state !== 'failing' ? [describeDownHolder(holder)] : []),
-      ...probe.result.messages,
+      ...probe.result.listMessages(),
     ].join(' '),
     samples: probe.samples,
     head: probe.result.head,

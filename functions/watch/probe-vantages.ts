@@ -42,7 +42,8 @@ export interface ProbeRound {
   readonly lastSigned: number | null;
   /** See `ProbeResult`. */
   readonly lastMissed?: number | undefined;
-  readonly messages: readonly string[];
+  /** What the vantages saw, for operators. Most rounds never need it. */
+  readonly listMessages: () => string[];
   /** On a halted chain: whose duty it is waiting for, if the vantages agree. */
   readonly waitsFor: WaitsFor;
   /** The upgrade height at which the chain stands, or null. */
@@ -104,17 +105,10 @@ export const probeAll = async (
 ): Promise<ProbeRound> => {
   const probes = await Promise.all(
     config.vantages.map(async ({ name }) => {
-      const memory = before.memories[name];
-      return {
-        name,
-        ...(await deps.chains.probe(
-          config,
-          name,
-          memory === undefined ? null : { memory, agoMs: before.agoMs },
-          signal,
-          round,
-        )),
-      };
+      const known = before.memories[name];
+      const previous = known === undefined ? null : { memory: known, agoMs: before.agoMs };
+      const { result, memory } = await deps.chains.probe(config, name, previous, signal, round);
+      return { name, result, memory };
     }),
   );
   const seen = probes.map(({ name, result, memory }) => ({
@@ -141,7 +135,7 @@ export const probeAll = async (
     .sort((left, right) => countOffences(right) - countOffences(left));
   return {
     lastSigned: signed.length === 0 ? null : Math.max(...signed),
-    ...(missed.length > 0 && { lastMissed: Math.max(...missed) }),
+    lastMissed: missed.length === 0 ? undefined : Math.max(...missed),
     sample: {
       observations: Object.fromEntries(views.map((view) => [view.name, view.observation])),
     },
@@ -158,7 +152,7 @@ export const probeAll = async (
     upgradeHeight,
     slashed: accuser ? `${accuser.name}: ${accuser.result.slashed}` : null,
     offences: accuser?.result.offences ?? [],
-    messages: listMessages(views),
+    listMessages: () => listMessages(views),
   };
 };
 

@@ -38,7 +38,7 @@ const listBlindNames = (health: HealthSummary | undefined): string =>
 
 /** A reason may differ with each attempt, so only other names are a change. */
 const listCheckChanges = (before: HealthSummary | undefined, now: HealthSummary): Change[] => {
-  if (listBlindNames(before) === listBlindNames(now)) return [];
+  if (before?.checks === now.checks || listBlindNames(before) === listBlindNames(now)) return [];
   const [blind] = formatChecks(listBlindChecks(now.checks));
   const message = blind === undefined ? 'the checks run again.' : `checks that ${blind}`;
   return [{ event: 'checks', message }];
