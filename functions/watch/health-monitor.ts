@@ -54,6 +54,11 @@ export interface HealthMonitorDeps {
   readonly schedule?: RoundScheduler;
 }
 
+interface Round {
+  readonly round: RoundCache;
+  readonly startedMs: MonotonicMs;
+}
+
 interface Entry {
   config: MonitoredConfig;
   record: HealthRecord;
@@ -104,7 +109,10 @@ export class HealthMonitor {
     const ids = new Set(fleet.map(({ id }) => id));
     for (const id of this.#entries.keys()) if (!ids.has(id)) this.#entries.delete(id);
     const due = fleet.filter(isDue);
-    const update = (config: MonitoredConfig): Promise<void> => this.#update(config, round, signal);
+    // Read once, because each reading is a system call.
+    const startedMs = this.#deps.clock.monotonicMs();
+    const update = (config: MonitoredConfig): Promise<void> =>
+      this.#update(config, { round, startedMs }, signal);
     await (this.#deps.schedule?.(due, update) ?? Promise.all(due.map(update)));
   }
 
@@ -171,7 +179,8 @@ export class HealthMonitor {
     return done;
   }
 
-  async #update(config: MonitoredConfig, round: RoundCache, signal: AbortSignal): Promise<void> {
+  async #update(config: MonitoredConfig, current: Round, signal: AbortSignal): Promise<void> {
+    const { round } = current;
     const { id } = config;
     if (!this.#entries.has(id)) {
       await this.#runOnce(`Loading the health of ${id}`, signal, async () => {
@@ -191,7 +200,7 @@ export class HealthMonitor {
     const isDue = this.#deps.clock.epochMs() >= entry.readMs;
     await Promise.all([
       !hasNodes(config) &&
-        this.#runOnce(`Probing ${id}`, signal, () => this.#probe(entry, round, signal)),
+        this.#runOnce(`Probing ${id}`, signal, () => this.#probe(entry, current, signal)),
       isDue &&
         this.#runOnce(`Reading the health of ${id}`, signal, () =>
           this.#read(entry, round, signal),
@@ -211,20 +220,23 @@ export class HealthMonitor {
     entry.uncounted = entry.uncounted.slice(uncounted.length);
   }
 
-  #getHistory({ record: { probe }, probedMs }: Entry): ProbeHistory & { state: VerdictState } {
+  #getHistory(
+    { record: { probe }, probedMs }: Entry,
+    startedMs: MonotonicMs,
+  ): ProbeHistory & { state: VerdictState } {
     const { clock } = this.#deps;
     const agoMs = clock.epochMs() - (probe?.atMs ?? 0);
     if (probe && probedMs !== null) return { probedMs, ...probe };
     if (!probe || agoMs < 0 || agoMs > maxProbeGapMs)
       return { ...emptyProbeHistory, state: 'healthy' };
-    return { ...probe, probedMs: monotonicMs(clock.monotonicMs() - agoMs) };
+    return { ...probe, probedMs: monotonicMs(startedMs - agoMs) };
   }
 
-  async #probe(entry: Entry, round: RoundCache, signal: AbortSignal): Promise<void> {
+  async #probe(entry: Entry, { round, startedMs }: Round, signal: AbortSignal): Promise<void> {
     const { config } = entry;
     const { verdict, samples, uncounted, memories, probedMs, result } = await probeAndEvaluate(
       this.#deps,
-      { config, before: this.#getHistory(entry), round },
+      { config, before: this.#getHistory(entry, startedMs), round, probedMs: startedMs },
       signal,
     );
     const isNormal = verdict.state === 'healthy';

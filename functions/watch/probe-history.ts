@@ -76,11 +76,12 @@ export const probeAgain = async (
     before: ProbeHistory & InheritedOutage;
     maxSamples: number;
     round?: RoundCache;
+    /** When the round sent its requests, if the caller has read the clock. */
+    probedMs?: MonotonicMs;
   },
   signal: AbortSignal,
 ): Promise<LatestProbe> => {
-  const { config, before } = options;
-  const probedMs = deps.clock.monotonicMs();
+  const { config, before, probedMs = deps.clock.monotonicMs() } = options;
   const agoMs = before.probedMs === null ? 0 : elapsedMs(before.probedMs, probedMs);
   const probe = (memories: ProbeMemories, sinceMs: number): Promise<ProbeRound> =>
     probeAll(deps, config, { memories, agoMs: sinceMs }, signal, options.round);
@@ -120,6 +121,7 @@ export const probeAndEvaluate = async (
     config: MonitoredConfig;
     before: ProbeHistory & InheritedOutage & { readonly state: VerdictState };
     round: RoundCache;
+    probedMs?: MonotonicMs;
   },
   signal: AbortSignal,
 ): Promise<ProbeVerdict> => {

@@ -55,7 +55,7 @@ test('reports the result of each check', () => {
   expect(scrape(makeWatched('hub', watchedStates.limited))).toEqual(
     expect.arrayContaining([
       'baton_validator_health{level="unknown"} 1',
-      'baton_validator_check{check="status",result="passed",muted="false"} 1',
+      'baton_validator_checks_passed 2',
       'baton_validator_check{check="penalty",result="unknown",muted="false"} 1',
       'baton_validator_check{check="upgrade",result="skipped",muted="false"} 1',
     ]),

@@ -90,13 +90,21 @@ export const validatorMetrics: readonly Metric<WatchedSummary>[] = [
       })),
   },
   {
-    name: 'baton_validator_check',
-    help: '1 for each check, with its result: passed, failed, skipped or unknown.',
+    name: 'baton_validator_checks_passed',
+    help: 'Checks that ran and found no problem.',
     read: ({ checks }) =>
-      checks.map(({ name, result, muted }) => ({
-        labels: { check: name, result, muted: String(muted) },
-        value: 1,
-      })),
+      checks.length === 0 ? null : checks.filter(({ result }) => result === 'passed').length,
+  },
+  {
+    name: 'baton_validator_check',
+    help: '1 for each check that has not passed, with its result: failed, skipped or unknown.',
+    read: ({ checks }) =>
+      checks
+        .filter(({ result }) => result !== 'passed')
+        .map(({ name, result, muted }) => ({
+          labels: { check: name, result, muted: String(muted) },
+          value: 1,
+        })),
   },
   {
     name: 'baton_validator_paused',

@@ -27,9 +27,16 @@ export const createTurnScheduler = (clock: Clock): RoundScheduler => {
     await overdue;
   };
 
+  const keys = new WeakMap<MonitoredConfig, string>();
+  const getKey = (config: MonitoredConfig): string => {
+    const key = keys.get(config) ?? getShardKey(config);
+    keys.set(config, key);
+    return key;
+  };
+
   return async (due, update) => {
     const groups = Map.groupBy(due, (config) =>
-      config.chain.kind === 'cometbft' ? getShardKey(config) : null,
+      config.chain.kind === 'cometbft' ? getKey(config) : null,
     );
     await Promise.all(
       [...groups].flatMap(([key, group]) =>
