@@ -387,9 +387,7 @@ const noticeEvent = z.looseObject({
           Subject: z.string().max(1_000).nullish(),
           Message: z.string().max(262_144),
           Timestamp: z.string().max(40).optional(),
-          MessageAttributes: z
-            .record(z.string(), z.looseObject({ Value: z.string() }))
-            .default({}),
+          MessageAttributes: z.record(z.string(), z.looseObject({ Value: z.string() })).default({}),
         }),
       }),
     )
