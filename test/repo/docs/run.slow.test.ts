@@ -169,6 +169,9 @@ const testedElsewhere = [
 /** Commands that prompt. test/integration/cli/init.test.ts and adopt-table.test.ts cover them. */
 const isInteractive = (args: readonly string[]): boolean =>
   (args[0] === 'init' && !args.includes('--answers')) || args.includes('--without');
+/** These would silence a watch on this machine. test/integration/cli/pause-watch.test.ts runs them. */
+const needsLocalWatch = (args: readonly string[]): boolean =>
+  (args[0] === 'pause' || args[0] === 'resume') && args.includes('--watch');
 // The self-test creates its own AWS clients. test/integration/self-test runs it.
 const runnable = new Map(
   commands
@@ -179,7 +182,10 @@ const runnable = new Map(
     .filter((args) => !args.includes('eip3076'))
     .filter(
       (args) =>
-        !testedElsewhere.includes(args[0] ?? '') && !isInteractive(args) && isComplete(args),
+        !testedElsewhere.includes(args[0] ?? '') &&
+        !isInteractive(args) &&
+        !needsLocalWatch(args) &&
+        isComplete(args),
     )
     .map((args) => [args.join(' '), args]),
 );
