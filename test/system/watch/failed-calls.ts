@@ -90,7 +90,10 @@ export const createScene = (network: SimulatedNetwork, fault?: ScriptedFault): S
   };
   const scripted = network.faults
     .filter((entry) => entry.validator === validator.id)
-    .filter(({ fromMs, untilMs }) => isWithin({ fromMs, untilMs: untilMs ?? Infinity }, atMs))
+    // The recent blocks still show the misses of a fault that has just ended.
+    .filter(({ fromMs, untilMs }) =>
+      isWithin({ fromMs, untilMs: (untilMs ?? Infinity) + minutes(3) }, atMs),
+    )
     .flatMap(({ expected, allowed = [] }) => [
       ...(Object.keys(expected) as ConditionType[]),
       ...allowed,
