@@ -45,7 +45,8 @@ test.each([
   ...[20, 21, 22, 23, 24].map((seconds) => deathMs - seconds * 1_000),
   epochEndMs - 24_300,
 ])('from %i ms on, approvals find a dead node no later than the counters', async (fromMs) => {
-  const [approvals, counters] = [await follow(fromMs), await follow(fromMs, withNodes)];
+  const approvals = await follow(fromMs);
+  const counters = await follow(fromMs, withNodes);
   expect(approvals.atMs).toBeGreaterThan(fromMs + 20_000);
   expect(approvals.atMs).toBeLessThanOrEqual(counters.atMs);
   expect(approvals.sets).toBeLessThanOrEqual(counters.sets / 2);
@@ -56,10 +57,8 @@ test.each([100, 108, 116, 124, 132])(
   async (seconds) => {
     const config = { ...withNodes, chain: { ...withNodes.chain, accountId: toAccount('birch') } };
     const fromMs = deathMs - seconds * 1_000;
-    const [watched, counted] = [
-      await follow(fromMs, toMonitored(config)),
-      await follow(fromMs, config),
-    ];
+    const watched = await follow(fromMs, toMonitored(config));
+    const counted = await follow(fromMs, config);
     expect(counted.atMs - deathMs).toBeLessThanOrEqual(10_000);
     expect(watched.atMs).toBeGreaterThan(deathMs);
     expect(watched.atMs - counted.atMs).toBeLessThanOrEqual(40_000);

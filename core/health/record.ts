@@ -170,7 +170,7 @@ export const getSeverityRank = (level: Severity | undefined): number =>
 export const listFiring = ({ conditions }: HealthRecord, nowMs: number): TrackedCondition[] =>
   conditions
     .filter((condition) => isFiring(condition, nowMs))
-    .sort((left, right) => severities.indexOf(right.severity) - severities.indexOf(left.severity));
+    .sort((left, right) => getSeverityRank(right.severity) - getSeverityRank(left.severity));
 
 /** A cleared condition stays in the record until operators have been notified of its end. */
 export const applyConditions = (

@@ -62,9 +62,8 @@ const identify = (
 const describeMisses = ({ record: { recent, reading }, condition }: Member): string[] => {
   if (condition.type !== 'NotSigning') return [];
   // The reading's own count of misses predates the outage.
-  const [allowed, window] = ['windowAllowedMissedBlocks', 'windowBlocks'].map((name) =>
-    reading?.gauges[name]?.toLocaleString('en-US'),
-  );
+  const allowed = reading?.gauges['windowAllowedMissedBlocks']?.toLocaleString('en-US');
+  const window = reading?.gauges['windowBlocks']?.toLocaleString('en-US');
   const missed = [...recent].filter((symbol) => symbol === dutySymbols.missed).length;
   return [
     ...(missed === 0 ? [] : [`Duties missed: ${missed} of the last ${recent.length}.`]),

@@ -3,8 +3,11 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ConditionType } from '../../core/config/health.ts';
-import { severities } from '../../core/health/reading.ts';
-import { resolveAfterMs, type TrackedCondition } from '../../core/health/record.ts';
+import {
+  getSeverityRank,
+  resolveAfterMs,
+  type TrackedCondition,
+} from '../../core/health/record.ts';
 import { maxHealthAgeMs } from '../../core/health/stored.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { PlannedAlert } from '../../core/view/health-alerts.ts';
@@ -64,7 +67,7 @@ const isRedundant = async (
     const nowMs = deps.clock.epochMs();
     return conditions.some(({ clearedMs = nowMs }) => nowMs - clearedMs < resolveAfterMs);
   }
-  const isWorse = severities.indexOf(notice.severity ?? 'info') > severities.indexOf(sent.severity);
+  const isWorse = getSeverityRank(notice.severity ?? 'info') > getSeverityRank(sent.severity);
   if (sent.over || isWorse || hasNews) return false;
   if (deps.clock.epochMs() - sent.sentMs < maxHealthAgeMs) return true;
   return (await readNotified(deps, { validators: sent.validators, type }, signal)).length > 0;
@@ -73,7 +76,10 @@ const isRedundant = async (
 /** Another shard may have raised the stage of a shared alert. */
 const continueStage = (notice: Notice, sent: SentAlert): number => {
   const { stage = 0, over, update } = notice;
-  return sent.over ? stage : Math.max(stage, (sent.stage ?? 0) + (over || update ? 0 : 1));
+  if (sent.over) return stage;
+  const sentStage = sent.stage ?? 0;
+  const pagesAgain = !over && !update;
+  return Math.max(stage, pagesAgain ? sentStage + 1 : sentStage);
 };
 
 /** @returns whether operators have the notice. If not, try again later. */

@@ -96,7 +96,8 @@ test.each(['own.json', `${'folder/'.repeat(20)}own.json`])(
   '--state selects one watch, whose socket only its user may open: %#',
   async (name) => {
     const { startWatch } = setUp();
-    const [own, other] = [await startWatch(name, [0]), await startWatch(userState, [0])];
+    const own = await startWatch(name, [0]);
+    const other = await startWatch(userState, [0]);
     await run(`pause hub-0 --state ${own.state.path}`);
     expect([own.listPaused(), other.listPaused()]).toEqual([['hub-0'], []]);
     expect(statSync(getSocketPath(own.state.path)).mode & 0o777).toBe(0o600);

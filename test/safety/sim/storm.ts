@@ -1,5 +1,6 @@
 import { toItem } from '../../../adapters/aws/stores/items.ts';
 import type { Starts } from '../../../core/failover/limits/hourly-limit.ts';
+import { epochAtStartMs } from './node/proc.ts';
 import { getScenario } from './scenarios.ts';
 import type { Scenario, World } from './world.ts';
 
@@ -7,7 +8,6 @@ import type { Scenario, World } from './world.ts';
  * All vantages are wrong about a whole chain, so this validator is one of many that seem to fail.
  */
 
-const epochAtStartMs = 1_700_000_000_000;
 const wrongForMs = 60_000;
 
 /** Records the failovers that the watchers of the chain's other validators have already started. */
