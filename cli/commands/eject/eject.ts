@@ -96,6 +96,10 @@ const formatNextSteps = (folder: string, answers: Answers, { profile }: EjectOpt
       ? ['  baton init']
       : [`  baton apply ${defaultFile} --yes${withStack}`]),
     `  baton doctor --self-test${withStack}`,
+    ...entries.flatMap(({ id }) => [
+      `When ${id} has a second machine (docs/guides/protect.md):`,
+      `  baton protect ${id}${withStack}`,
+    ]),
   ];
 };
 

@@ -176,11 +176,14 @@ export const listSecretCommands = (
       : [],
   );
 
+const formatFileOption = (file: string): string =>
+  file === 'validators.yaml' ? '' : ` --file ${file}`;
+
 const listSetupCommands = (config: ValidatorConfig, path: Path): string[] => {
   const { file, added } = path;
   return [
     ...(path.singleOperator ? ['sam deploy --parameter-overrides SingleOperator=true'] : []),
-    `baton node add ${added.join(' ')} --validator ${config.id}${file === 'validators.yaml' ? '' : ` --file ${file}`}`,
+    `baton node add ${added.join(' ')} --validator ${config.id}${formatFileOption(file)}`,
     ...listSecretCommands(config, path),
   ];
 };
@@ -191,13 +194,11 @@ export interface Stage {
 }
 
 const listInstallStages = (config: ValidatorConfig, path: Path): Stage[] => {
-  const { id, custody, kmsKey, nodes, holder, policy } = config;
+  const { id, custody, kmsKey, nodes, holder } = config;
   const { file, added, isJoining } = path;
-  const isAlone = policy.approvers.includes(`role/${path.stackName}-operator`);
-  const as = (role: string): string => `--profile ${isAlone ? 'operator' : role}`;
   const setup = listSetupCommands(config, path);
   const seal = (keyFile: string): string =>
-    `baton seal ${id} --key-file ${keyFile} --recovery age1… ${as('custodian')}`;
+    `baton seal ${id} --key-file ${keyFile} --recovery age1…`;
   const keyFiles = getChain(config).setup.seal;
   if (isJoining || custody === 'gate') {
     const commands = [
@@ -208,19 +209,16 @@ const listInstallStages = (config: ValidatorConfig, path: Path): Stage[] => {
       ...(custody === 'gate' ? added.map((name) => `baton gate add ${id} ${name}`) : []),
       `baton doctor ${id} --vault`,
     ];
-    return [
-      {
-        title: 'Next, run these commands. docs/guides/people.md explains which role each needs:',
-        commands,
-      },
-    ];
+    return [{ title: 'Next, run these commands:', commands }];
   }
   const standby = nodes.find(({ name }) => name !== holder)?.name;
-  const drill = `baton switchover ${id} --to ${standby} --reason "first drill" ${as('requester')}`;
+  const drill = `baton switchover ${id} --to ${standby} --reason "first drill"`;
+  const protect = `baton protect ${id}${formatFileOption(file)}`;
   return [
+    { title: `Next, this command takes all remaining steps: ${protect}`, commands: [] },
     {
       title:
-        'Next, install the guards and test the fences. The validator keeps signing with its own key:',
+        'To take them one by one, install the guards and test the fences. The validator keeps signing with its own key:',
       commands: [
         ...setup,
         `baton apply ${file} --prepare`,
@@ -230,11 +228,11 @@ const listInstallStages = (config: ValidatorConfig, path: Path): Stage[] => {
     },
     {
       title:
-        'Then hand the key over to Baton and try a move (docs/guides/protect.md). age-keygen -o identity.txt prints the age1… key:',
+        'Then hand the key over to Baton and try a move (docs/reference/set-up-commands.md). age-keygen -o identity.txt prints the age1… key:',
       commands: [
         // The validator still signs, so it has no final sign state yet.
         seal(keyFiles.replace(/ --state \S+/, '')),
-        `baton apply ${file} --wait --identity identity.txt ${as('custodian')}`,
+        `baton apply ${file} --wait --identity identity.txt`,
         'sam deploy --parameter-overrides DryRun=false',
         ...(standby === undefined ? [] : [drill]),
       ],

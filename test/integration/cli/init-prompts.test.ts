@@ -127,10 +127,10 @@ describe('with an endpoint', () => {
       `baton apply ${out} --prepare`,
       'baton fence-test hub-1',
       'baton doctor',
-      'baton seal hub-1 --key-file priv_validator_key.json --recovery age1… --profile custodian',
-      `baton apply ${out} --wait --identity identity.txt --profile custodian`,
+      'baton seal hub-1 --key-file priv_validator_key.json --recovery age1…',
+      `baton apply ${out} --wait --identity identity.txt`,
       'sam deploy --parameter-overrides DryRun=false',
-      'baton switchover hub-1 --to birch --reason "first drill" --profile requester',
+      'baton switchover hub-1 --to birch --reason "first drill"',
     ]);
     expect(printed).toContain('  - id: hub-1');
     expect(`${printed}${lines.join()}`).not.toContain(json.timing);

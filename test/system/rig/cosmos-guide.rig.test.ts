@@ -8,7 +8,6 @@ import { homeSite } from '../../../local/aws/sites.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { cometbftBinary } from '../../../local/testnet/binary.ts';
 import { active, editToml, standby } from '../../../local/testnet/testnet.ts';
-import type { Profiles } from '../../integration/accounts/profiles.ts';
 import { answerPrompt, type Answers, type Typing } from '../../integration/accounts/terminal.ts';
 import { buildGaiad, buildTmkms, findWasmLibrary } from '../../support/chains/gaia-programs.ts';
 import { findMissingLines, Guide, type GuideStep } from '../../support/guide.ts';
@@ -33,7 +32,6 @@ const unitFile = '/etc/systemd/system/gaiad.service';
 
 const guide = Guide.read('docs/guides/cosmos.md');
 const protect = Guide.read('docs/guides/protect.md', 'docs/reference/set-up-commands.md');
-let profiles: Profiles | undefined;
 let station: Workstation;
 let net: GaiaNet;
 let programs: { binary: string; gaiad: string; tmkms: string; library: string };
@@ -44,10 +42,8 @@ const selectMachine = (name: MachineName): void => {
   guide.substitute({ '127.0.0.1:26657': new URL(net.getRpcUrl(machines[name].node)).host });
 };
 
-const signIn = (user: string): void => station.use(profiles?.env(user) ?? {});
-
 const answering = (answers: Answers = {}): Typing => ({
-  answer: (line) => profiles?.answer(line) ?? answerPrompt(line, answers),
+  answer: (line) => station.answerMfa(line) ?? answerPrompt(line, answers),
 });
 
 const expectLines = (actual: string, lines: readonly string[]): void => {
@@ -214,8 +210,7 @@ const installGuards = async (): Promise<void> => {
 };
 
 const setUpOperators = async (): Promise<void> => {
-  profiles = station.aws.setUpProfiles();
-  signIn('robin');
+  station.signIn('robin');
   protect.substitute({ 'age1…': 'age1…' });
   const output = await runStep(protect.steps('Seal the key')[0]);
   const recipient = /age1\w+/.exec(output)?.[0] ?? '';
@@ -254,7 +249,7 @@ describe('from a key file', () => {
 
   test('the guards are installed without restarting the validator', installGuards);
 
-  test('an operator with the profiles of the guide seals the key', async () => {
+  test('an operator seals the key', async () => {
     await setUpOperators();
     for (const step of protect.steps('Seal the key').slice(1)) await runStep(step);
   });
@@ -280,9 +275,9 @@ describe('from a key file', () => {
         const [, plan] = /--plan ([\da-f]{12})/.exec(transcript) ?? [];
         if (plan === undefined || approving) return;
         protect.substitute({ '0123456789ab': plan });
-        signIn('alex');
+        station.signIn('alex');
         approving = runStep(protect.steps('Switch over')[2]);
-        signIn('robin');
+        station.signIn('robin');
       },
     });
     expectLines(output, [

@@ -22,20 +22,10 @@ export class Operators {
   /** The id that `baton eject` gave the validator. */
   validator = '';
   readonly #station: Workstation;
-  readonly #terminals = new Map<string, ReturnType<Workstation['aws']['signInAs']>>();
-  #user = '';
   #transcript = '';
 
   constructor(station: Workstation) {
     this.#station = station;
-  }
-
-  /** The user is created on the first call, with an MFA device and no profile for any role. */
-  signIn(user: string, options: { administrator: boolean }): void {
-    const terminal = this.#terminals.get(user) ?? this.#station.aws.signInAs(user, options);
-    this.#terminals.set(user, terminal);
-    this.#user = user;
-    this.#station.use(terminal.env);
   }
 
   /** Types a command at a terminal, and answers its questions. @returns its output. */
@@ -44,9 +34,8 @@ export class Operators {
     options: { answers?: Answers; exitCode?: number; onOutput?: Typing['onOutput'] } = {},
   ): Promise<string> {
     const { answers = {}, exitCode = 0, onOutput } = options;
-    const terminal = this.#terminals.get(this.#user);
     const answer = (prompt: string): string | undefined =>
-      terminal?.answer(prompt) ?? answerPrompt(prompt, answers, this.questions);
+      this.#station.answerMfa(prompt) ?? answerPrompt(prompt, answers, this.questions);
     this.commands.push(line);
     const typing = { answer, limitMs, ...(onOutput && { onOutput }) };
     const output = await this.#station.must(line, typing, exitCode);
@@ -64,7 +53,7 @@ export class Operators {
     this.validator = file.validators[0].id;
     this.guide.substitute({ 'hub-1': this.validator });
     await this.#station.startAccount();
-    this.signIn('robin', { administrator: true });
+    this.#station.signIn('robin');
     await this.type(deploy);
   }
 

@@ -161,9 +161,9 @@ test('the next run stops for an approval, which only the second operator can giv
   const { done, next } = await protect(pausedCode);
   expect(done).toBe(false);
   const [approve = ''] = /baton approve .*/.exec(next ?? '') ?? [];
-  operators.signIn('alex', { administrator: false });
+  station.signIn('alex');
   await operators.type(approve);
-  operators.signIn('robin', { administrator: true });
+  station.signIn('robin');
 });
 
 test.each(killsAfterApproval)('a kill in $phase, $moment, loses no key', killAndCheck);

@@ -8,7 +8,6 @@ import { homeSite } from '../../../local/aws/sites.ts';
 import { cometbftBinary } from '../../../local/testnet/binary.ts';
 import { active, standby, Testnet } from '../../../local/testnet/testnet.ts';
 import { until } from '../../../local/until.ts';
-import type { Profiles } from '../../integration/accounts/profiles.ts';
 import { answerPrompt, type Answers, type Typing } from '../../integration/accounts/terminal.ts';
 import { extractCommands, read } from '../../repo/docs/extract-commands.ts';
 import { Workstation } from './workstation.ts';
@@ -38,7 +37,6 @@ const wayBack = 'Back to a plain key file';
 const station = new Workstation();
 const { cwd } = station;
 let net: Testnet;
-let profiles: Profiles | undefined;
 /** Replaces `hub-1`, because this chain has no names from which eject could take that id. */
 let id = 'hub-1';
 let broken = false;
@@ -54,11 +52,9 @@ const listCommands = (page: string, heading: string): string[] => {
 };
 
 const answering = (answers: Answers = {}, asked: string[] = []): Typing => ({
-  answer: (line) => profiles?.answer(line) ?? answerPrompt(line, answers, asked),
+  answer: (line) => station.answerMfa(line) ?? answerPrompt(line, answers, asked),
 });
 const type = (line = '', typing = answering()) => station.must(line, typing);
-
-const signIn = (user: string): void => station.use(profiles?.env(user) ?? {});
 
 const onMachine = async (name: string, line = ''): Promise<string> => {
   const output = await station.on(
@@ -204,8 +200,7 @@ test('Prepare can be done and undone without restarting the validator', async ()
 });
 
 test('Protect refuses a leftover key before the validator stops', async () => {
-  profiles = station.aws.setUpProfiles();
-  signIn('robin');
+  station.signIn('robin');
   const [keygen, create, fetchKey, seal = ''] = listCommands(commandsPage, 'Seal the key');
   expect(keygen).toBe('age-keygen -o identity.txt');
   writeFileSync(join(cwd, 'identity.txt'), `${identity}\n`);
@@ -260,7 +255,7 @@ test('Protect hands the key over within the blocks of one minute', async () => {
 
 test('nothing moves until failovers are switched on, and then the first drill succeeds', async () => {
   const [deploy, switchover, approve = ''] = listCommands(commandsPage, 'Switch over');
-  expect(await type('baton doctor --profile requester')).toContain(`next: ${deploy}`);
+  expect(await type('baton doctor')).toContain(`next: ${deploy}`);
   await type(deploy);
   let approving: Promise<string> | undefined;
   const output = await type(switchover, {
@@ -268,9 +263,9 @@ test('nothing moves until failovers are switched on, and then the first drill su
     onOutput: (transcript) => {
       const [, plan] = /--plan ([\da-f]{12})/.exec(transcript) ?? [];
       if (plan === undefined) return;
-      signIn('alex');
+      station.signIn('alex');
       approving ??= type(approve.replace('0123456789ab', plan));
-      signIn('robin');
+      station.signIn('robin');
     },
   });
   await approving;

@@ -7,6 +7,7 @@ import { homeSite } from '../../../local/aws/sites.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { ensureVenv } from '../../infra/deploy/tools.ts';
 import { credentialsFile, startEmptyAccount } from '../../integration/accounts/empty-account.ts';
+import type { SignIn } from '../../integration/accounts/profiles.ts';
 import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
 import { root } from '../../repo/docs/extract-commands.ts';
 import { RigMachine } from './machine.ts';
@@ -50,6 +51,8 @@ export class Workstation {
   readonly #ssh = new SshClient(join(this.dir, 'ssh'));
   readonly #ssmPrograms = new SsmPrograms(() => this.aws.inventory);
   readonly #machines = new Map<string, { id: string; machine: RigMachine }>();
+  readonly #signIns = new Map<string, SignIn>();
+  #signedIn: SignIn | undefined;
   #env: NodeJS.ProcessEnv = {};
   #aws: Account | undefined;
 
@@ -98,6 +101,22 @@ export class Workstation {
   /** Sets variables for the commands that follow. */
   use(variables: Readonly<Record<string, string>>): void {
     this.#env = { ...this.#env, ...variables };
+  }
+
+  /**
+   * Robin is an administrator, and Alex is only in the stack's groups. Each is created on the first
+   * call, with an MFA device and no profile for any role.
+   */
+  signIn(user: 'robin' | 'alex'): void {
+    this.#signedIn =
+      this.#signIns.get(user) ?? this.aws.signInAs(user, { administrator: user === 'robin' });
+    this.#signIns.set(user, this.#signedIn);
+    this.use(this.#signedIn.env);
+  }
+
+  /** A new code if the line asks for one, and otherwise undefined. */
+  answerMfa(line: string): string | undefined {
+    return this.#signedIn?.answer(line);
   }
 
   /** Types a command, and returns its output. A `null` exit code means that it was killed. */

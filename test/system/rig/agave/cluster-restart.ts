@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { callRpc } from '../../../../chains/rpc.ts';
 import { fetchSlot } from '../../../../chains/solana/node-rpc.ts';
 import { slotsWithoutTower } from '../../../../chains/solana/rules.ts';
+import { findRoleNeed } from '../../../../cli/operations/stack/command-roles.ts';
 import { Guide } from '../../../support/guide.ts';
 import { clientLog, paths, readFile, unit, validator } from '../hand-over/site.ts';
 import { limitMs, waitFor } from '../hand-over/wait.ts';
@@ -31,7 +32,8 @@ const runCommands = async ({ amber, stack }: AgaveRig, heading: string, block = 
   const guide = Guide.read('docs/operations/on-call.md');
   guide.substitute({ 'sol-1': validator, 'sol.service': unit });
   for (const line of guide.steps(heading)[block]?.commands ?? ['false']) {
-    const [, args, role] = /^baton (.*) --profile (\w+)$/.exec(line) ?? [];
+    const [, args, name = ''] = /^baton ((\S+).*)$/.exec(line) ?? [];
+    const role = findRoleNeed({ name, args: [], options: {} })?.role;
     if (args === undefined) await amber.must(line.replace(/^sudo /, ''), limitMs);
     else if (role === 'custodian') await stack.baton(role, `${args} --yes`);
     else await stack.baton('requester', args);
