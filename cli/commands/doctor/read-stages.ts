@@ -3,11 +3,11 @@ import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig, ValidatorsFile } from '../../../core/config/config.ts';
-import { hasId, hasPrincipal } from '../../../core/config/draft.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
+import { isAdded } from '../../operations/nodes/is-added.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import type { ValidatorReading } from '../../operations/checks/check-validator.ts';
 import { observedValue } from '../../../core/observed.ts';
@@ -36,21 +36,15 @@ const readLocalFile = async (
   }
 };
 
-/** A node that has been added has an id, a role, and a guard that has reported. */
 const listNodesToAdd = async (
-  { records }: Context,
+  context: Context,
   config: ValidatorConfig,
   local: LocalFile,
 ): Promise<string[]> => {
   const names: string[] = [];
   for (const node of config.nodes) {
-    const isAdded =
-      hasId(node) &&
-      hasPrincipal(node) &&
-      (await records
-        .readReport(config.id, node.id)
-        .then(Boolean, logAndReturn(`Reading the report of ${node.name}`, true)));
-    if (!isAdded) names.push(node.name);
+    const assumeAdded = logAndReturn(`Reading the report of ${node.name}`, true);
+    if (!(await isAdded(context, config.id, node).catch(assumeAdded))) names.push(node.name);
   }
   const isAmbiguous = names.length > 0 && local.validators.length > 1;
   return isAmbiguous ? [...names, '--validator', config.id] : names;

@@ -16,8 +16,10 @@ import {
   isAdvice,
   Pause,
   readConfig,
+  readKeyFiles,
   reportResult,
   requireConsent,
+  searchMs,
   type Phase,
   type Setup,
 } from './phase.ts';
@@ -30,18 +32,8 @@ import {
 
 /** The phases that touch the key. A custodian runs them. */
 
-/** A guard searches for the key after its first report, and every 15 s while it finds one. */
-const searchMs = 60_000;
 /** The client gets its unit's own time to stop. */
 const handOverMs = 1_800_000;
-
-const readKeyFiles = ({ context }: Setup, config: ValidatorConfig): Promise<KeyFiles | undefined> =>
-  pollUntil(
-    context,
-    searchMs,
-    () => context.records.readKeyFiles(config.id, getFirstHolder(config).id),
-    (files) => files !== undefined,
-  );
 
 const listPaths = (files: KeyFiles | undefined, role: 'loaded' | 'kept'): string[] =>
   (files?.files ?? []).filter((file) => file.role === role).map(({ path }) => path);
@@ -70,7 +62,8 @@ const findKeySource = async (setup: Setup, config: ValidatorConfig): Promise<Key
   const { keyFile, passwordFile } = setup.options;
   if (keyFile !== undefined) return { keyFile, passwordFile };
   const host = await reachHolder(setup, config);
-  const found = host && (await locateKey(host, config, await readKeyFiles(setup, config)));
+  const found =
+    host && (await locateKey(host, config, await readKeyFiles(setup, getFirstHolder(config))));
   if (!found) {
     throw new Pause(
       `Baton cannot find the key on ${config.holder}.`,
@@ -117,7 +110,7 @@ const prepareHandOver = async (
   config: ValidatorConfig,
 ): Promise<(() => Promise<void>) | undefined> => {
   const { output } = setup.context;
-  const files = await readKeyFiles(setup, config);
+  const files = await readKeyFiles(setup, getFirstHolder(config));
   const hasKeyFile = listPaths(files, 'loaded').length + listPaths(files, 'kept').length > 0;
   const host = await reachHolder(setup, config);
   if (config.chain.kind !== 'cometbft') {
@@ -178,7 +171,7 @@ export const handOverPhase: Phase = {
 };
 
 const isKeyRemoved = async (setup: Setup): Promise<boolean> => {
-  const files = await readKeyFiles(setup, await readConfig(setup));
+  const files = await readKeyFiles(setup, getFirstHolder(await readConfig(setup)));
   return files?.handOver === 'none' && listPaths(files, 'kept').length === 0;
 };
 
@@ -189,7 +182,7 @@ export const removeKeyPhase: Phase = {
   run: async (setup) => {
     const { context, validator } = setup;
     const config = await readConfig(setup);
-    const files = await readKeyFiles(setup, config);
+    const files = await readKeyFiles(setup, getFirstHolder(config));
     const kept = listPaths(files, 'kept').join(', ');
     if (!files || kept === '') {
       const message = `The guard on ${config.holder} does not report where the plain key is.`;

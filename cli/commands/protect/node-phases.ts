@@ -1,23 +1,26 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { NodeConfig } from '../../../core/config/config.ts';
-import { hasId, hasPrincipal } from '../../../core/config/draft.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import {
   describeFences,
   listFailedFences,
   listRequiredFences,
 } from '../../../core/fleet/fence-test.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
+import { quoteForShell } from '../../io/shell.ts';
 import { apply } from '../../operations/apply/apply.ts';
 import { fenceTest } from '../../operations/fence-test/fence-test.ts';
 import { addNodes, type AddOptions } from '../../operations/nodes/add.ts';
+import { isAdded } from '../../operations/nodes/is-added.ts';
 import { readSingleOperator } from '../../operations/single-operator.ts';
 import { describeNodes, isDescribed } from './describe.ts';
 import {
   hasBegunEnrolment,
   Pause,
   readConfig,
+  readKeyFiles,
   reportResult,
   requireConsent,
   type Phase,
@@ -69,11 +72,8 @@ export const addPhase: Phase = {
   isDone: async (setup) => {
     if (await hasBegunEnrolment(setup)) return true;
     const { id, nodes } = await readConfig(setup);
-    for (const node of nodes) {
-      if (!hasId(node) || !hasPrincipal(node)) return false;
-      if (!(await setup.context.records.readReport(id, node.id))) return false;
-    }
-    return true;
+    const added = await Promise.all(nodes.map((node) => isAdded(setup.context, id, node)));
+    return added.every(Boolean);
   },
   run: async (setup) => {
     const { context, validator, answers } = setup;
@@ -103,6 +103,29 @@ const needsSingleOperator = async (setup: Setup): Promise<boolean> => {
   return approvers.some((name) => name.endsWith(role)) && !(await readSingleOperator(context));
 };
 
+/**
+ * An Ethereum client must run on a standby too, and cannot start before its guard is installed.
+ * One that may have keys of its own is left alone.
+ */
+const startStandbyClients = async (setup: Setup): Promise<void> => {
+  const { records, output } = setup.context;
+  const { id, chain, holder, nodes } = await readConfig(setup);
+  if (chain.kind !== 'ethereum') return;
+  for (const node of nodes.filter(({ name }) => name !== holder)) {
+    const files = await readKeyFiles(setup, node);
+    const report = await records.readReport(id, node.id);
+    if (!files || !report || getKeyState(report, files) !== 'none') continue;
+    const command = `systemctl start ${quoteForShell(files.unit)}`;
+    output.progress(`${id}/${node.name}: starting ${files.unit}, which has no key`);
+    try {
+      await setup.hosts.openGuarded(id, node).run(command, { action: 'starting the client' });
+    } catch (error) {
+      if (!(error instanceof BatonError)) throw error;
+      output.progress(`! ${error.message}. Run on ${node.name}: sudo ${command}`);
+    }
+  }
+};
+
 export const preparePhase: Phase = {
   title: 'Prepare',
   change: 'Stores the nodes in the stack. Nothing can move yet.',
@@ -124,6 +147,7 @@ export const preparePhase: Phase = {
       await requireConsent(setup, 'single-operator', question);
       await setStackParameter(setup, 'SingleOperator', 'true');
     }
+    await startStandbyClients(setup);
     const prepare = { prepare: true, only: validator, isConfirmed: true };
     reportResult(setup, await apply(context, options.file, prepare));
   },

@@ -1,4 +1,5 @@
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -6,6 +7,7 @@ import { parseDraftText } from '../../io/validators-text.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import type { Context } from '../../operations/context.ts';
 import type { AdminOptions } from '../../operations/nodes/admin.ts';
+import { pollUntil } from '../../operations/nodes/step.ts';
 import type { Consent, ProtectAnswers } from './answers.ts';
 import type { Hosts } from './hosts.ts';
 
@@ -101,3 +103,18 @@ export const readConfig = async (setup: Setup): Promise<ValidatorConfig> => {
 /** The node that signed with its own key. A move does not change `holder` in the configuration. */
 export const getFirstHolder = ({ nodes, holder }: ValidatorConfig): NodeConfig =>
   nodes.find(({ name }) => name === holder) as NodeConfig;
+
+/** A guard searches for the key after its first report, and every 15 s while it finds one. */
+export const searchMs = 60_000;
+
+/** Waits for the node's first search. */
+export const readKeyFiles = (
+  { context, validator }: Setup,
+  { id }: NodeConfig,
+): Promise<KeyFiles | undefined> =>
+  pollUntil(
+    context,
+    searchMs,
+    () => context.records.readKeyFiles(validator, id),
+    (files) => files !== undefined,
+  );

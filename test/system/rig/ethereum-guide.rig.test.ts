@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { homeSite } from '../../../local/aws/sites.ts';
-import type { Profiles } from '../../integration/accounts/profiles.ts';
 import { answerPrompt, type Answers, type Typing } from '../../integration/accounts/terminal.ts';
 import { findMissingLines, Guide, type GuideStep } from '../../support/guide.ts';
 import { findConflicts } from '../ethereum/prysm/conflicts.ts';
@@ -22,7 +21,7 @@ const secondsPerSlot = Number(process.env['BATON_SLOT_SECONDS'] ?? 4);
 const unitFile = '/etc/systemd/system/prysm-validator.service';
 const feeRecipient = '0x00000000000000000000000000000000000000a1';
 const headings = {
-  start: 'Before you start',
+  start: 'Set up the machines',
   standby: "Set up the standby's client",
   keymanager: 'Mode keymanager',
 };
@@ -33,17 +32,15 @@ protect.substitute({ 'hub-1': 'pool-1', 'gaiad.service': 'prysm-validator.servic
 describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
   let station: Workstation;
   let site: EthereumSite;
-  let profiles: Profiles | undefined;
   let broken = false;
   /** Lines of the page's outputs that the commands did not print. */
   const missingLines: string[] = [];
 
   const answering = (answers: Answers = {}): Typing => ({
-    answer: (line) => profiles?.answer(line) ?? answerPrompt(line, answers),
+    answer: (line) => station.answerMfa(line) ?? answerPrompt(line, answers),
     limitMs: 900_000,
   });
   const type = (line = '', typing = answering()): Promise<string> => station.must(line, typing);
-  const signIn = (user: string): void => station.use(profiles?.env(user) ?? {});
 
   const getStep = (heading: string, index = 0): GuideStep =>
     site.getGuide('amber').step(heading, index);
@@ -88,7 +85,7 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
 
   const handOver = async (): Promise<void> => {
     await installUnit('amber', guardedUnit);
-    await runStep('amber', getStep('Switch the client on amber'));
+    await runStep('amber', getStep('Hand over'));
   };
 
   beforeAll(async () => {
@@ -158,14 +155,13 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
         }
       },
     });
-    await runStep('birch', getStep(headings.standby, 1));
+    await runStep('birch', getStep("Start the standby's client"));
     expect(await typeStep(protect.step('Install the guards', 1))).toContain('Stage 2 of 3');
     expect(await readPid()).toBe(pid);
   });
 
   test('a custodian seals the keystores', async () => {
-    profiles = station.aws.setUpProfiles();
-    signIn('robin');
+    station.signIn('robin');
     for (const name of ['validator_keys', 'password.txt']) {
       cpSync(join(site.sharedFolder, name), join(station.cwd, name), { recursive: true });
     }
@@ -225,9 +221,9 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
       onOutput: (transcript) => {
         const [, plan] = /--plan ([\da-f]{12})/.exec(transcript) ?? [];
         if (plan === undefined) return;
-        signIn('alex');
+        station.signIn('alex');
         approving ??= type(approve.commands[0]?.replace('0123456789ab', plan));
-        signIn('robin');
+        station.signIn('robin');
       },
     });
     compare(approve, (await approving) ?? '');
@@ -253,7 +249,6 @@ describe.each(['signer', 'keymanager'] as const)('mode %s', (mode) => {
     await installUnit('birch', headings.start);
     await runStep('birch', getStep(heading, 1));
     await site.waitForVotes('birch');
-    station.use(station.aws.env);
     await typeStep(getStep(heading, 2));
     await site.waitForVotes('birch');
     expect(await station.on('amber', 'systemctl is-active prysm-validator')).not.toBe('active');

@@ -63,7 +63,7 @@ test('the stack is deployed while Prysm attests with its own wallet', async () =
     await site.boot(name);
     await station.allowSsh(name);
   }
-  await site.writeFile('amber', unitFile, readUnit('amber', 'Before you start'));
+  await site.writeFile('amber', unitFile, readUnit('amber', 'Set up the machines'));
   await site.startWithWallet('amber');
   await site.writeFile('birch', unitFile, readUnit('birch', standbyHeading));
   await site.run('birch', site.getGuide('birch').step(standbyHeading).script);
@@ -87,7 +87,6 @@ test('a first run, with answers, installs the guards', async () => {
   writeFileSync(join(station.cwd, 'answers.json'), JSON.stringify(answers));
   const command = `baton protect ${operators.validator} --answers answers.json`;
   expect(await operators.type(command, { exitCode: pausedCode })).toContain('"single-operator"');
-  typeInSecondTerminal('birch', site.getGuide('birch').step(standbyHeading, 1).script.trim());
 });
 
 test('a second run, at the terminal, leads to a switchover within eight commands', async () => {
