@@ -135,7 +135,7 @@ Parameters:
     AllowedValues: [ rate(1 hour), rate(6 hours), rate(1 day) ]
   PowerSubnetIds:
     Type: CommaDelimitedList
-    Description: Comma-separated subnets from which Fence and FenceTest reach management controllers and webhooks (docs/operations/machines.md#fences). If empty, the two functions run outside any VPC.
+    Description: Comma-separated subnets from which Fence and FenceTest reach management controllers and webhooks (docs/operations/machines.md#tls-and-network). If empty, the two functions run outside any VPC.
     Default: ''
     AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of subnets
@@ -246,7 +246,7 @@ Parameters:
     ConstraintDescription: none, or up to 20 validators separated by commas
   LegacyRequesterRights:
     Type: String
-    Description: 'true: the command line of 0.1.0 can start failovers and alert tests while you migrate. The cost: a requester can start a failover in any name, or as an automatic one, and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. Fencing still applies. Set it back to false afterwards.'
+    Description: 'true: requesters can start failovers and alert tests directly, until you have upgraded their command lines. The cost: a requester can start a failover in any name, or as an automatic one, and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. Fencing still applies. Set it back to false afterwards.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   CarryToKeyArn:

@@ -18,7 +18,7 @@ validators:
       - name: birch
         id: mi-0123456789abcdef0
         principal: arn:aws:sts::123456789012:assumed-role/baton-node-birch/mi-0123456789abcdef0
-        power:               # bare metal: a Redfish controller or a webhook (docs/operations/machines.md#fences)
+        power:               # bare metal: a Redfish controller or a webhook (docs/operations/machines.md#power-switches)
           kind: redfish
           url: https://bmc-birch.example.com
           system: 437XR1138R2

@@ -472,7 +472,7 @@ expect_fact stateDir "/var/lib/baton/$validator"
 [ -z "$(fact warning)" ] || log "Warning: $(fact warning)"
 launch=$(check --check-unit "$config") || launch="obstacle=The guard cannot read $unit"
 facts=$(printf '%s\n' "$facts" "$launch")
-[ -z "$(fact obstacle)" ] || log "Warning: this node can sign, but no failover can prove that it has stopped. $(fact obstacle). See docs/operations/machines.md#fences."
+[ -z "$(fact obstacle)" ] || log "Warning: this node can sign, but no failover can prove that it has stopped. $(fact obstacle). See docs/operations/machines.md#containers-and-start-scripts."
 kind=$(fact kind)
 socket=$(fact socket)
 require_private_socket "$socket"

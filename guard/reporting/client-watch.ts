@@ -63,7 +63,7 @@ interface ClientWatch {
 const toSetting = ({ cause, fix = 'check the unit' }: StopObstacle): ClientInfo['setting'] => ({
   state: 'on',
   sentence: `${noProofPrefix}${cause.slice(0, 400)}.`,
-  fix: `On that machine, ${fix} (docs/operations/machines.md#fences).`,
+  fix: `On that machine, ${fix} (docs/operations/machines.md#containers-and-start-scripts).`,
 });
 
 /** Runs until the signal aborts, and writes only when something has changed. It never throws. */

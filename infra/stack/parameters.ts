@@ -102,7 +102,7 @@ export const parameters = {
       '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of subnets',
       'Comma-separated subnets from which Fence and FenceTest reach management controllers and ' +
-        'webhooks (docs/operations/machines.md#fences). If empty, the two functions run outside any VPC.',
+        'webhooks (docs/operations/machines.md#tls-and-network). If empty, the two functions run outside any VPC.',
     ),
   ),
   PowerSecurityGroupIds: list(
@@ -220,8 +220,8 @@ export const parameters = {
   ),
   LegacyRequesterRights: flag(
     false,
-    'true: the command line of 0.1.0 can start failovers and alert tests while you ' +
-      'migrate. The cost: a requester can start a failover in any name, or as an automatic one, ' +
+    'true: requesters can start failovers and alert tests directly, until you have upgraded their ' +
+      'command lines. The cost: a requester can start a failover in any name, or as an automatic one, ' +
       'and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. ' +
       'Fencing still applies. Set it back to false afterwards.',
   ),

@@ -92,7 +92,7 @@ const promptPower = async (
   const allowPrivate = await isPrivateHost(deps, new URL(url).hostname);
   if (allowPrivate) {
     terminal.print(
-      '  ! That address is private, so the stack needs PowerSubnetIds and PowerSecurityGroupIds (docs/operations/machines.md#fences).',
+      '  ! That address is private, so the stack needs PowerSubnetIds and PowerSecurityGroupIds (docs/operations/machines.md#tls-and-network).',
     );
   }
   const target = isRedfish
