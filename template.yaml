@@ -77,7 +77,7 @@ Parameters:
     MaxValue: 100
   FleetFailoversPerHour:
     Type: Number
-    Description: Maximum number of automatic failovers on all chains together in an hour, and never less than FailoversPerHour. Set it above the number of validators that sign in one zone. Use the same value in every vantage stack.
+    Description: Maximum number of automatic failovers on all chains together in an hour, and never less than FailoversPerHour. Set it above the number of machines that sign in one zone. Use the same value in every vantage stack.
     Default: 50
     MinValue: 1
     MaxValue: 1000
@@ -135,13 +135,13 @@ Parameters:
     AllowedValues: [ rate(1 hour), rate(6 hours), rate(1 day) ]
   PowerSubnetIds:
     Type: CommaDelimitedList
-    Description: Comma-separated subnets from which Fence and FenceTest reach management controllers and webhooks (docs/operations/machines.md#tls-and-network). If empty, the two functions run outside any VPC.
+    Description: Comma-separated subnets from which Fence, FenceTest and Rejoin reach management controllers and webhooks (docs/operations/machines.md#tls-and-network). If empty, those functions run outside any VPC.
     Default: ''
     AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of subnets
   PowerSecurityGroupIds:
     Type: CommaDelimitedList
-    Description: Security groups of Fence and FenceTest. They must allow outbound traffic to the controllers. They must also allow HTTPS to DynamoDB and STS, and to SSM and EC2 in the nodes' Regions.
+    Description: Security groups of Fence, FenceTest and Rejoin. They must allow outbound traffic to the controllers. They must also allow HTTPS to DynamoDB and STS, and to SSM and EC2 in the nodes' Regions.
     Default: ''
     AllowedPattern: ^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of security groups

@@ -34,7 +34,7 @@ Exit codes:
   7  doctor, fence-test or watch --once found a problem
   8  verify-bundle found a bundle that was changed or contradicts itself
   9  plan --detailed-exitcode: the file would change something
-  10  protect, recover or node add needs a manual step, which it has printed
+  10  protect, recover, node add or apply --wait needs a manual step, which it has printed
 
 For the options and examples of a command: baton COMMAND --help
 `;

@@ -191,7 +191,7 @@ const formatGrid = (cells: readonly Cell[]): string => {
 const fastPage = (cells: readonly Cell[], runInfo: RunInfo): string => `## With tuned timing
 
 Here Baton and Pacemaker probe four times a second. A cell shows the median downtime in seconds.
-[The method](../../bench/README.md) explains the scenarios and late lines.
+See [the method](../../bench/README.md#the-method-of-benchfailover).
 
 ${formatGrid(cells)}
 

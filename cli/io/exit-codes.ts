@@ -22,7 +22,7 @@ export const exitCodes = {
   bundleBroken: 8,
   /** `plan --detailed-exitcode`: the file would change something. */
   wouldChange: 9,
-  /** `protect`, `recover` or `node add` needs a manual step before it can continue. */
+  /** `protect`, `recover`, `node add` or `apply --wait` needs a manual step before it can continue. */
   handedOver: 10,
 } as const;
 

@@ -38,7 +38,7 @@ export const parameters = {
     50,
     [1, 1000],
     'Maximum number of automatic failovers on all chains together in an hour, and never less ' +
-      'than FailoversPerHour. Set it above the number of validators that sign in one zone. Use ' +
+      'than FailoversPerHour. Set it above the number of machines that sign in one zone. Use ' +
       'the same value in every vantage stack.',
   ),
   NodeRolePrefix: matching(
@@ -101,15 +101,15 @@ export const parameters = {
     matching(
       '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of subnets',
-      'Comma-separated subnets from which Fence and FenceTest reach management controllers and ' +
-        'webhooks (docs/operations/machines.md#tls-and-network). If empty, the two functions run outside any VPC.',
+      'Comma-separated subnets from which Fence, FenceTest and Rejoin reach management controllers and ' +
+        'webhooks (docs/operations/machines.md#tls-and-network). If empty, those functions run outside any VPC.',
     ),
   ),
   PowerSecurityGroupIds: list(
     matching(
       '^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of security groups',
-      'Security groups of Fence and FenceTest. They must allow outbound traffic to the ' +
+      'Security groups of Fence, FenceTest and Rejoin. They must allow outbound traffic to the ' +
         'controllers. They must also allow HTTPS to DynamoDB and STS, and to SSM and EC2 in the ' +
         "nodes' Regions.",
     ),
