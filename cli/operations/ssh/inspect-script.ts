@@ -38,13 +38,21 @@ function redact(name, value) {
   return "$"
 }`;
 
-/** Takes one word on each line, and prints nothing for a command without a wanted word. */
+/**
+ * Takes one word on each line, and prints nothing for a command without a wanted word. A line of a
+ * script may be a list of flags or part of a variable, whose first plain word may be a secret and
+ * is no program. A quoted path with a space arrives cut, so it counts as unknown.
+ */
 const selectArguments = String.raw`
 function keep(word) { kept = kept "\narg " word }
+program == "" && /^[^=]*=(\$?\(|"[^"]*$|\047[^\047]*$)/ { exit }
+program != "" && /(^|=)["\047]\/[^"\047]*$/ { $0 = $0 "$" }
 { gsub(/^["\047]|["\047]$/, "") }
 $0 == "" { next }
 program == "" {
-  if ($0 ~ /(^|\/)(sh|bash|env|exec)$|^-|=/) next
+  if (/(^|\/)(sh|bash|env|exec|export)$/) { has_launcher = 1; next }
+  if (/^-/ && !has_launcher) exit
+  if (/^-|=/) next
   program = $0 ~ /^[A-Za-z0-9_.\/@+-]+$/ ? $0 : "$"
   next
 }
@@ -81,7 +89,7 @@ function read_line(line) {
   name = substr(line, 1, RLENGTH)
   value = substr(line, RLENGTH + 1)
   gsub(/["=: \t]/, "", name)
-  if (value ~ /^[[{]*[{]$/ || value == "[") table = name "."
+  if (value ~ /^[[{]*[{]$/ || (value == "[" && file ~ /\.json$/)) table = name "."
   else if (listed(table name, "markers")) print "setting " table name "=$"
   else if (is_wanted(table name)) print "setting " table name "=" redact(table name, value)
 }
@@ -174,12 +182,14 @@ describe_running() {
   done
 }
 
+strip_comments() { sed -E "s/^(([^\"'#]|\"[^\"]*\"|'[^']*')*[[:space:]])?#.*/\1/"; }
+
 describe_installed() {
   start=$(printf '%s\n' "$start" | sed 's/.*argv\[\]=//; s/ ; ignore_errors=.*//' | tr ' ' '\n')
   printf '%s\n' "$start" | describe_command installed "$environment"
   printf '%s\n' "$start" | head -n 3 | grep ^/ | while read -r script; do
     read_file "$script" 100 | head -n 1 | grep -aq '^#!.*sh\b' || continue
-    read_file "$script" | sed -e :join -e '/\\$/{N;s/\\\n/ /;bjoin' -e '}' |
+    read_file "$script" | strip_comments | sed -e :join -e '/\\$/{N;s/\\\n/ /;bjoin' -e '}' |
       grep -E '^[[:space:]]*exec |^[^#]* --' | while read -r line; do
       printf '%s\n' "$line" | tr ' \t' '\n\n' | describe_command installed "$environment"
     done
@@ -216,7 +226,7 @@ clear_unit
     ControlGroup) group=$value ;;
     ExecStart) start=$value ;;
     Environment) environment=$(printf '%s\n' "$environment"; printf '%s\n' "$value" | tr ' ' '\n') ;;
-    EnvironmentFiles) environment=$(printf '%s\n' "$environment"; read_file "$(printf '%s\n' "$value" | cut -d' ' -f1)") ;;
+    EnvironmentFiles) environment=$(printf '%s\n' "$environment"; read_file "$(printf '%s\n' "$value" | sed 's/ (ignore_errors=.*//')") ;;
     '') describe_unit; clear_unit ;;
   esac
 done`;

@@ -79,6 +79,12 @@ const cases: Record<string, Case> = {
     },
     found: { name: 'gaiad', home: '/home/val/.gaia', guard: { rpc: local(4000) } },
   },
+  'a file of variables whose path has a space': {
+    chain: hub,
+    unit: { start: '/bin/gaiad start', environmentFile: '/etc/my node/env' },
+    files: { ...gaia, '/etc/my node/env': 'GAIAD_RPC_LADDR=tcp://:4000\n' },
+    found: { name: 'gaiad', home: '/home/val/.gaia', guard: { rpc: local(4000) } },
+  },
   'a stopped node whose flags are in a variable': {
     chain: hub,
     unit: { start: '/usr/local/bin/gaiad start $FLAGS' },
@@ -157,6 +163,14 @@ const cases: Record<string, Case> = {
     chain: signer,
     unit: { start: '/bin/nimbus_validator_client --data-dir:/vc' },
     found: { name: 'Nimbus', home: '/vc', guard: { beacon: local(5052) } },
+  },
+  'Nimbus with a list of several lines': {
+    chain: signer,
+    unit: { start: '/bin/nimbus_validator_client --data-dir=/vc --config-file=/etc/vc.toml' },
+    files: {
+      '/etc/vc.toml': `beacon-node = [\n  "${local(5152)}",\n]\nsuggested-fee-recipient = "${recipient}"\n`,
+    },
+    found: { name: 'Nimbus', home: '/vc', guard: {}, feeRecipients: [recipient] },
   },
   'Lodestar under Node': {
     chain: signer,
@@ -262,6 +276,33 @@ describe('the client', () => {
     expect((await inspect({ units: { 'gaia.service': unit }, files: gaia }, hub)).units).toEqual(
       [],
     );
+  });
+});
+
+describe('a start script', () => {
+  const polkadot = { kind: 'polkadot' };
+  const dot = 'exec /bin/polkadot --validator';
+  const agave = 'exec /bin/agave-validator --identity /id.json';
+  const ownFlags = '--password SECRET --validator --rpc-port 9955';
+  const noLedger = { client: 'agave', command: ['/bin/agave-validator'] };
+
+  test.each<[string, ChainConfig, string, object]>([
+    ['flags in a variable', polkadot, `ARGS="${ownFlags}"\n${dot} $ARGS`, {}],
+    ['flags in an array', polkadot, `ARGS=(\n  ${ownFlags}\n)\n${dot} "\${ARGS[@]}"`, {}],
+    ['a secret of two words', polkadot, `${dot}\nP='a SECRET' b --validator`, { rpc: local(9944) }],
+    ['a launcher', polkadot, `bash -c "/bin/polkadot ${ownFlags}"`, { rpc: local(9955) }],
+    ['a flag in a comment', polkadot, `${dot} # --rpc-port 1`, { rpc: local(9944) }],
+    ['a flag commented out', polkadot, `${dot} \\\n# --rpc-port 1 \\\n`, { rpc: local(9944) }],
+    ['a # in quotes', polkadot, `${dot} --name "No #1" --rpc-port 9955`, { rpc: local(9955) }],
+    ['a path with a space', solana, `${agave} --ledger "/mnt/my ledger"`, noLedger],
+    ['the same after =', solana, `${agave} --ledger='/mnt/my ledger'`, noLedger],
+  ])('with %s gives no secret and no wrong value', async (_, chain, script, guard) => {
+    const units = { 'node.service': { start: '/opt/start.sh' } };
+    const found = await inspect(
+      { units, files: { '/opt/start.sh': `#!/bin/bash\n${script}\n` } },
+      chain,
+    );
+    expect(found.units.map((unit) => unit.guard)).toEqual([guard]);
   });
 });
 
