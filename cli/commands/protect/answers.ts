@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
+import type { FieldError } from '../../../core/config/field-error.ts';
 import { readJson } from '../../../core/config/json-text.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';
-import { describeAnswers } from './describe.ts';
+import { describeAnswers, type DescribeAnswers } from './describe.ts';
 
 /** The steps that need the operator's consent. */
 const consents = ['single-operator', 'stop', 'moves', 'remove-key'] as const;
@@ -13,14 +14,20 @@ const protectAnswers = describeAnswers.extend({
   statement: z.string().optional(),
   confirm: z.array(z.enum(consents)).optional(),
 });
-export type ProtectAnswers = z.output<typeof protectAnswers>;
+export type ProtectAnswers = z.output<typeof protectAnswers> & DescribeAnswers;
 
 /** @throws BatonError InputInvalid, with the line and column. */
 export const readAnswers = (file: string): ProtectAnswers => {
   const field = '--answers';
   const fix = 'Give a JSON file: docs/reference/init.md#answers-for-baton-protect';
   const text = readTextFile(file, { field, fix, maxBytes: 1_000_000 });
-  return readJson({ file, text, code: 'InputInvalid', field }, (value) =>
+  const source = { file, text, code: 'InputInvalid', field } as const;
+  const answers = readJson(source, (value) =>
     parseFields(protectAnswers, value, { what: file, code: 'InputInvalid' }),
   );
+  const throwAtLine = (error: FieldError): never =>
+    readJson(source, () => {
+      throw error;
+    });
+  return { ...answers, throwAtLine };
 };

@@ -49,7 +49,20 @@ export const describeAnswers = z.strictObject({
   attest: z.boolean().optional(),
   ...installFields,
 });
-export type DescribeAnswers = z.infer<typeof describeAnswers>;
+export type DescribeAnswers = z.infer<typeof describeAnswers> & {
+  /** Starts the message with the file, line and column of the answer, or of its closest parent. */
+  readonly throwAtLine: (error: FieldError) => never;
+};
+
+/** Of the errors in the drafted validators.yaml, only those in `nodes` surely come from an answer. */
+export const rethrowAtAnswer = (answers: DescribeAnswers, error: unknown): never => {
+  if (!(error instanceof FieldError)) throw error;
+  const { code, message, fix, reason, field, path } = error;
+  if (path[0] !== 'validators') return answers.throwAtLine(error);
+  if (path[2] !== 'nodes') throw error;
+  const parts = { fix, reason, field, path: path.slice(2) };
+  return answers.throwAtLine(new FieldError(code, message, parts));
+};
 
 const refuse = (path: FieldPath, message: string, fix: string): FieldError =>
   new FieldError('InputInvalid', `${message}; nothing was written`, {
@@ -188,8 +201,7 @@ export const createAnswersSource = (
 ): DescribeSource => {
   const findings = new Map<string, NodeFindings>();
   const survey = async (node: string, chain: ChainConfig): Promise<NodeFindings> => {
-    const destination = answers.nodes?.find(({ name }) => name === node)?.ssh;
-    const result = await inspectHost(context, openHost(node, destination), chain);
+    const result = await inspectHost(context, openHost(node), chain);
     for (const line of describeInspection(node, result)) context.output.progress(line);
     const found = result instanceof BatonError ? noFindings : result;
     findings.set(node, found);

@@ -18,8 +18,10 @@ import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
 import { guardFilePath } from '../../operations/draft/next-steps.ts';
 import { readGuardFile } from '../../operations/nodes/guard-file.ts';
-import { openSshHost } from '../../operations/ssh/host.ts';
-import { describeAnswers, describeNodes, isDescribed } from './describe.ts';
+import { openSshHost, type SshHost } from '../../operations/ssh/host.ts';
+import { readAnswers } from './answers.ts';
+import { describeNodes, isDescribed } from './describe.ts';
+import { Hosts } from './hosts.ts';
 
 const validator = validatorId.parse('hub-1');
 const home = { region: 'us-east-1', account: '123456789012' };
@@ -69,8 +71,20 @@ const readGuards = (): unknown[] => {
   return config.nodes.map((node) => readGuardFile(file, { config, node }));
 };
 
-/** @param input the lines to type, the answers, or null for no terminal. */
-const run = async (input: readonly string[] | object | null) => {
+const writeAnswers = (answers: object): string => {
+  const path = join(dirname(file), 'answers.json');
+  writeFileSync(path, JSON.stringify(answers, null, 2));
+  return path;
+};
+
+/**
+ * @param input the lines to type, the answers, or null for no terminal.
+ * @param destinations as --ssh gives them.
+ */
+const run = async (
+  input: readonly string[] | object | null,
+  destinations: Record<string, string> = {},
+) => {
   const { terminal, questions, remaining } = scriptedTerminal(Array.isArray(input) ? input : []);
   const transcript: string[] = [];
   const connections: string[] = [];
@@ -90,18 +104,26 @@ const run = async (input: readonly string[] | object | null) => {
       return line;
     },
   } as unknown as Context;
+  const answers =
+    input === null || Array.isArray(input) ? undefined : readAnswers(writeAnswers(input));
+  const answered = (answers?.nodes ?? []).map(({ name, ssh = name }): [string, string] => [
+    name,
+    ssh,
+  ]);
+  const connect = (destination: string): SshHost => ({
+    destination,
+    run: (...args) => {
+      connections.push(destination);
+      return openSshHost(destination).run(...args);
+    },
+  });
+  const hosts = new Hosts(connect, [...answered, ...Object.entries(destinations)]);
   await describeNodes(context, {
     validator,
     file,
-    answers: input === null || Array.isArray(input) ? undefined : describeAnswers.parse(input),
+    answers,
     lookup: fakeLookup,
-    openHost: (node, destination = node) => ({
-      ...openSshHost(destination),
-      run: (...args) => {
-        connections.push(destination);
-        return openSshHost(destination).run(...args);
-      },
-    }),
+    openHost: (node, destination) => hosts.open(node, destination),
   });
   expect(remaining).toEqual([]);
   expect(await isDescribed(file, validator)).toBe(true);
@@ -201,6 +223,23 @@ describe('with answers', () => {
     expect(readGuards()).toHaveLength(2);
   });
 
+  test('--ssh overrides their destination', async () => {
+    installFakeNodes({ old: birch, new: amber });
+    const { connections } = await run({ nodes: [{ name: 'amber', ssh: 'old' }] }, { amber: 'new' });
+    expect(connections).toEqual(['new']);
+  });
+
+  test.each<[string, object, number]>([
+    ['a wrong id', { nodes: [{ name: 'amber', id: ids.birch }] }, 5],
+    ['a missing id', { nodes: [{ name: 'amber' }, { name: 'cedar' }] }, 6],
+    ['a wrong setting of a guard', { nodes: [{ name: 'amber' }], guard: { rpc: 1 } }, 8],
+    ['a repeated machine', { nodes: [{ name: 'amber' }, { name: 'cedar', ssh: 'amber' }] }, 2],
+    ['missing nodes', {}, 1],
+  ])('the error for %s starts with the file and line', async (_, answers, line) => {
+    installFakeNodes({ amber });
+    await expect(run(answers)).rejects.toThrow(`${join(dirname(file), 'answers.json')}:${line}:`);
+  });
+
   test('a power switch gets the command that stores its credentials', async () => {
     installFakeNodes({ amber: server });
     const power = { kind: 'webhook', url: 'https://pdu.example', parameter: 'rack' };
@@ -271,7 +310,7 @@ test.each<[string, object | null, object, object?]>([
   const error: unknown = await run(input).catch((thrown: unknown) => thrown);
   expect(error).toMatchObject(expected);
   const { message, fix } = error as { message: string; fix: string };
-  expect(`${message}\n${fix}`.replaceAll(file, 'validators.yaml')).toMatchSnapshot();
+  expect(`${message}\n${fix}`.replaceAll(`${dirname(file)}/`, '')).toMatchSnapshot();
   expect(readFileSync(file, 'utf8')).toBe(before);
   expect(existsSync(join(dirname(file), 'guards'))).toBe(false);
 });

@@ -17,7 +17,7 @@ import {
 import { readFleet, writeGuardFile } from '../../operations/init/init.ts';
 import { choosePolicy, requireSignable, type PromptDeps } from '../../operations/init/prompts.ts';
 import { summarize } from '../../operations/init/summary.ts';
-import { createAnswersSource, type DescribeAnswers } from './describe-answers.ts';
+import { createAnswersSource, rethrowAtAnswer, type DescribeAnswers } from './describe-answers.ts';
 import { describeAtTerminal } from './describe-prompts.ts';
 import type { DescribeSource } from './describe-source.ts';
 import type { OpenHost } from './describe-survey.ts';
@@ -31,6 +31,7 @@ export interface DescribeOptions {
   /** The path of validators.yaml. */
   readonly file: string;
   readonly answers: DescribeAnswers | undefined;
+  /** Already knows the destinations of the answers, which --ssh overrides. */
   readonly openHost: OpenHost;
   readonly lookup?: LookupDeps;
 }
@@ -159,7 +160,9 @@ export const describeNodes = async (context: Context, options: DescribeOptions):
   const run = (source: DescribeSource): ReturnType<typeof describe> => describe(source, task);
   const { draft, nodes, warnings } = await (answers === undefined
     ? describeAtTerminal(context, { ...task, openHost }, run)
-    : run(createAnswersSource(context, answers, openHost)));
+    : run(createAnswersSource(context, answers, openHost)).catch((error: unknown) =>
+        rethrowAtAnswer(answers, error),
+      ));
 
   const written: string[] = [];
   for (const steps of nodes) {
