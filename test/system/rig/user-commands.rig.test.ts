@@ -85,15 +85,16 @@ test(
         '/release/guard/install.sh --validator sol --unit sol.service --config /release/sol.json --key-file /home/sol/staked.json',
       ),
     ).toContain('The guard of sol runs');
-    // The next guard finds a running validator, as it would if the validator were not bound to it.
-    await sh(`systemctl stop ${guard}; rm /etc/systemd/system/sol.service.d/baton.conf
+    // The next guard finds a running validator that is not bound to it, and may have a key.
+    await sh(`systemctl stop ${guard}
+    rm /etc/systemd/system/sol.service.d/baton.conf /run/baton-guard/sol/keyless
     systemctl daemon-reload; systemctl start sol.service; systemctl start ${guard}`);
     const identity = `sol sol ledger /home/sol ${'0'.repeat(16)}`;
     expect((await sh('cat /mnt/ledger/calls')).split('\n')).toEqual([
       `${identity} contact-info`,
       `${identity} authorized-voter`,
-      `${identity} set-identity`,
     ]);
+    expect(await sh('systemctl is-active sol.service')).toBe('inactive');
     expect(await sh(`pgrep -fc '[s]leep 30003'; systemctl is-active ${guard}`)).toBe('0\nactive');
   },
   2 * timeoutMs,
