@@ -2,14 +2,12 @@ import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { NodeConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import {
   describeFences,
   listFailedFences,
   listRequiredFences,
 } from '../../../core/fleet/fence-test.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
-import { quoteForShell } from '../../io/shell.ts';
 import { apply } from '../../operations/apply/apply.ts';
 import { fenceTest } from '../../operations/fence-test/fence-test.ts';
 import { addNodes, type AddOptions } from '../../operations/nodes/add.ts';
@@ -20,13 +18,13 @@ import {
   hasBegunEnrolment,
   Pause,
   readConfig,
-  readKeyFiles,
   reportResult,
   requireConsent,
   type Phase,
   type Setup,
 } from './phase.ts';
 import { setStackParameter } from './stack-parameter.ts';
+import { startStandbyClients } from './standby-clients.ts';
 
 /** The phases in which the validator keeps signing with its own key, and Baton has none. */
 
@@ -101,29 +99,6 @@ const needsSingleOperator = async (setup: Setup): Promise<boolean> => {
   const { approvers } = (await readConfig(setup)).policy;
   const role = `/${context.stackReader.stack}-operator`;
   return approvers.some((name) => name.endsWith(role)) && !(await readSingleOperator(context));
-};
-
-/**
- * An Ethereum client must run on a standby too, and cannot start before its guard is installed.
- * One that may have keys of its own is left alone.
- */
-const startStandbyClients = async (setup: Setup): Promise<void> => {
-  const { records, output } = setup.context;
-  const { id, chain, holder, nodes } = await readConfig(setup);
-  if (chain.kind !== 'ethereum') return;
-  for (const node of nodes.filter(({ name }) => name !== holder)) {
-    const files = await readKeyFiles(setup, node);
-    const report = await records.readReport(id, node.id);
-    if (!files || !report || getKeyState(report, files) !== 'none') continue;
-    const command = `systemctl start ${quoteForShell(files.unit)}`;
-    output.progress(`${id}/${node.name}: starting ${files.unit}, which has no key`);
-    try {
-      await setup.hosts.openGuarded(id, node).run(command, { action: 'starting the client' });
-    } catch (error) {
-      if (!(error instanceof BatonError)) throw error;
-      output.progress(`! ${error.message}. Run on ${node.name}: sudo ${command}`);
-    }
-  }
 };
 
 export const preparePhase: Phase = {

@@ -4,8 +4,10 @@ import { generateIdentity } from 'age-encryption';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { protectJson } from '../../../cli/commands/protect/json.ts';
+import { Hosts } from '../../../cli/commands/protect/hosts.ts';
 import type { ProtectOptions } from '../../../cli/commands/protect/phase.ts';
 import { protect } from '../../../cli/commands/protect/protect.ts';
+import { startStandbyClients } from '../../../cli/commands/protect/standby-clients.ts';
 import type { SshHost } from '../../../cli/operations/ssh/host.ts';
 import { BatonError } from '../../../core/errors.ts';
 import * as cli from '../../support/cli/cli-harness.ts';
@@ -171,6 +173,41 @@ test('a later edit of an enrolled validator is not applied without a question', 
   expect(await run(['stop'])).toMatchObject({ exitCode: 4, phase: 'hand-over' });
   expect(await records().readConfig(hub)).toEqual(stored);
 });
+
+const ethereum = {
+  kind: 'ethereum',
+  mode: 'signer',
+  genesisValidatorsRoot: `0x${'11'.repeat(32)}`,
+  publicKeys: [
+    '0xa99a76ed7796f7be22d5b7e85deeb7c5677e88e511e0b337618f8c4eb61349b4bf2d153f649f7b53359fe8b94a38e44c',
+  ],
+};
+
+test.each([
+  ['Ethereum', { state: 'none' }, ['birch']],
+  ['Ethereum', { state: 'own' }, []],
+  ['Ethereum', { state: 'unknown', cause: 'a start script', fix: 'Name the folder.' }, []],
+  ['CometBFT', { state: 'none' }, []],
+] as const)(
+  'on %s with the keys %o, it starts the clients of %j',
+  async (chain, keys, expected) => {
+    const file = readFile();
+    if (chain === 'Ethereum') file.validators[0].chain = ethereum;
+    writeFileSync(path, stringify(file));
+    for (const node of [amber, birch]) {
+      await writeKeyFiles(node, { inventory: keys });
+      await records().writeReport(makeReport({ node, sequence: world.nowMs + 1 }));
+    }
+    const started: string[] = [];
+    const record = (destination: string): SshHost => ({
+      destination,
+      run: async () => Buffer.from(String(started.push(destination))),
+    });
+    const setup = { context: createContext(), validator: hub, options: { file: path } };
+    await startStandbyClients({ ...setup, answers: undefined, hosts: new Hosts(record, []) });
+    expect(started).toEqual(expected);
+  },
+);
 
 describe('after the switchover', () => {
   const kept = (): string => inFolder('hand-over', '1-priv_validator_key.json');
