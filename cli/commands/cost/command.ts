@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { Program, RunOffline } from '../../operations/action.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { monitoringLevels } from './json.ts';
+import { monitoringLevels } from './monitoring.ts';
 
 const maxBlockMs = 600_000;
 

@@ -6,7 +6,8 @@ import type { CommandResult } from '../../io/output.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import { isPrivateHost } from '../../operations/stack/vantage-reach.ts';
-import type { costJson, Monitoring } from './json.ts';
+import type { costJson } from './json.ts';
+import type { Monitoring } from './monitoring.ts';
 import { buildBill, priceQuorum, type Bill, type BillOptions } from './model.ts';
 import { describeRotation } from './overhead.ts';
 import {

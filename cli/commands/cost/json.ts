@@ -5,9 +5,6 @@ const usd = z.number().min(0);
 
 const lines = z.array(z.strictObject({ what: z.string(), usd }));
 
-export const monitoringLevels = ['essential', 'full'] as const;
-export type Monitoring = (typeof monitoringLevels)[number];
-
 const total = z.object({ usd, withFreeTiersUsd: usd });
 
 /** All in US dollars a month. */

@@ -2,7 +2,7 @@ import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { adviseSurveyShards } from '../../../core/fleet/survey-shards.ts';
 import { recommendSize } from '../../../core/watch/capacity.ts';
 import type { Resolved } from '../../../local/template/index.ts';
-import type { Monitoring } from './json.ts';
+import type { Monitoring } from './monitoring.ts';
 import { addWatchers, estimateMinute, type Minute } from './minute.ts';
 import { hoursPerMonth, natGateways } from './overhead.ts';
 import type { Line, Prices } from './prices.ts';

@@ -8,7 +8,8 @@ import { pluralize } from '../../../core/format.ts';
 import { describeAge } from '../../../core/view/duty-age.ts';
 import { levelColors, listFindings, listOtherChecks, type AlertBlock } from './findings.ts';
 import type { PausesByValidator } from './pauses.ts';
-import { clip, measure, paint, paintDuties, wrap, type Color, type Style } from '../../io/style.ts';
+import { paintDuties } from '../../io/duty-style.ts';
+import { clip, measure, paint, wrap, type Color, type Style } from '../../io/style.ts';
 
 /** Lays out the table of validators and the findings below it, for any size of terminal. */
 

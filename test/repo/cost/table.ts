@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { coefficients } from '../../../cli/commands/cost/coefficients.ts';
-import type { Monitoring } from '../../../cli/commands/cost/json.ts';
+import type { Monitoring } from '../../../cli/commands/cost/monitoring.ts';
 import { estimateMinute } from '../../../cli/commands/cost/minute.ts';
 import { buildBill, priceQuorum, type Bill } from '../../../cli/commands/cost/model.ts';
 import {
