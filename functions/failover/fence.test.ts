@@ -16,7 +16,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
-import { call, fenceInput, remaining } from '../../test/support/failover.ts';
+import { call, fenceInput, makePlan, remaining } from '../../test/support/failover.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { fence } from './fence.ts';
 
@@ -111,6 +111,24 @@ describe('fence', () => {
       expect(await call(world, fence, { ...input, waitedMs })).toMatchObject({ state });
     },
   );
+  test.each([
+    ['in mode auto', {}, 'pending'],
+    ['that was approved', { approval: { required: true, quorum: 1, approvers: [] } }, 'exhausted'],
+    ['that undoes an approved move', { undoes: run('switchover') }, 'exhausted'],
+  ])('12 s into a failover %s, the fence of a lost machine is', async (_, planned, state) => {
+    const world = createWorld({
+      approvers: ['role/approver'],
+      evidence: ['relinquished', 'attested'],
+      assumptions: { attested: 'Whoever attests has pulled the plug.' },
+    });
+    await world.records.journal.recordSilence(makeReport(), 'home');
+    const plan = makePlan(world, {
+      cause: { kind: 'verdict', by: 'watch', reason: 'It is failing.' },
+      approval: { required: false, quorum: 1, approvers: [] },
+      ...planned,
+    });
+    expect(await call(world, fence, { ...input, plan, waitedMs: 12_000 })).toMatchObject({ state });
+  });
   test('sends the command once, two seconds later, and the power-off after ten', async () => {
     const world = createWorld();
     expect(await call(world, fence, { ...input, waitedMs: 0 })).toMatchObject({

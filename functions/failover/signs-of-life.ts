@@ -120,7 +120,9 @@ export const isAttestationDue = async (search: ProofSearch): Promise<boolean> =>
   const { policy, timing } = config;
   const hasOperator =
     plan !== undefined &&
-    (plan.approval.required || plan.cause.kind === 'operator' || plan.resumes !== undefined);
+    (plan.approval.required ||
+      plan.cause.kind === 'operator' ||
+      (plan.resumes ?? plan.undoes) !== undefined);
   if (!acceptsEvidence(policy, 'attested') || attestation || !hasOperator) return false;
   if (waitedMs < timing.powerOffAfterMs || !isHolderSilent(search)) return false;
   if (acceptsEvidence(policy, 'lapsed') || (await canProvePowerOff(search))) return false;
