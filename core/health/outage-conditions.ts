@@ -1,5 +1,7 @@
 import type { ConditionType } from '../config/health.ts';
+import type { Lease } from '../safety/lease.ts';
 import { dayMs } from '../safety/time.ts';
+import type { Outage } from '../watch/outage.ts';
 import { getSeverityRank, type TrackedCondition } from './record.ts';
 import { missedDutyTypes } from './stored.ts';
 
@@ -67,3 +69,20 @@ export const isExplained = ({ explained, severity }: TrackedCondition, nowMs: nu
   explained !== undefined &&
   nowMs < explained.untilMs &&
   getSeverityRank(severity) <= getSeverityRank(explained.severity);
+
+/** Duty health is read at least every three minutes. */
+const maxNoticeMs = 4 * 60_000;
+
+/**
+ * A short outage can end before duty health has counted its misses. Operators know of one that
+ * paged them or ended in a move. Any other is reported only by its symptoms.
+ */
+export const followsReportedOutage = (
+  { sinceMs }: TrackedCondition,
+  outage: Outage | undefined,
+  lease: Lease | undefined,
+): boolean => {
+  if (outage?.state !== 'healthy' || outage.backMs === null) return false;
+  const hasMoved = (lease?.evidence?.atMs ?? -Infinity) >= outage.beganMs;
+  return (hasMoved || outage.page !== undefined) && sinceMs <= outage.backMs + maxNoticeMs;
+};

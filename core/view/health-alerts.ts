@@ -170,7 +170,7 @@ const changeConditions =
     ),
   });
 
-const markExplained = (
+export const markExplained = (
   condition: TrackedCondition,
   severity: Severity,
   nowMs: number,

@@ -7,13 +7,13 @@ import type { ConditionType } from '../../core/config/health.ts';
 import { toMonitored } from '../../core/config/monitored.ts';
 import { applyConditions, emptyHealthRecord } from '../../core/health/record.ts';
 import { hashChain } from '../../core/health/stored.ts';
-import { durationMs } from '../../core/safety/time.ts';
+import { durationMs, epochMs } from '../../core/safety/time.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import { evaluateAccess } from '../../test/infra/iam/ask.ts';
 import { toAccessRequests } from '../../test/infra/iam/requests.ts';
 import { resolveStack } from '../../test/infra/iam/stack.ts';
 import { keysIn } from '../../test/safety/sim/cloud/clients.ts';
-import { makeConfig, makeLease, robin, t } from '../../test/support/core.ts';
+import { makeConfig, makeLease, proof, robin, t } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
 import { WatchedStack } from '../../test/support/cli/watched-stack.ts';
 import { findTexts, getHeadline } from '../../test/support/page-text.ts';
@@ -310,6 +310,30 @@ describe('a held alert', () => {
     await storeCondition(stack, config, 'MissingDuties');
     await stack.run(3);
     expect(listSubjects(stack)).toEqual([wording('hub-1', 'failing')]);
+  });
+
+  test.each([
+    ['ended in a move', { movedAgoS: 40, backAgoS: 30 }, 0],
+    ['paged', { page: 'outage', backAgoS: 30 }, 0],
+    ['nobody heard of', { movedAgoS: 900, backAgoS: 30 }, 1],
+    ['ended long before', { movedAgoS: 610, backAgoS: 600 }, 1],
+  ])('missed duties that are counted after an outage that %s', async (_, last, alerts) => {
+    const stack = new WatchedStack();
+    await stack.add(hub);
+    const { movedAgoS, backAgoS, page } = { movedAgoS: 900, page: undefined, ...last };
+    const ago = (seconds: number): number => stack.clock.epochMs() - seconds * 1_000;
+    stack.world.lease = makeLease({ evidence: proof({ atMs: epochMs(ago(movedAgoS)) }) });
+    await stack.records.journal.writeOutage(hub.id, 'home', {
+      ...{ state: 'healthy', checks: [], from: 1, head: 30, ...(page && { page }) },
+      ...{ beganMs: ago(backAgoS + 30), sinceMs: ago(backAgoS + 30), backMs: ago(backAgoS) },
+    });
+    await storeCondition(stack, hub, 'MissingDuties');
+    await stack.run(7);
+    expect(stack.notices).toHaveLength(alerts);
+    expect(await stack.survey()).toMatchObject({ DutyHealthSilent: 0 });
+    // It still holds after 20 minutes.
+    await stack.run(15);
+    expect(stack.notices).toHaveLength(1);
   });
 });
 

@@ -6,15 +6,16 @@ import type { ConditionType } from '../../core/config/health.ts';
 import { networkLabel } from '../../core/config/networks.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
+import { followsReportedOutage, isSymptom } from '../../core/health/outage-conditions.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
-import type { HealthRecord } from '../../core/health/record.ts';
+import type { HealthRecord, TrackedCondition } from '../../core/health/record.ts';
 import { clearConditions, isHeldByPause, isHeldByVerdict } from '../../core/health/stored.ts';
 import { applyVantages } from '../../core/health/vantage-down.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import { isShared, type PlannedAlert } from '../../core/view/health-alerts.ts';
+import { isShared, markExplained, type PlannedAlert } from '../../core/view/health-alerts.ts';
 import { getOutagePage } from '../../core/watch/outage.ts';
-import { getShardKey, planShards, type ShardPlan } from '../../core/watch/shard.ts';
+import { getShardKey, homeVantage, planShards, type ShardPlan } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { listMonitored } from '../queries/monitored.ts';
@@ -57,7 +58,7 @@ interface Probed {
  * after the failover's probes of the same round, and no failure of it reaches the caller.
  */
 export class HealthWatcher {
-  readonly #deps: DeliveryDeps & Pick<Deps, 'chains'>;
+  readonly #deps: DeliveryDeps & Pick<Deps, 'chains' | 'lease'>;
   readonly #options: HealthWatcherOptions;
   readonly #store: HealthStore;
   readonly #monitor: HealthMonitor;
@@ -77,7 +78,7 @@ export class HealthWatcher {
   readonly #signal: AbortSignal;
 
   constructor(
-    deps: DeliveryDeps & Pick<Deps, 'chains'>,
+    deps: DeliveryDeps & Pick<Deps, 'chains' | 'lease'>,
     options: HealthWatcherOptions,
     signal: AbortSignal,
   ) {
@@ -95,7 +96,8 @@ export class HealthWatcher {
       scheduler: options.scheduler,
       isInactive: (id) => this.#probed.get(id)?.state === 'inactive',
       load: (id) => this.#load(id),
-      isHeld: (id, { type }) => this.#isHeld(id, type),
+      isHeld: async (id, condition) =>
+        (await this.#isHeld(id, condition.type)) || this.#explainByLastOutage(id, condition),
       getOutagePage: (id) => this.#probed.get(id)?.outagePage,
       deliver: (alert) => this.#deliver(alert),
     });
@@ -274,6 +276,27 @@ export class HealthWatcher {
       .catch(logAndReturn(`Reading the pause of ${id}`, undefined));
     if (getActivePause(pause, clock.epochMs())) this.#paused.add(id);
     return this.#paused.has(id);
+  }
+
+  /** @returns whether the condition is a late symptom of an outage that operators know of. */
+  async #explainByLastOutage(id: ValidatorId, condition: TrackedCondition): Promise<boolean> {
+    const { records, lease: leases, clock } = this.#deps;
+    const isNew = condition.notified === undefined && condition.explained === undefined;
+    if (!isNew || !isSymptom(condition) || !this.#probed.has(id)) return false;
+    const [outage, lease] = await Promise.all([
+      records.journal.readOutage(id, homeVantage, this.#invocationSignal),
+      leases.read(id, this.#invocationSignal),
+    ]).catch(logAndReturn(`Reading the last outage of ${id}`, []));
+    if (!followsReportedOutage(condition, outage, lease)) return false;
+    this.#monitor.updateRecord(id, (record) => ({
+      ...record,
+      conditions: record.conditions.map((entry) =>
+        entry.type === condition.type
+          ? markExplained(entry, entry.severity, clock.epochMs())
+          : entry,
+      ),
+    }));
+    return true;
   }
 
   /** A shared alert also stands for records that are still loading, and for other shards. */
