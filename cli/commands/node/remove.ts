@@ -229,15 +229,33 @@ const planUnenrolled = async (
   return { keyless, removals, emptied };
 };
 
-const formatQuestion = (entries: readonly NodeEntry[], keyless: readonly NodeEntry[]): string => {
-  const list = (chosen: readonly NodeEntry[]): string => chosen.map(entryLabel).join(', ');
-  const others = entries.filter((entry) => !keyless.includes(entry));
-  if (keyless.length === 0) {
-    return `The validator on ${list(others)} will be stopped and masked, unless --hand-back has given it its own key. Remove the guard, role and tag?`;
+const describeOutcome = async (
+  { records }: Context,
+  entry: NodeEntry,
+  isKeyless: boolean,
+): Promise<string> => {
+  const { config, node } = entry;
+  const label = entryLabel(entry);
+  const report = hasId(node) ? await records.readReport(config.id, node.id) : undefined;
+  if (getKeyState(report) === 'own')
+    return `${label} has its own key, and keeps signing if it does now.`;
+  return isKeyless
+    ? `${label} is left running with its own settings, or is stopped and masked if it may have Baton’s key.`
+    : `${label} will be stopped and masked, unless --hand-back has just given it its own key.`;
+};
+
+const formatQuestion = async (
+  context: Context,
+  entries: readonly NodeEntry[],
+  { keyless, gone }: Pick<Unenrolled, 'keyless'> & Pick<RemoveOptions, 'gone'>,
+): Promise<string> => {
+  if (gone) {
+    return `Nothing will be run on ${entries.map(entryLabel).join(', ')}. A machine that starts again with a key of its own would sign. Remove the role and tag?`;
   }
-  const masked =
-    others.length === 0 ? '' : ` The validator on ${list(others)} will be stopped and masked.`;
-  return `A validator that signs with its own key keeps running; a standby gets its own settings back, or is stopped and masked if it may have the key.${masked} Remove the guard, role and tag from ${list(entries)}?`;
+  const outcomes = await mapConcurrently(entries, maxConcurrency, (entry) =>
+    describeOutcome(context, entry, keyless.includes(entry)),
+  );
+  return `${outcomes.join(' ')} Remove the guard, role and tag?`;
 };
 
 /** `baton node remove`: reverses `node add`. A site's stacks stay, because other nodes use them. */
@@ -265,16 +283,23 @@ export const removeNodes = async (
     admin,
     entries.map(({ node }) => node),
   );
-  await requireYes(context, options.yes, formatQuestion(entries, keyless));
+  const question = await formatQuestion(context, entries, { ...options, keyless });
+  await requireYes(context, options.yes, question);
   // A site that was set up by hand does not have the install document yet.
   for (const site of options.gone ? [] : sites) await deploySite(admin, site);
   const lines: string[] = [];
   for (const removal of removals) await writePreparedRemoval(admin, removal);
   for (const entry of entries) {
-    // The prompt and the deployments take time, during which a custodian may enrol it.
-    await requireStandby(admin, entry);
-    const isLeavingFile = emptied.includes(entry.config.id);
-    lines.push(...(await removeNode(admin, entry, { ...options, isLeavingFile })));
+    try {
+      // The prompt and the deployments take time, during which a custodian may enrol it.
+      await requireStandby(admin, entry);
+      const isLeavingFile = emptied.includes(entry.config.id);
+      lines.push(...(await removeNode(admin, entry, { ...options, isLeavingFile })));
+    } catch (error) {
+      // The earlier nodes are removed, and their warnings must not be lost.
+      for (const line of lines) context.output.progress(line);
+      throw error;
+    }
   }
   for (const id of emptied) {
     lines.push(

@@ -126,6 +126,7 @@ export const retire = async (
     options.stop && retired.config.custody === 'release'
       ? await endLease(context, retired, { statement })
       : undefined;
+  const removeNodes = `baton node remove --all --validator ${validator}`;
   return {
     lines: [
       ended
@@ -133,10 +134,10 @@ export const retire = async (
         : `${validator} is retired. A node that signs for it keeps signing until you remove that node.`,
       ...(ended
         ? [
-            '  To sign with a plain key file again, first run the hand-back (docs/operations/keys.md#leave-baton).',
+            '  next: To sign with a plain key file again, export the state and run the hand-back (docs/operations/keys.md#back-to-a-plain-key-file).',
+            `  Remove the nodes last, because the hand-back needs their installer: ${removeNodes}`,
           ]
-        : []),
-      `  next: baton node remove --all --validator ${validator}`,
+        : [`  next: ${removeNodes}`]),
       '  Then take it out of validators.yaml, and close any page about it that is still open.',
     ],
     json: { validator, retired: true },

@@ -69,7 +69,7 @@ const promptEndpoints = async (
     const line = await prompt(terminal, {
       field: 'rpc',
       help: isFirstTry
-        ? `Baton reads the chain through an RPC endpoint (on Ethereum, a beacon node). You can list several. ${ifSkipped}`
+        ? `Baton reads the chain through an RPC endpoint (on Ethereum, a beacon node). You can list several, separated by spaces. ${ifSkipped}`
         : undefined,
       text: 'RPC endpoint',
       schema: z.string(),

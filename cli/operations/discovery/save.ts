@@ -13,7 +13,7 @@ import { parseFleet } from './fleet.ts';
 /** `--save`: creates validators.yaml, or adds to it. What it already holds never changes. */
 
 const header =
-  ' Baton watches these validators without their keys. To protect one, run: baton protect ID';
+  ' Baton only watches a validator that has no nodes. To protect one, run: baton protect ID';
 
 const addEntries = (text: string | undefined, entries: readonly Entry[], file: string): string => {
   const document =

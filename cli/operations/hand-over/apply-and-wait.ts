@@ -144,7 +144,7 @@ const notEnrolled = async (
 /** The only place that advises deleting a key, because only this command opens the recovery copy. */
 const adviseOnCopies = ({ json }: Result): string =>
   json.checks?.some(({ check, state }) => check === 'recovery' && state === 'ok')
-    ? '  The recovery copy is verified. Store it and its identity offline, then delete the plain copies of this key.'
+    ? '  Next, store the verified recovery copy and its identity offline, and then delete the plain copies of this key.'
     : '  This run verified no recovery copy, so keep your copies of the key, in offline storage.';
 
 const waitForSignature = async (

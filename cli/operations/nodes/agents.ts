@@ -37,7 +37,7 @@ export const requireAgent = async (admin: Admin, entry: NodeEntry): Promise<void
   if (version === undefined) {
     throw setupFailed(
       `${entryLabel(entry)}: its SSM agent is not online`,
-      `${offlineFix} To remove a lost machine, run baton node remove with --gone.`,
+      `${offlineFix} If the machine is gone for good, run: baton node remove ${entry.node.name} --validator ${entry.config.id} --gone  `,
     );
   }
   requireVersion(entry, version);

@@ -139,10 +139,10 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
     ({ after }) =>
       after === '"hold"'
         ? risky(
-            'A guard keeps signing when it cannot read the lease, so its silence never counts as proof. Change each guard file too.',
+            'A guard keeps signing when it cannot read the lease, so its silence never counts as proof. Each guard’s file must have the same policy.',
           )
         : plain(
-            'A guard stops by itself when it cannot read the lease. Change each guard file too.',
+            'A guard stops by itself when it cannot read the lease. Each guard’s file must have the same policy.',
           ),
   ],
   [

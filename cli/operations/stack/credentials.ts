@@ -57,7 +57,7 @@ const identifySource = async (profiles: Profiles, name: string): Promise<string 
 };
 
 const promptCode = async (serial: string): Promise<string> =>
-  (await promptAtTerminal(`Code of ${serial}:`)) ?? '';
+  (await promptAtTerminal(`MFA code of ${serial}:`)) ?? '';
 
 /**
  * Gets credentials once, so that a problem shows before the command does anything.

@@ -42,7 +42,7 @@ const findDevice = async (user: string): Promise<string> => {
 /** @throws BatonError InputInvalid. */
 export const openMfaSession = async (user: string, ask: Ask): Promise<AwsCredentials> => {
   const device = await findDevice(user);
-  const code = await ask(`Code of ${device}:`);
+  const code = await ask(`MFA code of ${device}:`);
   if (code === null) {
     throw toCredentialsError({
       message: 'this needs one of the stack’s roles, and therefore an MFA code typed at a terminal',

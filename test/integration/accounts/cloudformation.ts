@@ -152,6 +152,7 @@ export class CloudFormation implements Service {
           {
             StackName,
             StackStatus: this.#getStatus(found),
+            EnableTerminationProtection: false,
             Parameters: listParameters(found),
             Outputs,
           },

@@ -362,7 +362,7 @@ test('a profile with a second factor asks for its code once', async () => {
   const profiles = aws.setUpProfiles();
   station.use(profiles.env('robin'));
   const output = await must('baton status --profile requester', { answer: profiles.answer });
-  expect(output.match(/Code of/g)).toHaveLength(1);
+  expect(output.match(/MFA code of/g)).toHaveLength(1);
   expect(output).toContain('No validator is configured.');
   expect(await must('baton status --profile requester', {}, 2)).toContain('MFA code');
 });

@@ -274,8 +274,8 @@ test('nothing moves until failovers are switched on, and then the first drill su
 });
 
 test('the way back ends with a plain key file, and the chain has no evidence', async () => {
-  const [open, retire, exportState, handBack, remove] = listCommands(retirePage, wayBack);
-  expect(open).toBe(`age -d -i identity.txt -o priv_validator_key.json ${id}.key.age`);
+  const [, open, retire, exportState, handBack, remove] = listCommands(retirePage, wayBack);
+  expect(open).toBe(`age -d -i ${id}.identity.txt -o priv_validator_key.json ${id}.key.age`);
   const decrypter = new Decrypter();
   decrypter.addIdentity(identity);
   const copy = armor.decode(readFileSync(join(cwd, `${id}.key.age`), 'utf8'));
