@@ -231,17 +231,14 @@ const planUnenrolled = async (
 
 const describeOutcome = async (
   { records }: Context,
-  entry: NodeEntry,
+  { config, node }: NodeEntry,
   isKeyless: boolean,
 ): Promise<string> => {
-  const { config, node } = entry;
-  const label = entryLabel(entry);
   const report = hasId(node) ? await records.readReport(config.id, node.id) : undefined;
-  if (getKeyState(report) === 'own')
-    return `${label} has its own key, and keeps signing if it does now.`;
+  if (getKeyState(report) === 'own') return 'has its own key, and keeps signing if it does now';
   return isKeyless
-    ? `${label} is left running with its own settings, or is stopped and masked if it may have Baton’s key.`
-    : `${label} will be stopped and masked, unless --hand-back has just given it its own key.`;
+    ? 'keeps running with its own settings, or is stopped and masked if it may have Baton’s key'
+    : 'will be stopped and masked, unless --hand-back has just given it its own key';
 };
 
 const formatQuestion = async (
@@ -249,13 +246,17 @@ const formatQuestion = async (
   entries: readonly NodeEntry[],
   { keyless, gone }: Pick<Unenrolled, 'keyless'> & Pick<RemoveOptions, 'gone'>,
 ): Promise<string> => {
+  const list = (chosen: readonly NodeEntry[]): string => chosen.map(entryLabel).join(', ');
   if (gone) {
-    return `Nothing will be run on ${entries.map(entryLabel).join(', ')}. A machine that starts again with a key of its own would sign. Remove the role and tag?`;
+    return `Nothing will be run on ${list(entries)}. A machine that starts again with a key of its own would sign. Remove the role and tag?`;
   }
   const outcomes = await mapConcurrently(entries, maxConcurrency, (entry) =>
     describeOutcome(context, entry, keyless.includes(entry)),
   );
-  return `${outcomes.join(' ')} Remove the guard, role and tag?`;
+  const sentences = [...Map.groupBy(entries, (_, index) => outcomes[index])].map(
+    ([outcome, chosen]) => `The validator on ${list(chosen)} ${outcome}.`,
+  );
+  return `${sentences.join(' ')} Remove the guard, role and tag?`;
 };
 
 /** `baton node remove`: reverses `node add`. A site's stacks stay, because other nodes use them. */

@@ -5,6 +5,7 @@ import { root } from '../../../adapters/os/installation.ts';
 import type { Admin } from '../../../cli/operations/nodes/admin.ts';
 import { removeNodes } from '../../../cli/commands/node/remove.ts';
 import type { Output } from '../../../cli/io/output.ts';
+import { formatDistress } from '../../../core/guard/distress.ts';
 import {
   baton,
   createTestContext,
@@ -27,12 +28,17 @@ const prepare = async (change?: Change): Promise<string> => {
   return path;
 };
 
-const remove = async (file: string, names: readonly string[]) => {
+/** @param lost a node whose SSM agent is offline. */
+const remove = async (
+  file: string,
+  names: readonly string[],
+  { lost = '', gone = false, printed = [] as string[] } = {},
+) => {
   const jobs: string[] = [];
   const questions: string[] = [];
   const untagged: string[] = [];
   const context = {
-    ...createTestContext({ progress: () => undefined } as unknown as Output),
+    ...createTestContext({ progress: (line: string) => printed.push(line) } as unknown as Output),
     confirm: async (question: string) => questions.push(question) > 0,
   };
   const home = { account: '123456789012', region: 'us-east-1', stack: 'baton', partition: 'aws' };
@@ -46,7 +52,7 @@ const remove = async (file: string, names: readonly string[]) => {
     },
     machines: {
       find: async () => ({ stack: 'baton' }),
-      agentVersion: async () => '3.3.2746.0',
+      agentVersion: async (node: string) => (node === lost ? undefined : '3.3.2746.0'),
       untag: async (node: string) => untagged.push(node),
     },
     install: {
@@ -68,7 +74,7 @@ const remove = async (file: string, names: readonly string[]) => {
     stack: { parameters: {}, outputs: { InstallBucketName: 'bucket' } },
     ejected: { folder: join(root, 'infra') },
   } as unknown as Admin;
-  const options = { file, from: '.', all: names.length === 0 };
+  const options = { file, from: '.', gone, all: names.length === 0 };
   const { lines } = await removeNodes(context, names, options, async () => admin);
   return { lines, jobs, questions, untagged };
 };
@@ -110,5 +116,27 @@ test('a guard that has seen a term is not promised that its validator keeps runn
   const path = await prepare();
   await records().writeReport(makeReport({ validator: hub, node: birch, signing: false }));
   const { questions } = await remove(path, ['birch']);
+  expect(questions).toMatchSnapshot();
+});
+
+test('the question sets the node with its own key apart', async () => {
+  const path = await prepare();
+  const distress = formatDistress({ code: 'OwnKey', message: 'It has a key file.' });
+  await records().writeReport(
+    makeReport({ validator: hub, node: amber, signing: false, distress }),
+  );
+  expect((await remove(path, [])).questions).toMatchSnapshot();
+});
+
+test('a lost node ends the command with what was done, and with the command that removes it', async () => {
+  const path = await prepare();
+  const printed: string[] = [];
+  await expect(remove(path, [], { lost: birch, printed })).rejects.toMatchObject({
+    code: 'SetupFailed',
+    fix: expect.stringContaining('baton node remove birch --validator hub-1 --gone') as string,
+  });
+  expect(printed.filter((line) => line.startsWith('hub-1/amber '))).toHaveLength(1);
+  const { jobs, questions, untagged } = await remove(path, ['birch'], { gone: true });
+  expect({ jobs, untagged }).toEqual({ jobs: [], untagged: [birch] });
   expect(questions).toMatchSnapshot();
 });
