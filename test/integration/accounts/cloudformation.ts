@@ -152,7 +152,6 @@ export class CloudFormation implements Service {
           {
             StackName,
             StackStatus: this.#getStatus(found),
-            EnableTerminationProtection: false,
             Parameters: listParameters(found),
             Outputs,
           },
