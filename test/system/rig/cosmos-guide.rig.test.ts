@@ -140,9 +140,11 @@ const startChain = async (): Promise<void> => {
   rmSync(join(net.homes[standby]?.dir ?? '', 'config/priv_validator_key.json'));
   net.startPeers();
   await net.waitHeight(2, 120_000);
+  for (const page of [protect, guide]) {
+    page.substitute({ 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=': net.publicKey });
+  }
   guide.substitute({
     'cosmoshub-4': net.chainId,
-    'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=': net.publicKey,
     'https://rpc.first.example.com': net.getRpcUrl(1),
     'https://rpc.second.example.net': net.getRpcUrl(2),
     'eu-west-1': homeSite.region,
