@@ -7,6 +7,7 @@ import json
 import sys
 
 import botocore.session
+import click
 from botocore import xform_name
 from botocore.model import Shape
 from samcli.cli.main import cli
@@ -27,6 +28,8 @@ OWN = {
     ("sso", "login"): set(),
     ("configure", "--profile"): set(),
     ("configure", "export-credentials"): {"format"},
+    ("configure", "sso"): set(),
+    ("s3", "rb"): {"force"},
     ("iam", "create-virtual-mfa-device"): {
         "virtual-mfa-device-name",
         "outfile",
@@ -110,6 +113,8 @@ def wrong_aws(session: botocore.session.Session, words: list[str], mentioned: bo
 def wrong_sam(words: list[str]) -> list[str]:
     context = cli.make_context("sam", [], resilient_parsing=True)
     command = cli.get_command(context, words[0])
+    if isinstance(command, click.Group) and len(words) > 1:
+        command = command.get_command(context, words[1])
     if command is None:
         return [f"sam has no command {words[0]}"]
     known = {
