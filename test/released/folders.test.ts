@@ -7,6 +7,9 @@ import { OwnVote } from '../../chains/cometbft/own-vote.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { HistoryStore } from '../../chains/ethereum/signer/store.ts';
+import { readImportedFiles } from '../../chains/ethereum/import-record.ts';
+import { LastStop } from '../../chains/last-stop.ts';
+import { FinalVotes } from '../../chains/solana/final-votes.ts';
 import { TermRecordFile } from '../../chains/term-record.ts';
 import { UnregisteredCache } from '../../chains/polkadot/unregistered-cache.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
@@ -200,4 +203,17 @@ describe.each(laterReleases)('the files that 0f1f427 added, as %s wrote them', (
     const clock = { epochMs: () => epochMs(Number(folders['polkadot']?.['unnamed']) + 1_000) };
     expect(new UnregisteredCache({ stateDir: restore('polkadot'), clock }).isValid).toBe(true);
   });
+});
+
+test.each<[string, (stateDir: string) => unknown, unknown]>([
+  ['ethereum-keymanager', readImportedFiles, { '/var/lib/teku/keys/one.json': 'd'.repeat(64) }],
+  ['solana', (stateDir) => new FinalVotes(stateDir).matches(Buffer.from('tower')), true],
+  ['near', (stateDir) => new LastStop({ clock: systemClock, minBlockMs: 500, stateDir }).head, 700],
+])('%s: the file that 32ff8cbb added keeps its meaning', (name, read, expected) => {
+  const stateDir = tempDirForTest('released-');
+  restoreFolder(
+    stateDir,
+    sample<Record<string, StoredFolder>>('32ff8cbb', 'folders.json')[name] ?? {},
+  );
+  expect(read(stateDir)).toEqual(expected);
 });

@@ -14,7 +14,12 @@ const { guardConfig } = await load('guard/config.ts');
 const { systemClock } = await load('adapters/os/clock.ts');
 const { hubKey, makeKeyFromSeed } = await load('test/support/core.ts');
 const { pbkdf2Keystore, vector } = await load('test/support/keystore.ts');
-const { makeUnitLaunch } = await load('test/support/unit-launch.ts');
+const { makeUnitLaunch, makeLaunch, makeInvocation } = await load(
+  'test/support/unit-launch.ts',
+  'test/support/guard/launch.ts',
+);
+/** From 32ff8cbb on. */
+const inventories = makeUnitLaunch ? null : await load('guard/hand-over/inventory.ts');
 
 const rpc = 'http://127.0.0.1:1';
 const spareKey = makeKeyFromSeed(Buffer.alloc(32, 1));
@@ -49,7 +54,7 @@ const nodes = {
       'ledger/ledger.lock': '',
     },
     commandBefore: `agave-validator --ledger ${home}/ledger --identity ${home}/staked.json`,
-    command: `agave-validator --ledger ${home}/ledger --identity ${home}/spare.json`,
+    command: `agave-validator --ledger ${home}/ledger --identity ${home}/spare.json --vote-account ${'1'.repeat(32)}`,
   }),
   ethereum: (home) => ({
     chain: {
@@ -95,10 +100,10 @@ const properties = {
   ActiveState: 'active',
   UnitFileState: 'enabled',
   Restart: 'no',
-  KillMode: 'control-group',
+  KillMode: inventories ? 'mixed' : 'control-group',
   SendSIGKILL: 'yes',
   TimeoutStopUSec: '2s',
-  BindsTo: 'baton-guard@prepared.service',
+  [inventories ? 'Wants' : 'BindsTo']: 'baton-guard@prepared.service',
   After: 'baton-guard@prepared.service',
 };
 
@@ -117,13 +122,16 @@ const runHandOver = async (root, kind, stage) => {
     table: 'baton',
     keyId: 'k',
     unit: 'validator.service',
-    build: '0.3.0',
+    build: JSON.parse(fs.readFileSync('package.json', 'utf8')).version,
     paths: { keyDir: join(root, 'run'), stateDir: join(root, 'state') },
     chain: { kind, ...chain },
   });
   writeMarker(config.paths.stateDir, 'found');
   const args = `${command} ${commandBefore}`.split(' ');
-  const launch = makeUnitLaunch(command, { args, userHome: home });
+  const invoke = (line) => makeInvocation(line, { userHome: home });
+  const launch = inventories
+    ? makeLaunch({ next: [invoke(command)], running: [invoke(commandBefore)] })
+    : makeUnitLaunch(command, { args, userHome: home });
   const dropIn = `guard/systemd/validator-${kind === 'cometbft' ? 'signer' : 'bound'}.conf`;
   const machine = {
     config,
@@ -133,6 +141,7 @@ const runHandOver = async (root, kind, stage) => {
     property: async (_, name) => properties[name] ?? '',
     stopValidator: async () => {
       if (stage === 'recorded') throw killed;
+      launch.running = [];
     },
     launch: async () => launch,
     findUid: async () => process.getuid(),
@@ -152,7 +161,10 @@ const runHandOver = async (root, kind, stage) => {
   } finally {
     fatalRemoval = null;
   }
-  const report = await searchKeyFiles(config, launch);
+  const report = await searchKeyFiles(
+    config,
+    (await inventories?.takeInventory(machine)) ?? launch,
+  );
   return { config, commandBefore, command, keyFile, key, report, files: readTree(root) };
 };
 

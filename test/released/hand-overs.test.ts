@@ -10,15 +10,17 @@ import { readRecord } from '../../guard/hand-over/record.ts';
 import { openFakeMachine } from '../support/guard/fake-machine.ts';
 import { storedHandOvers, unpackHandOver } from './hand-overs.ts';
 
-describe.each(storedHandOvers)('a hand-over of d2b13393: $chain, $stage', (stored) => {
+describe.each(storedHandOvers)('a hand-over of $release: $chain, $stage', (stored) => {
   test('its record shows where the key is', () => {
-    const { config, keyFile, key } = unpackHandOver(stored);
+    const { config, root, keyFile, key } = unpackHandOver(stored);
     const isMoved = stored.stage !== 'recorded';
     const record = readRecord(config.paths.stateDir);
+    const movesPassword = stored.chain === 'ethereum' && stored.release !== 'd2b13393';
+    const moved = movesPassword ? [keyFile, join(root, 'home/passwords/one.txt')] : [keyFile];
     expect(record).toMatchObject({
       wasRunning: true,
       wasEnabled: true,
-      files: isMoved ? [{ path: keyFile, mode: 0o600 }] : [],
+      files: isMoved ? moved.map((path) => ({ path, mode: 0o600 })) : [],
     });
     expect(existsSync(keyFile)).toBe(!isMoved);
     expect(readFileSync(record?.files[0]?.kept ?? keyFile, 'utf8')).toBe(key);
@@ -28,10 +30,15 @@ describe.each(storedHandOvers)('a hand-over of d2b13393: $chain, $stage', (store
     const { config, root, command, keyFile, key } = unpackHandOver(stored);
     const { machine, setCommand } = openFakeMachine(config, root);
     // The sample's command has only the flags that its release read.
-    setCommand(stored.chain === 'solana' ? `${command} --vote-account ${'1'.repeat(32)}` : command);
+    const isOlder = stored.release === 'd2b13393';
+    setCommand(
+      isOlder && stored.chain === 'solana'
+        ? `${command} --vote-account ${'1'.repeat(32)}`
+        : command,
+    );
     if (way === 'finished first') {
       // Only the stopped process knew this file.
-      const isUnrecorded = stored.stage === 'recorded' && stored.chain !== 'cometbft';
+      const isUnrecorded = isOlder && stored.stage === 'recorded' && stored.chain !== 'cometbft';
       if (isUnrecorded) {
         await expect(handOver(machine, { keyFiles: [] })).rejects.toMatchObject({
           code: 'GuardRefused',
@@ -55,11 +62,10 @@ describe.each(storedHandOvers)('a hand-over of d2b13393: $chain, $stage', (store
   });
 });
 
-test.each(['moved', 'finished'] as const)(
-  '%s: the guard knows the last vote of CometBFT',
-  (stage) => {
-    const { stateDir } = unpackHandOver({ chain: 'cometbft', stage }).config.paths;
-    const state = new StateFile(join(stateDir, 'watermark.json')).load();
-    expect(state?.watermark).toEqual({ kind: 'consensus', height: 50, round: 1, step: 2 });
-  },
-);
+test.each(
+  storedHandOvers.filter(({ chain, stage }) => chain === 'cometbft' && stage !== 'recorded'),
+)('$release, $stage: the guard knows the last vote of CometBFT', (stored) => {
+  const { stateDir } = unpackHandOver(stored).config.paths;
+  const state = new StateFile(join(stateDir, 'watermark.json')).load();
+  expect(state?.watermark).toEqual({ kind: 'consensus', height: 50, round: 1, step: 2 });
+});

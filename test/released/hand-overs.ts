@@ -5,13 +5,16 @@ import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { tempDirForTest } from '../support/temp-dir.ts';
 import { restoreFolder, sampleFile } from './stored.ts';
 
-/** Nodes as the hand-over of d2b13393 left them. hand-overs.mjs made the samples. */
+/** Nodes as each release's hand-over left them. hand-overs.mjs made the samples. */
 
+const releases = ['d2b13393', '32ff8cbb'] as const;
 const chains = ['cometbft', 'solana', 'ethereum'] as const;
 /** Killed after it wrote its record, killed after it moved the key, or not killed. */
 const stages = ['recorded', 'moved', 'finished'] as const;
 
-export const storedHandOvers = chains.flatMap((chain) => stages.map((stage) => ({ chain, stage })));
+export const storedHandOvers = releases.flatMap((release) =>
+  chains.flatMap((chain) => stages.map((stage) => ({ release, chain, stage }))),
+);
 
 export interface StoredHandOver {
   readonly config: GuardConfig;
@@ -34,12 +37,13 @@ interface Sample extends Omit<StoredHandOver, 'root'> {
 
 /** Unpacks a node into a folder that lasts as long as the test, and belongs to the test's user. */
 export const unpackHandOver = ({
+  release,
   chain,
   stage,
 }: (typeof storedHandOvers)[number]): StoredHandOver => {
   const root = tempDirForTest('released-');
   const { uid, gid } = userInfo();
-  const json = readFileSync(sampleFile('d2b13393', 'hand-overs.json'), 'utf8');
+  const json = readFileSync(sampleFile(release, 'hand-overs.json'), 'utf8');
   const samples = JSON.parse(json.replaceAll('/SAMPLE', root)) as Record<string, Sample>;
   const { files, ...node } = samples[`${chain} ${stage}`] as Sample;
   for (const [name, { mode, text }] of Object.entries(files)) {

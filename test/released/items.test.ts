@@ -137,7 +137,7 @@ const readKeyClaim: Read = async ([, , hash], whole) => {
 };
 
 /** With the kinds that d2b13393 added. */
-const readers: Readonly<Record<string, Read>> = {
+const thirdReaders: Readonly<Record<string, Read>> = {
   ...secondReaders,
   batch: ([id]) => records().batches.read(batchId.parse(id)),
   'config drains': () => records().drains.read(),
@@ -163,7 +163,34 @@ const readers: Readonly<Record<string, Read>> = {
   'watch roster': async () => ({ validators: await records().health.readRoster() }),
 };
 
-const readersByRelease = { '37763fa': firstReaders, '0f1f427': secondReaders, d2b13393: readers };
+const rentedSwitch = {
+  kind: 'ovh',
+  endpoint: 'ovh-eu',
+  server: 'ns1234567.ip-203-0-113.eu',
+  parameter: 'ovh',
+} as const;
+
+/** With the kinds that 32ff8cbb added. */
+const readers: Readonly<Record<string, Read>> = {
+  ...thirdReaders,
+  'config switch': async ([, , node], whole) =>
+    (await records().servers.isConfirmed(n(node), rentedSwitch)) && whole,
+  'fence server': () => records().servers.read(rentedSwitch),
+  signed: async ([validator], { version }) => ({
+    version,
+    votes: await records().votes.read(v(validator)),
+  }),
+  'signed approved': ([validator]) => records().readApprovedTerm(v(validator)),
+  'survey summary': ([, shard]) => records().journal.readShardSummary(Number(shard)),
+  'watch overload': ([, , vantage]) => records().readOverload(vantage),
+};
+
+const readersByRelease = {
+  '37763fa': firstReaders,
+  '0f1f427': secondReaders,
+  d2b13393: thirdReaders,
+  '32ff8cbb': readers,
+};
 
 /** Duty health is stored compressed. */
 const inflate = (stored: Record<string, unknown>): object =>
@@ -172,7 +199,8 @@ const inflate = (stored: Record<string, unknown>): object =>
     : stored;
 
 const getKind = (item: Item): string => {
-  const [prefix = '', , ...rest] = getKey(item).split('#');
+  const [prefix = '', first, ...rest] = getKey(item).split('#');
+  if (first === 'summary') return `${prefix} ${first}`;
   const variants = [...rest, ...('retired' in item ? ['retired'] : [])];
   return (
     variants.map((variant) => `${prefix} ${variant}`).find((kind) => kind in readers) ?? prefix

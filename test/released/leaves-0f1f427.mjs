@@ -121,7 +121,7 @@ const storeAdoption = async ({ world, custodian }) => {
   await adoptTable(context, join(world.dir, 'validators.yaml'), {
     yes: true,
     without: 'amber',
-    statement: 'Its disk was taken out and destroyed.',
+    statement: 'Its disk was taken out and destroyed; chain not seen.',
   });
 };
 

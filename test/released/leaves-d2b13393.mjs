@@ -6,10 +6,10 @@ import { load } from './load.mjs';
 
 /** The part of leaves.mjs for what d2b13393 began to store. */
 
-const { apply } = await load('cli/apply/apply.ts');
-const { drain } = await load('cli/drain/drain.ts');
-const { retire } = await load('cli/retire.ts');
-const { seal } = await load('cli/seal/seal.ts');
+const { apply } = await load('cli/commands/apply.ts');
+const { drain } = await load('cli/commands/drain.ts');
+const { retire } = await load('cli/commands/retire.ts');
+const { seal } = await load('cli/commands/seal.ts');
 const { hubKey } = await load('test/support/core.ts');
 
 /** An export now needs an ended lease. The validator has no guard, so a second custodian attests. */
@@ -20,7 +20,7 @@ export const endLease = ({ custodian }, validator) =>
     {
       yes: true,
       stop: true,
-      attest: 'Its disk was taken out and destroyed.',
+      attest: 'Its disk was taken out and destroyed; chain not seen.',
     },
   );
 

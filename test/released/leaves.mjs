@@ -70,6 +70,7 @@ const place = '0f0e0d0c-0000-4000-8000-000000000001 net:[4026531840]';
 const textOf = (file) =>
   readFileSync(file, 'utf8')
     .replace(/[0-9a-f-]{36} net:\[\d+\]/, place)
+    .replaceAll(new RegExp(`${world.dir}/\\w+`, 'g'), '')
     .replaceAll(process.execPath, '/usr/bin/node');
 const filesIn = (folder) =>
   Object.fromEntries(
@@ -80,7 +81,8 @@ const filesIn = (folder) =>
   );
 /** What the first release did not store. */
 const later = basename(out) === '37763fa' ? null : await import('./leaves-0f1f427.mjs');
-const third = basename(out) === 'd2b13393' ? await import('./leaves-d2b13393.mjs') : null;
+const fourth = basename(out) === '32ff8cbb' ? await import('./leaves-32ff8cbb.mjs') : null;
+const third = fourth || basename(out) === 'd2b13393' ? await import('./leaves-d2b13393.mjs') : null;
 
 /** A whole failover with two questions to people, and after it a command of each kind. */
 const scenario = scenarios.attested;
@@ -262,6 +264,7 @@ try {
   const sampling = { world, custodian, master, out, file, nodes, vantages, third };
   const more = await later?.storeItems(sampling);
   const prepared = await third?.storeItems(sampling);
+  await fourth?.storeItems(sampling);
   await look();
   keep('keys.json', {
     keyId: cloud.deployment.custodyKey,
@@ -371,6 +374,7 @@ try {
   folderOf('near', 2, () => undefined);
   folderOf('polkadot', 2, () => undefined);
   await later?.storeFiles({ dir, clock: systemClock });
+  await fourth?.storeFiles({ dir });
   for (const name of chainFolders) folders[name] = filesIn(join(dir, name));
   keep('folders.json', folders);
   if (existsSync(join(amber.sandbox.root, 'etc/baton/drill.json'))) {

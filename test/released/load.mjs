@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 
-/** The scripts use the names of 0f1f427. These tables give what d2b13393 calls the same things. */
+/** The scripts use the names of 0f1f427. These tables give what later releases call the same things. */
 
 const movedFiles = {
   'chains/arbiter-memory.ts': 'chains/arbiter-versions.ts',
@@ -13,12 +13,30 @@ const movedFiles = {
   'local/drill/until.ts': 'local/until.ts',
 };
 
+/** In 32ff8cbb, where some of the old paths name other files. */
+const movedAgain = {
+  'aws/keys.ts': 'adapters/aws/kms/keys.ts',
+  'cli/commands/carry-key.ts': 'cli/commands/export-key/export-key.ts',
+  'cli/commands/failover.ts': 'cli/operations/move/failover.ts',
+  'cli/commands/gate.ts': 'cli/operations/gate/gate.ts',
+  'cli/commands/pause.ts': 'cli/operations/pause/pause.ts',
+  'cli/commands/seal.ts': 'cli/operations/seal/seal.ts',
+  'cli/exit-codes.ts': 'cli/io/exit-codes.ts',
+  'local/drill/answers.ts': 'cli/commands/drill/operators.ts',
+  'test/support/keystore.ts': 'test/support/chains/keystore.ts',
+};
+
 const movedFolders = [
   [/^aws\//, 'adapters/aws/'],
   [/^runtime\//, 'adapters/os/'],
   [/^local\/drill\//, 'cli/drill/'],
   [/^cli\/commands\//, 'cli/'],
   [/^cli\/commands\/(.*)\.ts$/, 'cli/$1/$1.ts'],
+  [/^aws\//, 'adapters/aws/stores/'],
+  [/^guard\//, 'guard/state/'],
+  [/^local\/drill\//, 'cli/operations/sandbox/'],
+  [/^cli\/commands\/(.*)\.ts$/, 'cli/operations/$1/$1.ts'],
+  [/^cli\/commands\/(.*)\.ts$/, 'cli/commands/$1/$1.ts'],
 ];
 
 const renamed = {
@@ -56,6 +74,7 @@ export const withOldNames = (object) => {
 };
 
 const listLocations = (path) => [
+  movedAgain[path] ?? path,
   path,
   movedFiles[path] ?? path,
   ...movedFolders.map(([from, to]) => path.replace(from, to)),
