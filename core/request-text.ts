@@ -2,6 +2,8 @@
 export interface RequestText {
   /** What Baton does once the request is approved. */
   readonly effect: string;
+  /** For an attestation: the command that fences the node. It is shown exactly, for copying. */
+  readonly fence?: string | undefined;
   readonly powerCut?: string | undefined;
   readonly risk?: string | undefined;
   readonly moves?: string | undefined;
@@ -14,6 +16,7 @@ export interface RequestText {
 /** For display only. core/compat/stored-request.ts has the stored form. */
 export const requestLabels = {
   effect: 'What will happen',
+  fence: 'Fence command',
   powerCut: 'Power cut',
   risk: 'Risk',
   moves: 'Moves',

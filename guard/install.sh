@@ -86,6 +86,8 @@ companions_unit="baton-companions@$validator.service"
 companions_file="/usr/local/lib/systemd/system/$companions_unit"
 proxy_file="/etc/baton/$validator.proxy"
 needrestart_file="/etc/needrestart/conf.d/baton-$validator.conf"
+# Outside the releases, so that it outlasts a rollback. Like the SSM document, it fences any guard.
+fence_file=/opt/baton/fence.sh
 state_dir="/var/lib/baton/$validator"
 # While this file exists the validator is not bound to its guard (guard/hand-over/marker.ts).
 marker="$state_dir/own-key"
@@ -317,6 +319,7 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
   remove_guard_files
   rm -f "/etc/baton/$validator.env"
+  ls /etc/baton/*.env >/dev/null 2>&1 || rm -f "$fence_file"
   had_key=yes
   ! grep -qsx unbound "$marker" || had_key=no
   rmdir "/run/baton/$validator" 2>/dev/null || true
@@ -389,7 +392,7 @@ if [ "$act" = uninstall ]; then
     *) log "The lease could not be read. If it names this node, nobody signs now. Next: baton status $validator" ;;
   esac
   log 'These remain, so that a fence can still prove that this node is stopped, and nothing starts by accident:'
-  log "  /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
+  log "  $fence_file, /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
   for companion in $(list_companions); do log "  $(companion_dropin "$companion") keeps $companion from starting."; done
   [ ! -e "$file.uninstalled" ] || log "  $file.uninstalled is the unit's own file: move it back after the mask is gone."
   for entry in hand-over set-aside replaced; do
@@ -429,7 +432,7 @@ fi
 (cd "$here" && sha256sum -c --quiet --strict SHA256SUMS >&2) || fail 'a file beside this script does not match SHA256SUMS: copy dist/guard again'
 own_sum=$(sha256sum <"$here/SHA256SUMS" | cut -d ' ' -f 1)
 [ -z "$sums" ] || [ "$sums" = "$own_sum" ] || fail "SHA256SUMS has the sum $own_sum: expected $sums"
-for entry in install.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/guard-of-client.conf systemd/after-guard.sh systemd/validator-signer.conf systemd/run-baton.mount; do
+for entry in install.sh fence.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/guard-of-client.conf systemd/after-guard.sh systemd/validator-signer.conf systemd/run-baton.mount; do
   grep -qF "  $entry" "$here/SHA256SUMS" || fail "SHA256SUMS does not name $entry"
 done
 # A user who can change a file that root runs, or a folder or link on the path to it, can become
@@ -588,6 +591,7 @@ rm -rf "${home:?}/$release"
 mv -T "$stage" "$home/$release"
 getent group baton >/dev/null || groupadd --system baton
 rehearse "$release"
+place "$home/$release/fence.sh" "$fence_file" 0755
 # Never mount over another guard's keys, because a fence would not find them.
 mount_file=/etc/systemd/system/run-baton.mount
 if [ ! -e "$mount_file" ] && [ -z "$(ls -A /run/baton 2>/dev/null)" ] && [ -z "$(ls -d /etc/baton/*.env 2>/dev/null)" ]; then

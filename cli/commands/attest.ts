@@ -4,12 +4,12 @@ export const registerAttest = (program: Program, run: Run): void => {
   program
     .command('attest <validator>')
     .description(
-      'confirm that you stopped the old holder yourself, when Baton cannot prove that it has stopped',
+      'confirm that the old holder is off, or that the fence command in the request succeeded on it; stopping its client is not enough',
     )
     .option(...planOption)
     .option(
       '--statement <text>',
-      'your statement, which must name the node (default: ask at the terminal)',
+      'for scripts: state which of the two is true, and name the node (default: ask at the terminal)',
     )
     .action(
       run(async (context, validator, options) =>

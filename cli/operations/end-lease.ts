@@ -1,5 +1,11 @@
 import { withRetries } from '../../adapters/aws/poll.ts';
 import type { Retirement } from '../../adapters/aws/stores/past-configs.ts';
+import {
+  describeFacts,
+  failedFenceAdvice,
+  formatFenceCommand,
+  stoppedClientWarning,
+} from '../../core/approvals/attestation.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -191,23 +197,27 @@ export const endLease = async (
       fix: `Its guard still reports. See why it gives no proof, then run this again: journalctl -u baton-guard@${id}`,
     });
   }
+  const { holder: node, term } = lease;
+  context.output.progress(
+    `An attestation states that ${describeFacts(holder)}. ${stoppedClientWarning} ${failedFenceAdvice}`,
+  );
+  context.output.progress(`Fence command: ${formatFenceCommand({ validator: id, node, term })}`);
   await requireSilentHolder(context, config, {
     signer: holder,
     ifSigning: {
       problem,
-      fix: `Let its guard reach AWS, or stop whatever signs with the key. Then: baton retire ${id} --stop`,
+      fix: `Let its guard reach AWS, power it off or run the fence command on it, and stop anything else that has the key. Then: baton retire ${id} --stop`,
     },
     ifUnconfirmed:
       statement === undefined || acknowledgesChainNotSeen(statement)
         ? null
-        : `Only if you have checked yourself that the node is off, add the words "${chainNotSeenPhrase}" to the statement.`,
+        : `Only if you have checked yourself that ${describeFacts('the node')}, add the words "${chainNotSeenPhrase}" to the statement.`,
   });
   if (attestation) {
-    const { holder: node, term } = lease;
     return record({ kind: 'attested', node, term, atMs: context.clock.epochMs(), ...attestation });
   }
   const attester = (await mayActAlone(context, config)) ? 'run' : 'a second custodian runs';
   throw new BatonError('HolderNotFenced', message, {
-    fix: `Start its guard, and run this again. For a lost machine, ${attester}: baton retire ${id} --stop --attest STATEMENT`,
+    fix: `Start its guard, and run this again. Or make sure that ${describeFacts('it')}. Then ${attester}: baton retire ${id} --stop --attest STATEMENT`,
   });
 };

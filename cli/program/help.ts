@@ -35,7 +35,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     apply: 'store validators.yaml, and protect new validators',
   },
   'Handle an incident:': {
-    attest: 'confirm that you stopped a node that Baton cannot reach',
+    attest: 'confirm that an unreachable node is off or fenced',
     readmit: 'make a fenced node a standby again',
     recover: 'replace a lost machine that had no standby',
     cancel: 'cancel a planned move, or the rest of a drain',

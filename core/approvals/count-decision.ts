@@ -11,7 +11,7 @@ import {
 } from '../safety/approval.ts';
 import { isWithdrawn, withdrawalReasons } from './decision.ts';
 import { listMissingApprovals } from './missing.ts';
-import { isSameStatement, checkStatement } from './statement.ts';
+import { checkStatement } from './statement.ts';
 
 /**
  * Counts approvers' decisions. TakeTerm and Fence check the stored record again, with core/safety/.
@@ -85,14 +85,7 @@ const checkAttestationStatement = (
   { statement }: Decision,
 ): string | null => {
   if (statement === undefined) return 'an attestation needs a statement of what was done';
-  const problem = checkStatement(statement, parseAttestedNode(record));
-  if (problem !== null) return problem;
-  const duplicate = record.decisions.find(
-    (earlier) => earlier.statement !== undefined && isSameStatement(earlier.statement, statement),
-  );
-  return duplicate === undefined
-    ? null
-    : `${getPrincipalName(duplicate.by)} gave the same statement: describe what you did or saw yourself`;
+  return checkStatement(statement, parseAttestedNode(record));
 };
 
 /**
@@ -108,7 +101,7 @@ const findQuorum = (record: ApprovalRecord, approvals: number, singleOperator: b
 /**
  * Adds one decision to the record. One denial denies the request. Approval takes `quorum` different
  * operators; the requester counts only where `maySelfApprove` allows it. To attest, each operator
- * must give their own statement about the node; a denial needs none. The caller stores the result
+ * must give a statement about the node; a denial needs none. The caller stores the result
  * with a write that is conditional on the record's version.
  */
 export const countDecision = (

@@ -11,6 +11,7 @@ export interface RequestLine {
 const displayOrder: readonly (keyof RequestText)[] = [
   'cause',
   'effect',
+  'fence',
   'moves',
   'powerCut',
   'risk',
@@ -35,5 +36,8 @@ export const listRequestLines = ({
     ? [...lines, { label: requestLabels.risk, text: falseAttestationWarning }]
     : lines;
 };
+
+/** A command must not be shortened or punctuated. */
+export const isCommandLine = ({ label }: RequestLine): boolean => label === requestLabels.fence;
 
 export const formatRequestLine = ({ label, text }: RequestLine): string => `${label}: ${text}`;

@@ -3,7 +3,6 @@ import { wording } from '../../test/support/message-matchers.ts';
 import {
   isPlaceholder,
   mentionsName,
-  isSameStatement,
   acknowledgesChainNotSeen,
   chainNotSeenPhrase,
   prefixNodeName,
@@ -87,10 +86,6 @@ test('the typed name is prefixed to a statement that lacks it', () => {
   expect(prefixNodeName('I pulled the plug of Amber.', 'amber')).toBe(
     'I pulled the plug of Amber.',
   );
-});
-test('two statements are the same regardless of quotes', () => {
-  expect(isSameStatement('I cut amber’s power.', '"I cut ambers power"')).toBe(true);
-  expect(isSameStatement('I cut amber’s power.', 'I saw amber dark.')).toBe(false);
 });
 test('an operator can acknowledge that the chain cannot confirm the statement', () => {
   expect([

@@ -1,8 +1,8 @@
 import { pluralize } from '../format.ts';
 
 /**
- * Validates an operator's statement: it must describe what they did, not just repeat an example
- * that Baton printed.
+ * Validates a statement in free text, as scripts and enrolments give it: it must not just repeat an
+ * example that Baton printed. attestation.ts has the statements that an operator chooses from.
  */
 
 /** A shorter statement would be useless in a later review. */
@@ -74,9 +74,6 @@ export const isPlaceholder = (text: string, words: readonly string[]): boolean =
   [text, removeWords(text, [...words, chainNotSeenPhrase])].some((variant) =>
     normalizedPlaceholders.includes(normalizeLetters(variant)),
   );
-
-export const isSameStatement = (first: string, second: string): boolean =>
-  normalizeLetters(first) === normalizeLetters(second);
 
 /**
  * Returns why the statement does not describe what was done to the node, or null.

@@ -9,6 +9,8 @@ import { toOneLine } from '../safety/text.ts';
 
 const markers = {
   effect: 'What will happen',
+  // Releases before 0.5.0 show this as the end of the effect.
+  fence: 'Fence command',
   powerCut: 'Power cut',
   risk: 'Risk',
   moves: 'Moves',

@@ -146,16 +146,6 @@ describe('counting a decision', () => {
       approvalBy(alex, { statement: 'I cut the power of birch at the PDU' }),
       refused('ApprovalInvalid', wording('amber', amber)),
     ],
-    [
-      'the statement of another operator',
-      () =>
-        attestation({
-          quorum: 2,
-          decisions: [approvalBy(sam, { statement: 'I cut the power of amber.' })],
-        }),
-      approvalBy(alex, { statement: '"I cut the power of AMBER"' }),
-      refused('ApprovalInvalid', wording('sam')),
-    ],
   ])('%s is refused', (_, record, decision, expected) => {
     expect(countDecision(record(), decision)).toStrictEqual(expected);
   });

@@ -16,7 +16,7 @@ import {
 } from '../approvals/decision.ts';
 import { pluralize } from '../format.ts';
 import { describeMissingApprovals } from '../approvals/missing.ts';
-import { listRequestLines, type RequestLine } from '../approvals/request-lines.ts';
+import { isCommandLine, listRequestLines, type RequestLine } from '../approvals/request-lines.ts';
 import { requestLabels } from '../request-text.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import {
@@ -210,8 +210,10 @@ const minuteMs = 60_000;
 const formatTimeLeft = (leftMs: number): string =>
   leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`;
 
-const buildLine = ({ label, text }: RequestLine): SectionBlock =>
-  section(`*${label}:* ${escapeMarkdown(text, maxLineLength)}`);
+const buildLine = (line: RequestLine): SectionBlock => {
+  const text = escapeMarkdown(line.text, maxLineLength);
+  return section(`*${line.label}:* ${isCommandLine(line) ? `\`${text}\`` : text}`);
+};
 
 export const buildRequestBlocks = (record: DisplayRecord): SectionBlock[] =>
   listRequestLines(record).map(buildLine);
@@ -235,8 +237,10 @@ const getSummaryLineLength = (lines: readonly RequestLine[]): number => {
 const buildPendingBlocks = (record: DisplayRecord, context: MessageContext): KnownBlock[] => {
   const { expiresAtMs, purpose, accepts, batch } = record;
   const lines = listRequestLines(record);
-  // Who must approve is shown with the decisions.
-  const summary = lines.filter(({ label }) => label !== requestLabels.approvers);
+  // Who must approve is shown with the decisions, and a command whole, below the buttons.
+  const summary = lines.filter(
+    (line) => line.label !== requestLabels.approvers && !isCommandLine(line),
+  );
   const maxLength = getSummaryLineLength(summary);
   const isLong = ({ text }: RequestLine): boolean => text.length > maxLength;
   const shorten = ({ label, text }: RequestLine): RequestLine => ({
@@ -253,6 +257,7 @@ const buildPendingBlocks = (record: DisplayRecord, context: MessageContext): Kno
     ...summary
       .filter(isLong)
       .map(({ label, text }) => buildLine({ label: `${label}, in full`, text })),
+    ...lines.filter(isCommandLine).map(buildLine),
     ...(context.status
       ? [section(`*Status:* ${withLocalTimes(escapeMarkdown(context.status, 1_000))}`)]
       : []),

@@ -10,6 +10,7 @@ import {
 } from '../config/slack-names.ts';
 import { BatonError } from '../errors.ts';
 import { parseWith } from '../parse.ts';
+import { attestedFacts, formatFact, type AttestedFact } from '../approvals/attestation.ts';
 import { maxStatementLength, prefixNodeName, checkStatement } from '../approvals/statement.ts';
 
 /**
@@ -75,7 +76,8 @@ const decisionByAction = {
   [denyAction]: 'deny',
   [attestAction]: 'attest',
 } as const;
-/** The dialog's two fields. Each is alone in a block of the same name. */
+/** The dialog's fields. Each is alone in a block of the same name. */
+export const factField = 'fact';
 export const statementField = 'statement';
 /** Keeps its name from dialogs of earlier versions, which prompted for the validator. */
 export const nodeField = 'validator';
@@ -120,13 +122,18 @@ const interaction = z.looseObject({
   response_url: z.url({ protocol: /^https$/, hostname: /^hooks\.slack\.com$/ }).max(500),
 });
 
-/** The value of an empty field is null. */
+/** The value of an empty field is null or absent. */
 const textInput = z.looseObject({
   type: z.literal('plain_text_input'),
-  value: z.string().max(3_000).nullable(),
+  value: z.string().max(3_000).nullish(),
 });
 const field = <N extends string>(name: N) =>
   z.looseObject({ [name]: textInput } as Record<N, typeof textInput>);
+
+const factInput = z.looseObject({
+  type: z.literal('radio_buttons'),
+  selected_option: z.looseObject({ value: z.enum(attestedFacts) }),
+});
 
 const submission = z.looseObject({
   ...senderFields,
@@ -137,6 +144,7 @@ const submission = z.looseObject({
     private_metadata: z.string().regex(metadata),
     state: z.looseObject({
       values: z.looseObject({
+        [factField]: z.looseObject({ [factField]: factInput }).optional(),
         [statementField]: field(statementField),
         [nodeField]: field(nodeField),
       }),
@@ -170,7 +178,9 @@ export interface SlackClick extends SlackInteraction {
 /** A submission of the attestation dialog. */
 export interface SlackForm extends SlackInteraction {
   readonly kind: 'form';
-  /** The operator's description of what they did, trimmed. */
+  /** Absent in a dialog that a release before 0.5.0 opened. */
+  readonly fact?: AttestedFact;
+  /** The operator's own words, trimmed. With a fact, they are an optional note. */
   readonly statement: string;
   /** The node's name as typed, trimmed. */
   readonly node: string;
@@ -232,13 +242,14 @@ const toForm = (payload: z.output<typeof submission>): SlackForm => {
     string,
     string,
   ];
-  const { [statementField]: statement, [nodeField]: node } = state.values;
+  const { [factField]: fact, [statementField]: statement, [nodeField]: node } = state.values;
   return {
     kind: 'form',
     ...getSender(payload),
     approvalId,
     plan,
     message: { channel, ts },
+    ...(fact && { fact: fact[factField].selected_option.value }),
     statement: (statement[statementField].value ?? '').trim().toWellFormed(),
     node: (node[nodeField].value ?? '').trim(),
   };
@@ -279,6 +290,6 @@ export const validateForm = (
   };
 };
 
-/** Combines both fields into the statement that is stored. */
-export const getFullStatement = ({ statement, node }: SlackForm): string =>
-  prefixNodeName(statement, node);
+/** Combines the fields into the statement that is stored. */
+export const getFullStatement = ({ fact, statement, node }: SlackForm): string =>
+  fact ? `${formatFact(fact, node)} ${statement}`.trimEnd() : prefixNodeName(statement, node);

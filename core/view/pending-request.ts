@@ -1,6 +1,7 @@
 import { getDecisionCommands } from '../approvals/decision.ts';
 import {
   formatRequestLine,
+  isCommandLine,
   listRequestLines,
   type RequestLine,
 } from '../approvals/request-lines.ts';
@@ -34,11 +35,12 @@ export const describePendingRequest = (
 ): PendingRequest => {
   const { purpose, execution, expiresAtMs, decisions, quorum } = record;
   const { yes, no } = getDecisionCommands(record);
-  const request = listRequestLines(record).map(({ label, text }) => ({
-    label,
+  const request = listRequestLines(record).map((line) => {
+    if (isCommandLine(line)) return line;
     // An attester must find the machine, so its id is kept.
-    text: endWithPeriod(purpose === 'approval' ? replaceIdsWithNames(named, text) : text),
-  }));
+    const text = purpose === 'approval' ? replaceIdsWithNames(named, line.text) : line.text;
+    return { ...line, text: endWithPeriod(text) };
+  });
   const deadline = {
     label: deadlineLabel,
     text: `${formatUtc(expiresAtMs)}, ${formatDuration(expiresAtMs - nowMs)} from now.`,

@@ -93,10 +93,11 @@ test('a reason cannot add or replace a line', () => {
 });
 
 test('an attestation names the node in a form that every release can parse', () => {
-  const text = describeAttestationRequest(config, plan, amber);
+  const text = describeAttestationRequest(config, plan, { node: amber, term: t(2) });
   expect(show(text, 'attestation')).toEqual([
     wording('amber', amber, 'hub-1'),
     wording('amber', 'birch'),
+    `Fence command: sudo /opt/baton/fence.sh --validator hub-1 --node ${amber} --term 2`,
     `Risk: ${falseAttestationWarning}`,
   ]);
   expect(parseAttestedNode({ node: amber, sentence: joinRequestText(text) })).toEqual([

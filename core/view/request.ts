@@ -1,3 +1,9 @@
+import {
+  describeFacts,
+  failedFenceAdvice,
+  formatFenceCommand,
+  stoppedClientWarning,
+} from '../approvals/attestation.ts';
 import { noPowerCut, type RequestText } from '../request-text.ts';
 import { nodeLabel, nodeName, type ValidatorConfig } from '../config/config.ts';
 import { getPowerConfig } from '../config/power.ts';
@@ -5,7 +11,7 @@ import { describeLoweringRisk } from '../failover/lower-floor.ts';
 import { needsProof, type Plan } from '../failover/plan.ts';
 import { endWithPeriod, pluralize } from '../format.ts';
 import { getPrincipalName } from '../safety/approval.ts';
-import type { NodeId } from '../safety/ids.ts';
+import type { NodeId, Term } from '../safety/ids.ts';
 
 /** The text of a request about one validator. `batch.ts` has that of a list of moves. */
 
@@ -103,8 +109,9 @@ export const describePowerCutRequest = (
 export const describeAttestationRequest = (
   config: ValidatorConfig,
   plan: Plan,
-  node: NodeId,
+  { node, term }: { readonly node: NodeId; readonly term: Term },
 ): RequestText => ({
   cause: `Baton has no proof that ${nodeLabel(config, node)} has stopped signing for ${plan.validator}.`,
-  effect: `You make sure that ${nodeName(config, node)} cannot sign, and state how. Baton takes that as proof, and lets ${nodeName(config, plan.candidate)} sign.`,
+  effect: `You attest that ${describeFacts(nodeName(config, node))}. ${stoppedClientWarning} ${failedFenceAdvice} Baton then lets ${nodeName(config, plan.candidate)} sign.`,
+  fence: formatFenceCommand({ validator: plan.validator, node, term }),
 });

@@ -1,3 +1,4 @@
+import { describeFacts } from '../approvals/attestation.ts';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { predictFailover } from '../failover/assess/predict.ts';
 import { uncheckedFences } from '../failover/fencing/proof-outlook.ts';
@@ -36,7 +37,7 @@ export const adviseUnfenceable = (
   if (!isUnfenceable(snapshot, config, lease)) return null;
   const holder = nodeName(config, lease.holder);
   return {
-    text: `If ${holder} does not come back, ${acceptAttestations}. Baton then asks an approver to make sure that ${holder} cannot sign, and to state how.`,
+    text: `If ${holder} does not come back, ${acceptAttestations}. Baton then asks an approver to attest that ${describeFacts(holder)}.`,
     command: 'baton apply validators.yaml',
   };
 };

@@ -1,3 +1,4 @@
+import { isCommandLine } from '../../core/approvals/request-lines.ts';
 import { type StatusFinding, runbookByConcern } from '../../core/view/findings.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html, type Value } from './html.ts';
@@ -53,7 +54,9 @@ export const renderIncident = (mode: Mode, row: ValidatorStatus): Html | null =>
         row.outage !== null && renderLine('Signatures', renderOutage(row)),
         waits.lines
           .filter(({ label }) => label !== 'Deadline')
-          .map(({ label, text }) => renderLine(label, text)),
+          .map((line) =>
+            renderLine(line.label, isCommandLine(line) ? command(line.text) : line.text),
+          ),
         renderLine(
           'What you must do',
           html`<p><b>${waits.deadline}</b></p>

@@ -52,7 +52,7 @@ const describeRequest = (
 ): RequestText => {
   switch (input.purpose) {
     case 'attestation':
-      return describeAttestationRequest(config, input.plan, input.node);
+      return describeAttestationRequest(config, input.plan, input);
     case 'power':
       return describePowerCutRequest(config, input.plan, input);
     case 'approval':

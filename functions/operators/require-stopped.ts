@@ -1,5 +1,6 @@
 import { getRecheckDelay } from '../../chains/still-signing.ts';
 import { BatonError } from '../../core/errors.ts';
+import { describeFacts, stoppedClientWarning } from '../../core/approvals/attestation.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
 import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
@@ -83,7 +84,7 @@ export const requireStopped = async (
     problem: isEarly
       ? `Baton cannot tell yet whether ${name} has stopped`
       : `${record.validator} is still signing, so ${name} may be running`,
-    fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(getRecheckDelay(config) / 1_000)} s: ${command}`,
+    fix: `Make sure that ${describeFacts(name)}. ${stoppedClientWarning} Answer again in ${Math.ceil(getRecheckDelay(config) / 1_000)} s: ${command}`,
   };
   // A vantage that had not responded yet might have shown signatures. Slack leaves no time to wait
   // for it, but the terminal does.
@@ -91,7 +92,7 @@ export const requireStopped = async (
   const isVouchedFor = acknowledgesChainNotSeen(options.statement) && !ranOutOfTime;
   const fix = ranOutOfTime
     ? `Slack leaves too little time for this check. Answer at a terminal: ${command}`
-    : `Only if you have checked yourself that the node is off: ${command}, and add the words "${chainNotSeenPhrase}" to what you did.`;
+    : `Only if you have checked yourself that ${describeFacts(name)}: ${command}, and add the words "${chainNotSeenPhrase}" to your statement or note.`;
   requireSilent(isEarly ? { ...signs, state: 'signs' } : signs, {
     signer: name,
     ifSigning,

@@ -1,6 +1,11 @@
 import type { InputBlock, ModalView, PlainTextInput } from '@slack/types';
 import type { BatonError } from '../../core/errors.ts';
-import { maxStatementLength, minStatementLength } from '../../core/approvals/statement.ts';
+import {
+  attestedFacts,
+  formatFact,
+  stoppedClientWarning,
+} from '../../core/approvals/attestation.ts';
+import { maxStatementLength } from '../../core/approvals/statement.ts';
 import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
@@ -13,6 +18,7 @@ import {
 import {
   attestAction,
   encodeDialogMetadata,
+  factField,
   nodeField,
   statementField,
   type SlackClick,
@@ -21,14 +27,15 @@ import { formatApprover, formatFailure } from './slack-approver.ts';
 
 /** The Slack dialog for an attestation, and the dialog that replaces it after a refusal. */
 
-/** Leaves room for the node name, which is prepended to the statement. */
-const maxTypedLength = maxStatementLength - 60;
+/** Leaves room for the fact, which is prepended to the note. */
+const maxTypedLength = maxStatementLength - 80;
 
 const buildInput = (
   name: string,
   options: {
     readonly label: string;
     readonly hint: string;
+    readonly isOptional?: true;
     readonly element: Omit<PlainTextInput, 'type' | 'action_id'>;
   },
 ): InputBlock => ({
@@ -36,11 +43,31 @@ const buildInput = (
   block_id: name,
   label: plainText(options.label, 2_000),
   hint: plainText(options.hint, 2_000),
+  ...(options.isOptional && { optional: true }),
   element: { type: 'plain_text_input', action_id: name, ...options.element },
 });
 
+/** Neither fact is selected at first. */
+const buildFactInput = (record: ApprovalRecord): InputBlock => {
+  const [name = 'the node'] = parseAttestedNode(record);
+  return {
+    type: 'input',
+    block_id: factField,
+    label: plainText('Which did you see yourself?', 2_000),
+    hint: plainText(stoppedClientWarning, 2_000),
+    element: {
+      type: 'radio_buttons',
+      action_id: factField,
+      options: attestedFacts.map((fact) => ({
+        value: fact,
+        text: plainText(formatFact(fact, name), 75),
+      })),
+    },
+  };
+};
+
 /**
- * Shows the request and the node, with two input fields. Slack returns the originating message with
+ * Shows the request and the node, with the input fields. Slack returns the originating message with
  * the submission.
  */
 export const buildAttestDialog = (
@@ -59,11 +86,12 @@ export const buildAttestDialog = (
       `*Node:* ${escapeMarkdown(parseAttestedNode(record).join(', ') || 'not known', 100)}\n*Validator:* ${escapeMarkdown(record.validator, 100)}\n` +
         `*Requested by:* ${formatApprover(record.requester)}\n*Deadline:* ${formatSlackDate(record.expiresAtMs)}`,
     ),
-    section('Attest only what you did and checked yourself.'),
+    buildFactInput(record),
     buildInput(statementField, {
-      label: 'What did you do?',
-      hint: `Describe what you did and how you checked it, in ${minStatementLength} to ${maxTypedLength} characters. Baton keeps this as proof, with your name.`,
-      element: { multiline: true, min_length: minStatementLength, max_length: maxTypedLength },
+      label: 'Note',
+      hint: 'Baton keeps it with the proof and your name.',
+      isOptional: true,
+      element: { multiline: true, max_length: maxTypedLength },
     }),
     buildInput(nodeField, {
       label: 'Type the name of the node',

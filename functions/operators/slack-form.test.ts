@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { attestedFacts, formatFact } from '../../core/approvals/attestation.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { listSlackTexts } from '../../test/support/alerts/announce-fixtures.ts';
@@ -141,7 +142,7 @@ describe('a click on Attest', () => {
         '2023-11-14 22:14:20 UTC',
       ),
     );
-    expect(shown).toContain('"min_length":10,"max_length":940');
+    expect(shown).toContain('"max_length":920');
   });
   test.each<[string, Partial<ApprovalRecord>, Parameters<typeof click>[1]]>([
     ['a stranger', {}, { user: 'U0EVE' }],
@@ -352,4 +353,30 @@ describe('when two edits race', () => {
     await submit(world);
     expect(headers(world).length).toBe(4);
   });
+});
+
+describe('the choice between the two facts', () => {
+  test.each(attestedFacts)('a quorum attests %s without typing a statement', async (fact) => {
+    const world = withOpenRequest({ quorum: 2 });
+    await submit(world, { fact, statement: null });
+    await submit(world, { fact, statement: null, user: 'U0SAM' });
+    expect(counted(world)).toEqual(
+      [alexInSlack, samInSlack].map((by) => [by, 'approve', formatFact(fact, 'amber')]),
+    );
+  });
+  test('a note is stored after the fact', async () => {
+    const world = withOpenRequest();
+    await submit(world, { fact: 'off', statement: 'Ticket 7.' });
+    expect(counted(world)).toEqual([
+      [alexInSlack, 'approve', `${formatFact('off', 'amber')} Ticket 7.`],
+    ]);
+  });
+  test.each([{ fact: 'stopped' }, { fact: 'off', node: 'birch' }])(
+    '%j is not counted',
+    async (form) => {
+      const world = withOpenRequest();
+      await submit(world, form);
+      expect(counted(world)).toEqual([]);
+    },
+  );
 });

@@ -28,6 +28,7 @@ test('two builds produce the same bytes, and the checksums match', async () => {
     [
       'VERSION',
       'blst.node',
+      'fence.sh',
       'guard.mjs',
       'install.sh',
       'systemd/after-guard.sh',

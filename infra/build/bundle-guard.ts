@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { stateFormat } from '../../guard/version.ts';
+import { readScript } from '../stack/documents.ts';
 import { polyfillsFile } from './built.ts';
 import { addNote } from './elf-note.ts';
 
@@ -191,6 +192,7 @@ export const bundleGuard = async ({ outdir, node, plugins }: GuardBuild): Promis
   }
   cpSync(findBlstBinary(), join(outdir, 'blst.node'));
   cpSync(join(root, 'guard', 'install.sh'), join(outdir, 'install.sh'));
+  writeFileSync(join(outdir, 'fence.sh'), readScript('infra/scripts/fence-by-hand.sh'));
   cpSync(join(root, 'guard', 'systemd'), join(outdir, 'systemd'), { recursive: true });
   const lines = [
     `version=${version}`,

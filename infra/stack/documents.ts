@@ -16,7 +16,7 @@ const scriptIndent = ' '.repeat(10);
 export const getDocumentFile = (name: DocumentName): string =>
   join(root, 'infra', 'documents', `${name}.yaml`);
 
-const readScript = (path: string): string =>
+export const readScript = (path: string): string =>
   readFileSync(join(root, path), 'utf8').replace(/^\. (infra\/\S+)\n/gm, (_, sourced: string) =>
     readScript(sourced).replace(/^(#.*\n)+\n/, ''),
   );

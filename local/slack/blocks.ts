@@ -64,6 +64,14 @@ const textInput = z
   .refine(({ min_length: min = 0, max_length: max = 3_000 }) => min <= max, {
     error: '`min_length` must be less than `max_length`',
   });
+const radioButtons = z.strictObject({
+  type: z.literal('radio_buttons'),
+  action_id: actionId,
+  options: z
+    .array(z.strictObject({ text: plain(75), value: z.string().min(1).max(150) }))
+    .min(1)
+    .max(10),
+});
 
 const areUnique = (ids: readonly (string | undefined)[]): boolean => {
   const defined = ids.filter((id) => id !== undefined);
@@ -104,7 +112,7 @@ const input = z.strictObject({
   type: z.literal('input'),
   block_id: blockId,
   label: plain(2_000),
-  element: textInput,
+  element: z.discriminatedUnion('type', [textInput, radioButtons]),
   hint: plain(2_000).optional(),
   optional: z.boolean().optional(),
   dispatch_action: z.literal(false).optional(),
@@ -119,6 +127,7 @@ const uniqueBlockIds = [
 const inMessage = z.discriminatedUnion('type', [header, section, divider, context, actions]);
 const inView = z.discriminatedUnion('type', [header, section, divider, context, actions, input]);
 export type Button = z.infer<typeof button>;
+export type InputElement = z.infer<typeof input>['element'];
 export type Block = z.infer<typeof inView>;
 export type TextObject = z.infer<ReturnType<typeof either>>;
 

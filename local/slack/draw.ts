@@ -54,6 +54,19 @@ const renderBlock = (block: Block): Record<string, unknown> => {
     case 'actions':
       return { type, id, elements: block.elements.map(renderButton) };
     case 'input': {
+      if (block.element.type === 'radio_buttons') {
+        const options = block.element.options.map(({ text, value }) => ({
+          text: plainText(text),
+          value,
+        }));
+        return {
+          type: 'choice',
+          id,
+          label: plainText(block.label),
+          hint: plainText(block.hint),
+          options,
+        };
+      }
       const {
         initial_value: value,
         multiline,

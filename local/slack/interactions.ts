@@ -3,7 +3,7 @@ import { tryParseAnyJson } from '../../core/parse.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readBodyText } from '../../adapters/os/reply.ts';
-import { formatErrors, view, type Block, type Button } from './blocks.ts';
+import { formatErrors, view, type Block, type Button, type InputElement } from './blocks.ts';
 import { toWireView } from './methods.ts';
 import { signRequest } from './signature.ts';
 import { app, type Message, type SlackUser, type View, type Workspace } from './workspace.ts';
@@ -47,6 +47,14 @@ const listButtons = (block: Block): readonly Button[] => {
   if (block.type === 'actions') return block.elements;
   return block.type === 'section' && block.accessory ? [block.accessory] : [];
 };
+
+const toInputState = (element: InputElement, value: string | undefined): object =>
+  element.type === 'radio_buttons'
+    ? {
+        type: element.type,
+        selected_option: element.options.find((option) => option.value === value) ?? null,
+      }
+    : { type: element.type, value: value || null };
 
 export class Interactions {
   readonly #workspace: Workspace;
@@ -187,7 +195,8 @@ export class Interactions {
     for (const block of modal.blocks) {
       if (block.type !== 'input' || block.block_id === undefined) continue;
       const value = values[block.block_id] ?? '';
-      const { min_length: minLength = 0, max_length: maxLength = 3_000 } = block.element;
+      const { min_length: minLength = 0, max_length: maxLength = 3_000 } =
+        block.element.type === 'plain_text_input' ? block.element : {};
       if (value.trim() === '' && block.optional !== true) {
         errors[block.block_id] = 'Please complete this required field.';
       } else if (value !== '' && value.length < minLength) {
@@ -199,7 +208,7 @@ export class Interactions {
     return errors;
   }
 
-  /** @param values the entered texts, keyed by block. */
+  /** @param values the entered texts and the values of the chosen options, keyed by block. */
   async submit(
     user: SlackUser,
     modal: View,
@@ -214,10 +223,10 @@ export class Interactions {
               [
                 block.block_id ?? '',
                 {
-                  [block.element.action_id]: {
-                    type: 'plain_text_input',
-                    value: values[block.block_id ?? ''] || null,
-                  },
+                  [block.element.action_id]: toInputState(
+                    block.element,
+                    values[block.block_id ?? ''],
+                  ),
                 },
               ],
             ]

@@ -1,3 +1,4 @@
+import { stoppedClientWarning } from '../../../core/approvals/attestation.ts';
 import { describeRestore } from '../../../adapters/aws/stores/table.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -208,7 +209,7 @@ const confirmExclusion = async (
     );
   }
   const machine = findMachine(input.entries, without, input.table);
-  const warning = `If ${without} can sign after all, two nodes sign and the stake is lost. Type ${machine.node} to state that it never can:`;
+  const warning = `If ${without} can sign after all, two nodes sign and the stake is lost. ${stoppedClientWarning} Type ${machine.node} to state that it never can:`;
   if (!(await context.confirm(warning, machine.node))) {
     throw new BatonError(
       'InputInvalid',

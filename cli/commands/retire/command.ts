@@ -7,7 +7,7 @@ export const registerRetire = (program: Program, run: Run): void => {
     .option('--stop', 'also fence its holder and end its lease, which frees the key for another id')
     .option(
       '--attest <statement>',
-      'with --stop, as a second operator, or the only one: state why a lost machine cannot sign',
+      'with --stop, as a second operator, or the only one: state that the holder is off, or that the printed fence command succeeded on it',
     )
     .option(...yes)
     .action(

@@ -1,6 +1,7 @@
 import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { describeFacts, stoppedClientWarning } from '../../../core/approvals/attestation.ts';
 import { isPlaceholder, minStatementLength } from '../../../core/approvals/statement.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
@@ -48,7 +49,7 @@ const parseStatement = ({ stop, attest }: RetireOptions): string | undefined => 
   if (statement.length >= minStatementLength && !isPlaceholder(statement, [])) return statement;
   throw new BatonError('InputInvalid', `"${statement}" does not state what became of the machine`, {
     field,
-    fix: 'State in your own words why the machine can never sign again.',
+    fix: `State that ${describeFacts('the machine')}. ${stoppedClientWarning}`,
   });
 };
 

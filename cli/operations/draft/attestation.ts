@@ -4,7 +4,7 @@ import { getLossProof } from '../../../core/config/machine-loss.ts';
 
 export type PolicyDraft = z.input<typeof policy>;
 
-const assumption = 'An approver attests only after making sure that the machine is off.';
+const assumption = 'An approver attests only after making sure that the machine is off or fenced.';
 
 /** The names of the nodes whose loss nothing could prove, before any switch has been confirmed. */
 export const listUnprovableNodes = (config: ValidatorConfig): string[] =>

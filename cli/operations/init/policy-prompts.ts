@@ -104,7 +104,7 @@ const evidenceHelp = [
   '  stopped       a command through SSM has stopped it',
   '  powered-off   its power switch reports that it is off',
   '  lapsed        its lease has expired (trusts its clock; the node stops signing whenever AWS is unreachable)',
-  '  attested      approvers state that it is off (trusts their statement)',
+  '  attested      approvers state that it is off or fenced (trusts their statement)',
 ].join('\n');
 
 const modes = {

@@ -4,6 +4,12 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { acceptAttestations } from '../../../core/view/way-out.ts';
 import { BatonError } from '../../../core/errors.ts';
 import {
+  attestedFacts,
+  describeFacts,
+  formatFact,
+  stoppedClientWarning,
+} from '../../../core/approvals/attestation.ts';
+import {
   getDecisionCommands,
   isPending,
   isWithdrawn,
@@ -15,14 +21,13 @@ import {
 } from '../../../core/approvals/decision.ts';
 import { describeMissingApprovals } from '../../../core/approvals/missing.ts';
 import { formatRequestLine, listRequestLines } from '../../../core/approvals/request-lines.ts';
-import { chainNotSeenPhrase, prefixNodeName } from '../../../core/approvals/statement.ts';
+import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
 import { parseAttestedNode } from '../../../core/compat/legacy-text.ts';
 import type { Batch } from '../../../core/failover/requests/batch.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../../core/safety/approval.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { summarizeBatch } from '../../../core/view/batch.ts';
-import { falseAttestationWarning } from '../../../core/watch/still-signing.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -78,27 +83,43 @@ const resolvePlanHash = (
   );
 };
 
+const askAttester = async (
+  context: Context,
+  { validator }: WaitingRecord,
+  question: string,
+): Promise<string> => {
+  const typed = await context.ask(question);
+  if (typed !== null) return typed;
+  throw new BatonError('InputInvalid', 'there is no terminal to ask for your statement', {
+    field: '--statement',
+    fix: `Type baton attest ${validator} at a terminal. In a script, use --statement and name the node in it.`,
+  });
+};
+
 /**
- * Shows the risk, and prompts for what the operator did. The operator must type the node's name, to
- * show that they mean the node being fenced.
+ * Shows the request, and prompts for one of the two facts. The operator must type the node's name,
+ * to show that they mean the node being fenced.
  */
 const promptStatement = async (context: Context, record: WaitingRecord): Promise<string> => {
   const names = parseAttestedNode(record);
-  context.output.progress(record.sentence);
-  context.output.progress(
-    `${falseAttestationWarning} Attest only to what you did and checked yourself.`,
-  );
-  const action = await context.ask('What did you do?');
-  const typed =
-    action === null ? null : await context.ask('Type the name of the node that you stopped:');
-  if (action === null || typed === null) {
-    throw new BatonError('InputInvalid', 'there is no terminal to ask for your statement', {
-      field: '--statement',
-      fix: `Type baton attest ${record.validator} at a terminal. In a script, use --statement and name the node in it.`,
-    });
+  const [name = 'the node'] = names;
+  for (const line of listRequestLines(record)) context.output.progress(formatRequestLine(line));
+  for (const fact of attestedFacts) context.output.progress(`  ${fact}: ${formatFact(fact, name)}`);
+  const choices = attestedFacts.join(' or ');
+  const answer = await askAttester(context, record, `Which did you see yourself? Type ${choices}:`);
+  const fact = attestedFacts.find((choice) => choice === answer.toLowerCase());
+  if (fact === undefined) {
+    throw new BatonError(
+      'InputInvalid',
+      `you typed ${answer.slice(0, 80) || 'nothing'}; expected ${choices}. ${stoppedClientWarning}`,
+      {
+        fix: `Make sure that ${describeFacts(name)}. Then: baton attest ${record.validator}`,
+      },
+    );
   }
-  if (names.length === 0 || names.some((name) => name.toLowerCase() === typed.toLowerCase())) {
-    return parseFreeText(prefixNodeName(action, typed), 'What you did');
+  const typed = await askAttester(context, record, 'Type the name of the node that you stopped:');
+  if (names.length === 0 || names.some((known) => known.toLowerCase() === typed.toLowerCase())) {
+    return formatFact(fact, name);
   }
   throw new BatonError(
     'InputInvalid',
@@ -131,7 +152,7 @@ const submitWithRetries = async (
     context.output.progress(`Not counted yet: ${error.message}`);
     if (
       !(await context.confirm(
-        'Did you see for yourself that it is off, and do you attest without confirmation from the chain?',
+        'Did you see that for yourself, and do you attest without confirmation from the chain?',
       ))
     ) {
       throw error;
@@ -140,7 +161,7 @@ const submitWithRetries = async (
       context,
       {
         ...request,
-        statement: parseFreeText(`${request.statement}; ${chainNotSeenPhrase}`, 'What you did'),
+        statement: `${request.statement} (${chainNotSeenPhrase})`,
       },
       maxTries + 1,
     );

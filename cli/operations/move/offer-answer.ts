@@ -22,7 +22,7 @@ const promptAnswer = async (context: Context, record: WaitingRecord): Promise<vo
   const typed = await context.ask(
     purpose === 'approval'
       ? `Plan ${plan.slice(0, planPrefixLength)}: nobody else checks it, and typing no denies it. Approve this plan? [y/N]`
-      : 'Nobody else checks your statement. Have you stopped that node, and do you attest it now? [y/N]',
+      : 'Nobody else checks your statement. Is that machine off or has the fence command succeeded on it, and do you attest it now? [y/N]',
   );
   // An operator who is not ready to attest may still be on the way to the machine.
   if (typed === null || (purpose === 'attestation' && !isYes(typed))) return;

@@ -414,6 +414,10 @@ describe("a restart of the holder's guard", () => {
     ['in an interrupted move', {}],
     ['if the request names the holder', { request: { ...byHand, to: amber } }],
     ['if only the holder may get the key', { attempts: declined }],
+    [
+      'if an attester may have fenced it',
+      { config: { ...base, policy: { ...base.policy, evidence: ['attested'] } } },
+    ],
   ])('is planned %s', (_, overrides) => {
     expect(apply(planRestart, overrides)).toEqual({ term: 2, claim: 'one', node: amber });
   });

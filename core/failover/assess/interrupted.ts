@@ -140,8 +140,10 @@ export const planRestart = (input: AssessInput, lease: Lease): Restart | undefin
   const { config, request, dryRun, frozen } = input;
   const { term, claim, holder, phase } = lease;
   const wasReinstated = phase === 'RELEASED' && !lease.evidence && input.verdict === 'failing';
-  const mayBeStopped =
-    acceptsEvidence(config.policy, 'stopped') && (isMidMove(lease) || wasReinstated);
+  // A request for an attestation tells an operator to run the same command.
+  const usesFenceCommand =
+    acceptsEvidence(config.policy, 'stopped') || acceptsEvidence(config.policy, 'attested');
+  const mayBeStopped = usesFenceCommand && (isMidMove(lease) || wasReinstated);
   const wantsHolder =
     (request.to ?? holder) === holder && !request.onward && request.lowerFloor !== true;
   const isAllowed = !dryRun && !frozen && (findRestriction(input, lease)?.allows(holder) ?? true);

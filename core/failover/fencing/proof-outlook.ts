@@ -1,3 +1,4 @@
+import { describeFacts } from '../../approvals/attestation.ts';
 import { type Policy, type ValidatorConfig, nodeName } from '../../config/config.ts';
 import { describeUnconfirmed, getPowerConfig, isProviderPower } from '../../config/power.ts';
 import { getPrincipalName } from '../../safety/approval.ts';
@@ -249,7 +250,7 @@ const predictAttested = ({
   if (requester?.isAlone && policy.approvers.length > 0) {
     return [
       'people',
-      `One of ${approvers}, who may be the requester, must state how they stopped it: baton attest ${id}`,
+      `One of ${approvers}, who may be the requester, must attest that ${describeFacts('it')}: baton attest ${id}`,
     ];
   }
   if (requester && !hasQuorumWithout(policy, requester.arn)) {
@@ -260,7 +261,7 @@ const predictAttested = ({
   }
   return [
     'people',
-    `${policy.quorum} of ${approvers}, other than the requester, must state how they stopped it: baton attest ${id}`,
+    `${policy.quorum} of ${approvers}, other than the requester, must attest that ${describeFacts('it')}: baton attest ${id}`,
   ];
 };
 

@@ -118,6 +118,20 @@ const renderInput = (block, { values, errors }) => {
   );
 };
 
+const renderChoice = (block, { values, errors }) =>
+  el(
+    'fieldset',
+    { class: 'field' },
+    el('legend', {}, block.label),
+    ...block.options.map(({ text, value }) => {
+      const radio = el('input', { type: 'radio', name: block.id, 'data-block': block.id, value });
+      radio.checked = values[block.id] === value;
+      return el('label', {}, radio, text);
+    }),
+    block.hint ? el('p', { class: 'hint' }, block.hint) : null,
+    errors[block.id] ? el('p', { class: 'error', role: 'alert' }, errors[block.id]) : null,
+  );
+
 const makers = {
   header: (block, { level }) => el(`h${level}`, {}, block.text),
   divider: () => el('hr'),
@@ -138,6 +152,7 @@ const makers = {
       ...renderButtons(block, press),
     ),
   input: (block, options) => renderInput(block, options),
+  choice: renderChoice,
 };
 
 /** @param options `level` is the heading level. `values` and `errors` are keyed by block. */

@@ -144,7 +144,9 @@ const drawMessages = () => {
 
 const readValues = () =>
   Object.fromEntries(
-    [...dialog.querySelectorAll('[data-block]')].map((field) => [field.dataset.block, field.value]),
+    [...dialog.querySelectorAll('[data-block]')]
+      .filter((field) => field.type !== 'radio' || field.checked)
+      .map((field) => [field.dataset.block, field.value]),
   );
 
 const submit = async (view) => {

@@ -58,7 +58,9 @@ const writeGuard = (facts: Record<string, string>): void => {
     `process.stdout.write(${JSON.stringify(factLines.join('\n'))});\n`,
   );
   writeFileSync(join(dir, 'dist', 'VERSION'), 'version=1\n');
+  writeFileSync(join(dir, 'dist', 'fence.sh'), '');
   const names = [
+    'fence.sh',
     'guard.mjs',
     'install.sh',
     'VERSION',

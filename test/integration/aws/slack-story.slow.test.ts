@@ -142,10 +142,13 @@ const submit = async (user: string, statement: string, name: string) => {
             [
               block.block_id ?? '',
               {
-                [block.element.action_id]: {
-                  type: 'plain_text_input',
-                  value: typed[block.block_id ?? ''] ?? null,
-                },
+                [block.element.action_id]:
+                  block.element.type === 'radio_buttons'
+                    ? { type: 'radio_buttons', selected_option: block.element.options[0] }
+                    : {
+                        type: 'plain_text_input',
+                        value: typed[block.block_id ?? ''] ?? null,
+                      },
               },
             ],
           ]
@@ -178,7 +181,7 @@ describe('an attestation', () => {
       response_action: 'clear',
     });
     expect((await record(id))?.decisions.map(({ by, statement }) => [by, statement])).toEqual([
-      ['slack/T0BATON/U0ALEX/alex', 'amber: I pulled the plug of rack 7.'],
+      ['slack/T0BATON/U0ALEX/alex', 'The machine of amber is off. I pulled the plug of rack 7.'],
     ]);
     expect(gateway.world.sentDecisions.map(({ token }) => token)).toEqual([
       'task-token-attestation',

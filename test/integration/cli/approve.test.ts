@@ -3,6 +3,7 @@ import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import { createOutput } from '../../../cli/io/output.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { putPendingApproval } from '../../support/approvals.ts';
+import { attestedFacts, formatFact } from '../../../core/approvals/attestation.ts';
 import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
 import {
   answers,
@@ -188,17 +189,31 @@ describe('attest', () => {
     }
     expect([await counted(), answers]).toEqual([[], []]);
   });
-  test('at a terminal, shows the risk and prompts for the action and the node’s name', async () => {
-    await requestAttestation();
-    set({ onProbe: silent });
-    await approvals().saveBaselines(id, makeBaselines());
-    typed.lines = ['I pulled both cords.', 'birch'];
-    expect(await batonText('attest', 'hub-1')).toBe(2);
-    expect(text).toMatchSnapshot();
-    typed.lines = ['I pulled both cords.', 'Amber'];
-    expect(await batonText('attest', 'hub-1')).toBe(0);
-    expect(await counted()).toMatchObject([{ by: alex, statement: 'Amber: I pulled both cords.' }]);
-  });
+  test.each(['I stopped the client of amber.', 'yes', ''])(
+    'at a terminal, %j is neither fact',
+    async (answer) => {
+      await requestAttestation();
+      set({ onProbe: silent });
+      await approvals().saveBaselines(id, makeBaselines());
+      typed.lines = [answer, 'amber'];
+      expect(await batonText('attest', 'hub-1')).toBe(2);
+      expect(await counted()).toEqual([]);
+    },
+  );
+  test.each(attestedFacts)(
+    'at a terminal, shows the risk and takes the fact %s with the node’s name',
+    async (fact) => {
+      await requestAttestation();
+      set({ onProbe: silent });
+      await approvals().saveBaselines(id, makeBaselines());
+      typed.lines = [fact, 'birch'];
+      expect(await batonText('attest', 'hub-1')).toBe(2);
+      expect(text).toMatchSnapshot();
+      typed.lines = [fact, 'Amber'];
+      expect(await batonText('attest', 'hub-1')).toBe(0);
+      expect(await counted()).toMatchObject([{ by: alex, statement: formatFact(fact, 'amber') }]);
+    },
+  );
   test('at a terminal, reports that the node still signs, and counts once it has stopped', async () => {
     await requestAttestation();
     let head = 100;
@@ -215,7 +230,7 @@ describe('attest', () => {
         if (waits > 9) set({ onProbe: at('failing') });
       },
     });
-    typed.lines = ['I pulled both cords.', 'amber'];
+    typed.lines = ['off', 'amber'];
     expect(await batonText('attest', 'hub-1')).toBe(0);
     expect(text).toMatchSnapshot();
   });
@@ -235,14 +250,14 @@ describe('attest', () => {
   });
   test('reports an unobservable chain, and counts an operator who insists, with a note in the statement', async () => {
     await requestAttestation();
-    typed.lines = ['I pulled both cords.', 'amber'];
+    typed.lines = ['off', 'amber'];
     expect(await batonText('attest', 'hub-1')).toBe(4);
     expect(linesWith(text, 'ECONNREFUSED')).toMatchSnapshot();
     set({ onConfirm: async () => true });
-    typed.lines = ['I pulled both cords.', 'amber'];
+    typed.lines = ['off', 'amber'];
     expect(await batonText('attest', 'hub-1')).toBe(0);
     expect(await counted()).toMatchObject([
-      { statement: `amber: I pulled both cords.; ${chainNotSeenPhrase}` },
+      { statement: `${formatFact('off', 'amber')} (${chainNotSeenPhrase})` },
     ]);
   });
 });

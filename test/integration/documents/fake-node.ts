@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -187,17 +187,28 @@ export class FakeNode {
     return file;
   }
 
-  run(name: string, options: Record<string, string> = {}): ScriptResult {
+  runScript(
+    script: string,
+    variables: Record<string, string>,
+    args: readonly string[] = [],
+  ): SpawnSyncReturns<string> {
     const env = {
       PATH: [join(this.root, 'bin'), process.env['PATH'] ?? ''].join(delimiter),
       BATON_ROOT: this.root,
-      ...makeEnvironment('hub-1', options),
+      ...variables,
     };
-    const done = spawnSync('/bin/sh', ['-c', getScript(loadSsmDocument(name))], {
+    return spawnSync('/bin/sh', ['-c', script, 'sh', ...args], {
       env,
       encoding: 'utf8',
       timeout: 20_000,
     });
+  }
+
+  run(name: string, options: Record<string, string> = {}): ScriptResult {
+    const done = this.runScript(
+      getScript(loadSsmDocument(name)),
+      makeEnvironment('hub-1', options),
+    );
     return toScriptResult(done.status, done.stdout);
   }
 

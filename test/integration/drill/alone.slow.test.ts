@@ -64,7 +64,7 @@ test('a single operator denies, approves and attests in the command that made th
   typed.push(
     ['Approve this plan?', 'y'],
     ['do you attest it now?', 'y'],
-    ['What did you do?', 'I pulled the plug of amber.'],
+    ['Type off or fenced', 'off'],
     ['Type the name of the node', 'amber'],
   );
   const { json } = await failover(operator, drill, {
@@ -75,7 +75,7 @@ test('a single operator denies, approves and attests in the command that made th
   expect([json, typed]).toMatchObject([{ status: 'SUCCEEDED', error: null }, []]);
   expect(await operator.lease.read(drill)).toMatchObject({
     holder: birch.id,
-    evidence: { kind: 'attested', by: robin, how: 'Self-attested: I pulled the plug of amber.' },
+    evidence: { kind: 'attested', by: robin, how: 'Self-attested: The machine of amber is off.' },
   });
 
   const { lines } = await history(operator, drill, { last: '5' });

@@ -168,6 +168,8 @@ const typed = (value: string | null) => ({ type: 'plain_text_input', value });
 
 /** The payload of a dialog submission, with overrides. `view` overrides fields of the dialog. */
 export const makeSubmission = (options: {
+  /** Without it, the dialog is one of a release before 0.5.0. */
+  readonly fact?: string;
   readonly statement?: string | null;
   readonly node?: string | null;
   readonly view?: Readonly<Record<string, unknown>>;
@@ -188,6 +190,9 @@ export const makeSubmission = (options: {
     title: { type: 'plain_text', text: 'Attest', emoji: true },
     state: {
       values: {
+        ...(options.fact !== undefined && {
+          fact: { fact: { type: 'radio_buttons', selected_option: { value: options.fact } } },
+        }),
         statement: {
           statement: typed(
             options.statement === undefined ? 'I pulled the plug of rack 7.' : options.statement,

@@ -81,7 +81,8 @@ const attest = async (
 ): Promise<void> => {
   await findButtons(message).filter({ hasText: 'Attest' }).click();
   await dialog(page).getByRole('heading', { name: 'Attest', exact: true }).waitFor();
-  await dialog(page).getByLabel('What did you do?').fill(options.statement);
+  await dialog(page).getByLabel('The machine of amber is off.').check();
+  await dialog(page).getByLabel('Note').fill(options.statement);
   await dialog(page).getByLabel('Type the name of the node').fill(options.node);
   await dialog(page).getByRole('button', { name: 'Attest' }).click();
 };
