@@ -89,6 +89,7 @@ export class SignerDriver implements Driver {
   }
 
   async activate({ key, floor }: { key: Buffer; floor: Watermark }): Promise<void> {
+    await this.#host.shrinker.wait();
     const bls = await loadBls();
     this.#host.signer.load(key, toEthereumWatermark(floor), bls);
     this.#isGateOpen = true;
@@ -96,6 +97,7 @@ export class SignerDriver implements Driver {
 
   closeGate(): void {
     this.#isGateOpen = false;
+    this.#host.shrinker.cancelWait();
   }
 
   // Signing is synchronous, so no signature is in progress here, and none can begin without keys.
@@ -109,7 +111,7 @@ export class SignerDriver implements Driver {
   }
 
   lostWatermark(): boolean {
-    return this.#options.state.load() === null || this.#host.store.load() === null;
+    return this.#options.state.load() === null || !this.#host.store.exists;
   }
 
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {

@@ -73,6 +73,7 @@ const higherBlock = (a: SignedBlock | null, b: SignedBlock | null): SignedBlock 
 // vote that can be repeated.
 const higherVote = (a: SignedVote | null, b: SignedVote | null): SignedVote | null => {
   if (a === null || b === null) return a ?? b;
+  if (b.target > a.target && b.source >= a.source) return b;
   const source = Math.max(a.source, b.source);
   const target = Math.max(a.target, b.target);
   const matching = [a, b].filter((vote) => vote.source === source && vote.target === target);

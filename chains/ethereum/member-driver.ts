@@ -132,6 +132,7 @@ export class EthereumMemberDriver implements MemberDriver {
         fix: 'Take kmsKey out of validators.yaml.',
       });
     }
+    await this.#host.shrinker.wait();
     const bls = await loadBls();
     // The arbiter holds the starting watermarks. The local history applies in addition.
     this.#host.signer.load(key, zeroWatermark, bls);
@@ -140,6 +141,7 @@ export class EthereumMemberDriver implements MemberDriver {
 
   closeGate(): void {
     this.#isGateOpen = false;
+    this.#host.shrinker.cancelWait();
   }
 
   // Nothing is signed without keys. A claim in progress finds the gate closed, and releases

@@ -13,6 +13,7 @@ import { beaconDown, checkBeaconHealth } from '../health.ts';
 import { toEthereumWatermark, type EthereumWatermark } from '../watermark.ts';
 import { Callers } from './callers.ts';
 import { getFeeRecipient, isForBuilders, signRequest } from './duties.ts';
+import { HistoryShrinker } from './history-shrinker.ts';
 import { serveSigner, type SignerService } from './server.ts';
 import { EthereumSigner, getSlashablePosition } from './signer.ts';
 import { HistoryStore } from './store.ts';
@@ -29,6 +30,7 @@ const getWatermark = (state: SignState | null): EthereumWatermark | null =>
 export class SignerHost {
   readonly signer: EthereumSigner;
   readonly store: HistoryStore;
+  readonly shrinker: HistoryShrinker;
   readonly #chain: EthereumNode;
   readonly #clock: Clock;
   #forkVersion: string | undefined;
@@ -73,6 +75,7 @@ export class SignerHost {
       file: join(stateDir, 'signed.jsonl'),
       chain: chain.genesisValidatorsRoot,
     });
+    this.shrinker = new HistoryShrinker(this.store, options.clock);
     this.signer = new EthereumSigner({
       publicKeys: chain.publicKeys,
       genesisValidatorsRoot: chain.genesisValidatorsRoot,
@@ -138,6 +141,7 @@ export class SignerHost {
   async run(sign: SignerService['sign'], signal: AbortSignal): Promise<void> {
     const { signerPort: port } = this.#chain;
     if (port === undefined) throw new Error('signerPort is not set');
+    const shrinking = this.shrinker.run(signal);
     const { ended } = await serveSigner({
       signer: {
         publicKeys: this.signer.publicKeys,
@@ -151,7 +155,7 @@ export class SignerHost {
       signal,
     });
     this.#isServing = true;
-    await Promise.all([ended, untilAborted(signal)]);
+    await Promise.all([ended, shrinking, untilAborted(signal)]);
     this.#isServing = false;
   }
 
@@ -192,6 +196,7 @@ export class SignerHost {
       height,
       distress:
         status.fault ??
+        this.shrinker.distress ??
         this.#callers.fault ??
         (isReachable ? null : beaconDown(this.#chain.beacon)),
     };

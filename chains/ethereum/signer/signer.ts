@@ -113,6 +113,16 @@ export class EthereumSigner {
    * @throws if the disk cannot be read or written.
    */
   raise(startingWatermark: EthereumWatermark): void {
+    const { store, publicKeys: keys } = this.#options;
+    const watermarks = this.#raiseWatermark(startingWatermark);
+    // An oversized history is raised by `load`, and so still before the first signature.
+    if (!store.isOversized) store.open({ keys, ...watermarks });
+  }
+
+  #raiseWatermark(startingWatermark: EthereumWatermark): {
+    floor: EthereumWatermark;
+    unknown: EthereumWatermark;
+  } {
     const { watermarkFile, readCarried } = this.#options;
     const floor = joinWatermarks(readCarried?.() ?? null, startingWatermark);
     const previous = watermarkFile.loadPossiblyStale();
@@ -120,7 +130,7 @@ export class EthereumSigner {
     const unknown = joinWatermarks(previous, floor);
     if (unknown !== previous || watermarkFile.load() === null) watermarkFile.save(unknown);
     this.#watermark = unknown;
-    this.#options.store.open({ keys: this.#options.publicKeys, floor, unknown });
+    return { floor, unknown };
   }
 
   /**
@@ -128,7 +138,7 @@ export class EthereumSigner {
    * @throws BatonError KeyInvalid unless they are exactly this validator's keys, or a disk error.
    */
   load(file: Buffer, floor: EthereumWatermark, bls: (secret: Buffer) => BlsKey): void {
-    this.raise(floor);
+    this.#options.store.open({ keys: this.#options.publicKeys, ...this.#raiseWatermark(floor) });
     const keys = parseSealedKeys(file, this.#options.publicKeys, bls);
     this.#keys = new Map(
       keys.map((key) => [key.publicKey, { publicKey: key.publicKey, sign: key.sign }]),

@@ -12,8 +12,9 @@ import {
   useEthereumFolder,
   makeVoteRequest,
 } from '../../../test/support/chains/ethereum.ts';
+import { votedIn } from '../../../test/support/chains/long-history.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
-import { HistoryStore, parseHistories, storeDisk as real, type StoreDisk } from './store.ts';
+import { HistoryStore, storeDisk as real, type StoreDisk } from './store.ts';
 
 /** The history on disk: the order of calls, what a crash leaves, and what stops the signer. */
 
@@ -85,7 +86,11 @@ describe('the order of calls', () => {
     });
     expect(called).toEqual([
       'closeSync',
-      'readFileSync',
+      'statSync',
+      'openSync',
+      'readSync',
+      'readSync',
+      'closeSync',
       'listFolder',
       'getBirthTime',
       'openSync',
@@ -96,8 +101,8 @@ describe('the order of calls', () => {
       'listFolder',
       'getBirthTime',
       'fsyncSync',
-      'closeSync',
       'renameSync',
+      'closeSync',
       'openSync',
       'fsyncSync',
       'closeSync',
@@ -174,9 +179,7 @@ describe('after a crash', () => {
       vote: { source: 1, target: 5, signingRoot: chainRoot },
     });
     store.close();
-    expect(
-      parseHistories(readFileSync(storePath(), 'utf8'), { file: 'f', chain: chainRoot }).get(first),
-    ).toEqual({
+    expect(store.load()?.get(first)).toEqual({
       block: { slot: 40, signingRoot: chainRoot },
       vote: { source: 1, target: 5, signingRoot: chainRoot },
     });
@@ -189,6 +192,10 @@ describe('a corrupt history stops the signer', () => {
     ['of another chain', `{"baton":"eip3076","chain":"0x${'0b'.repeat(32)}"}\n`],
     ['of something else', '{"height":"1"}\n'],
     ['with an invalid line', `{"baton":"eip3076","chain":"${chainRoot}"}\nx\n`],
+    [
+      'with an invalid key',
+      `{"baton":"eip3076","chain":"${chainRoot}"}\n${JSON.stringify({ key: first.slice(0, -1), ...votedIn(3) })}\n`,
+    ],
     [
       'with a line between',
       `{"baton":"eip3076","chain":"${chainRoot}"}\n\n{"key":"${first}","block":null,"vote":null}\n`,

@@ -1,112 +1,74 @@
 import { createHash, type Hash } from 'node:crypto';
-import {
-  closeSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  writeSync,
-} from 'node:fs';
+import { readSync, statSync, type Stats } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
-import { syncFolder } from '../../../adapters/os/durable.ts';
+import { durableDisk, syncFolder, type DurableDisk } from '../../../adapters/os/durable.ts';
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { Tag, tagDisk, type TagDisk } from '../../../adapters/os/tag.ts';
 import { toHistory, mergeHistories, noHistory, raiseHistory, type KeyHistory } from '../eip3076.ts';
 import type { EthereumWatermark } from '../watermark.ts';
+import {
+  DamagedHistoryError,
+  formatCompacted,
+  formatLine,
+  HistoryParser,
+  toTagLabel,
+  type ParsedHistory,
+} from './history-format.ts';
 
 /**
  * The on-disk history of each key: one line per message, appended and synced before the signature
- * is released. The file is rewritten when it is opened or raised. An unterminated last line comes
- * from a write that never returned, so its signature was never released.
+ * is released. The file is compacted to one line per key when it is opened, and again after a few
+ * messages per key.
  *
  * A tag beside the file holds the hash of everything written. A file that holds less was restored
  * from a copy. Each key then starts above the watermark over all keys, so keys that had not yet
  * voted lose this epoch's vote.
  */
 
+type FileStats = Pick<Stats, 'size' | 'ino' | 'ctimeMs'>;
+
+interface Reader {
+  read(buffer: Buffer): Promise<{ readonly bytesRead: number }>;
+  close(): Promise<void>;
+}
+
 /** The file system calls, injected so that tests can check their order. */
-export interface StoreDisk extends TagDisk {
-  readonly openSync: typeof openSync;
-  readonly writeSync: (fd: number, text: string) => number;
-  readonly fsyncSync: typeof fsyncSync;
-  readonly closeSync: typeof closeSync;
-  readonly renameSync: typeof renameSync;
-  readonly mkdirSync: typeof mkdirSync;
-  readonly readFileSync: (file: string, encoding: 'utf8') => string;
+export interface StoreDisk extends DurableDisk, TagDisk {
+  /** Undefined if there is no such file. */
+  readonly statSync: (file: string) => FileStats | undefined;
+  readonly readSync: (fd: number, buffer: Buffer) => number;
+  readonly openReader: (file: string) => Promise<Reader>;
 }
 
 export const storeDisk: StoreDisk = {
+  ...durableDisk,
   ...tagDisk,
-  openSync,
-  writeSync: (fd, text) => writeSync(fd, text),
-  fsyncSync,
-  closeSync,
-  renameSync,
-  mkdirSync,
-  readFileSync: (file, encoding) => readFileSync(file, encoding),
+  statSync: (file) => statSync(file, { throwIfNoEntry: false }),
+  readSync: (fd, buffer) => readSync(fd, buffer),
+  openReader: (file) => open(file, 'r'),
 };
 
-const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-const signingRoot = z
-  .string()
-  .regex(/^0x[0-9a-f]{64}$/)
-  .nullable();
-const headerSchema = z.strictObject({
-  baton: z.literal('eip3076'),
-  chain: z.string().regex(/^0x[0-9a-f]{64}$/),
-});
-const lineSchema = z.strictObject({
-  key: z.string().regex(/^0x[0-9a-f]{96}$/),
-  block: z.strictObject({ slot: count, signingRoot }).nullable(),
-  vote: z.strictObject({ source: count, target: count, signingRoot }).nullable(),
-});
+const pieceBytes = 512 * 1024;
+/** Twice what 1,000 keys can reach. Releases up to 0.4 compacted only when they opened the file. */
+export const oversizedBytes = 4 * 1024 * 1024;
+
+/** The lines between two compactions. The constant keeps them rare with few keys. */
+export const getAppendLimit = (keyCount: number): number => 4 * keyCount + 64;
 
 const unreadableError = (file: string, cause: unknown): BatonError =>
-  new BatonError('GuardRefused', `the record of what was signed, ${file}, cannot be read`, {
-    cause,
-    fix: 'Do not restore a copy of the file: a copy lacks the last signatures, so keys could sign twice. Switch over to another node, then remove the file.',
-  });
+  new BatonError(
+    'GuardRefused',
+    `the record of what was signed, ${file}, cannot be read: ${(cause as Error).message}`,
+    {
+      cause,
+      fix: 'Do not restore a copy of the file: a copy lacks the last signatures, so keys could sign twice. Switch over to another node, then remove the file.',
+    },
+  );
 
-/** @throws BatonError GuardRefused if any complete line is corrupt. */
-export const parseHistories = (
-  text: string,
-  options: { file: string; chain: string },
-): Map<string, KeyHistory> => {
-  const histories = new Map<string, KeyHistory>();
-  try {
-    const completeLines = text
-      .slice(0, text.lastIndexOf('\n') + 1)
-      .split('\n')
-      .slice(0, -1);
-    const [first, ...rest] = completeLines;
-    const { chain } = headerSchema.parse(JSON.parse(first ?? ''));
-    if (chain !== options.chain) throw new Error(`it is of chain ${chain}`);
-    for (const row of rest) {
-      const { key, block, vote } = lineSchema.parse(JSON.parse(row));
-      histories.set(key, mergeHistories(histories.get(key) ?? noHistory, { block, vote }));
-    }
-  } catch (cause) {
-    throw unreadableError(options.file, cause);
-  }
-  return histories;
-};
-
-const formatLine = (key: string, { block, vote }: KeyHistory): string =>
-  `${JSON.stringify({ key, block, vote })}\n`;
-
-/** Older guards reject extra header fields, so a trailing space marks the file as having a tag. */
-const formatHeader = (chain: string): string => `${JSON.stringify({ baton: 'eip3076', chain })} \n`;
-const isTagged = (text: string): boolean => text.slice(0, text.indexOf('\n')).endsWith(' ');
-
-const toTagLabel = (hash: Hash): string => hash.copy().digest('hex').slice(0, 16);
-
-/** True if the tag's hash matches these lines, or a prefix of them. */
-const hasPrefixWithHash = (text: string, label: string): boolean => {
-  const hash = createHash('sha256');
-  return (text.match(/[^\n]*\n/gy) ?? []).some((row) => toTagLabel(hash.update(row)) === label);
-};
+const isUnchanged = (before: FileStats, now: FileStats | undefined): boolean =>
+  before.ino === now?.ino && before.size === now.size && before.ctimeMs === now.ctimeMs;
 
 export class HistoryStore {
   readonly #file: string;
@@ -118,6 +80,10 @@ export class HistoryStore {
   #histories: Map<string, KeyHistory> = new Map();
   /** The append handle. Null while the store is closed, which it also is after a failed write. */
   #fd: number | null = null;
+  /** Since the last attempt to compact. */
+  #appendedLines = 0;
+  /** Spares reading an oversized file again, if it is damaged or the disk is full. */
+  #lastRead: { stats: FileStats; result: ParsedHistory | DamagedHistoryError } | null = null;
 
   /** @param options.chain the genesis validators root, as `0x` and 64 lower-case hex digits. */
   constructor(options: { file: string; chain: string; disk?: StoreDisk }) {
@@ -128,25 +94,91 @@ export class HistoryStore {
     this.#disk.mkdirSync(dirname(options.file), { recursive: true, mode: 0o700 });
   }
 
-  /** Returns null if there is no file. @throws BatonError GuardRefused. */
-  load(): ReadonlyMap<string, KeyHistory> | null {
-    const text = this.#read();
-    return text === null ? null : parseHistories(text, { file: this.#file, chain: this.#chain });
+  get exists(): boolean {
+    return this.#disk.statSync(this.#file) !== undefined;
   }
 
-  #read(): string | null {
+  /** If true, `load` and `open` would block the event loop for long: call `shrink` first. */
+  get isOversized(): boolean {
+    return this.#fd === null && (this.#disk.statSync(this.#file)?.size ?? 0) > oversizedBytes;
+  }
+
+  /** Returns null if there is no file. @throws BatonError GuardRefused. */
+  load(): ReadonlyMap<string, KeyHistory> | null {
+    return this.#read()?.histories ?? null;
+  }
+
+  #read(): ParsedHistory | null {
+    let fd: number | undefined;
     try {
-      return this.#disk.readFileSync(this.#file, 'utf8');
+      const stats = this.#disk.statSync(this.#file);
+      if (stats === undefined) return null;
+      const parser = new HistoryParser({ chain: this.#chain, fileBytes: stats.size });
+      const buffer = Buffer.allocUnsafe(pieceBytes);
+      fd = this.#disk.openSync(this.#file, 'r');
+      for (;;) {
+        const bytesRead = this.#disk.readSync(fd, buffer);
+        if (bytesRead === 0) return parser.finish();
+        parser.add(buffer.subarray(0, bytesRead));
+      }
     } catch (cause) {
-      if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;
       throw unreadableError(this.#file, cause);
+    } finally {
+      if (fd !== undefined) this.#disk.closeSync(fd);
     }
   }
 
-  /** True if nothing was signed after this text was written. */
-  #isCurrent(text: string): boolean {
+  /**
+   * Compacts an oversized file without blocking the event loop. It writes nothing before it has
+   * read every line.
+   * @throws if the signal aborts, or the file cannot be read or replaced.
+   */
+  async shrink(signal: AbortSignal): Promise<void> {
+    const stats = this.#disk.statSync(this.#file);
+    if (stats === undefined || !this.isOversized) return;
+    const reader = await this.#disk.openReader(this.#file);
+    try {
+      if (this.#lastRead === null || !isUnchanged(this.#lastRead.stats, stats)) {
+        this.#lastRead = { stats, result: await this.#readOversized(reader, stats, signal) };
+      }
+      const { result } = this.#lastRead;
+      if (!isUnchanged(stats, this.#disk.statSync(this.#file))) {
+        throw new Error(`${this.#file} changed while it was read`);
+      }
+      if (result instanceof DamagedHistoryError) throw unreadableError(this.#file, result);
+      // A new tag would make a restored copy pass as current.
+      this.#replace(result.histories, { updatesTag: this.#isCurrent(result) });
+      this.#lastRead = null;
+    } finally {
+      // Freeing gigabytes can take seconds. The open reader defers that from the rename to here.
+      await reader.close();
+    }
+  }
+
+  async #readOversized(
+    reader: Reader,
+    { size }: FileStats,
+    signal: AbortSignal,
+  ): Promise<ParsedHistory | DamagedHistoryError> {
+    const parser = new HistoryParser({ chain: this.#chain, fileBytes: size });
+    const buffer = Buffer.allocUnsafe(pieceBytes);
+    try {
+      for (;;) {
+        const { bytesRead } = await reader.read(buffer);
+        signal.throwIfAborted();
+        if (bytesRead === 0) return parser.finish();
+        parser.add(buffer.subarray(0, bytesRead));
+      }
+    } catch (error) {
+      if (error instanceof DamagedHistoryError) return error;
+      throw signal.aborted ? error : unreadableError(this.#file, error);
+    }
+  }
+
+  /** True if nothing was signed after this content was written. */
+  #isCurrent(parsed: ParsedHistory): boolean {
     const { labels, own } = this.#tag.read();
-    return labels.length === 0 ? !isTagged(text) : own !== null && hasPrefixWithHash(text, own);
+    return labels.length === 0 ? !parsed.isTagged : own !== null && parsed.labels.has(own);
   }
 
   /**
@@ -160,53 +192,57 @@ export class HistoryStore {
     unknown: EthereumWatermark;
   }): void {
     this.close();
-    const text = this.#read();
-    const histories =
-      text === null
-        ? new Map<string, KeyHistory>()
-        : parseHistories(text, { file: this.#file, chain: this.#chain });
-    const isCurrent = text !== null && this.#isCurrent(text);
-    for (const key of options.keys) {
-      const history = histories.get(key) ?? noHistory;
-      const isKnown = isCurrent && histories.has(key);
-      histories.set(
-        key,
-        raiseHistory(
-          isKnown ? history : mergeHistories(history, toHistory(options.unknown)),
-          options.floor,
-        ),
-      );
+    const parsed = this.#read();
+    const histories = parsed?.histories ?? new Map<string, KeyHistory>();
+    const unknown = toHistory(options.unknown);
+    if (parsed !== null && !this.#isCurrent(parsed)) {
+      // Also the keys that are not listed now, because the new tag vouches for every line.
+      for (const [key, history] of histories) histories.set(key, mergeHistories(history, unknown));
     }
-    this.#replace(histories);
+    for (const key of options.keys) {
+      histories.set(key, raiseHistory(histories.get(key) ?? unknown, options.floor));
+    }
     this.#histories = histories;
+    this.#compact();
+  }
+
+  #compact(): void {
+    this.#appendedLines = 0;
+    this.#replace(this.#histories, { updatesTag: true });
     this.#fd = this.#disk.openSync(this.#file, 'a', 0o600);
   }
 
-  #replace(histories: ReadonlyMap<string, KeyHistory>): void {
+  /** Closes the store as soon as the file is replaced. */
+  #replace(
+    histories: ReadonlyMap<string, KeyHistory>,
+    { updatesTag }: { readonly updatesTag: boolean },
+  ): void {
     const temporary = `${this.#file}.tmp`;
-    const text = [
-      formatHeader(this.#chain),
-      ...[...histories].map(([key, history]) => formatLine(key, history)),
-    ].join('');
-    this.#hash = createHash('sha256').update(text);
+    const text = formatCompacted(this.#chain, histories);
+    const hash = createHash('sha256').update(text);
     const fd = this.#disk.openSync(temporary, 'w', 0o600);
     try {
-      this.#write(fd, text);
+      this.#write(fd, text, updatesTag ? hash : null);
+      this.#disk.renameSync(temporary, this.#file);
+      this.close();
+    } catch (error) {
+      // On a nearly full disk, the next votes need its space.
+      this.#disk.rmSync(temporary, { force: true });
+      throw error;
     } finally {
       this.#disk.closeSync(fd);
     }
-    // A power cut before the rename leaves a file that does not match its tag, which costs some
-    // keys a vote.
-    this.#disk.renameSync(temporary, this.#file);
+    this.#hash = hash;
     syncFolder(dirname(this.#file), this.#disk);
   }
 
-  #write(fd: number, text: string): void {
+  #write(fd: number, text: string, tagHash: Hash | null): void {
     if (this.#disk.writeSync(fd, text) !== Buffer.byteLength(text)) {
-      throw new Error('only a part of the signing history was written to disk');
+      const error = new Error('only a part of the signing history was written to disk');
+      throw Object.assign(error, { code: 'ENOSPC' });
     }
     // Rename the tag before the sync, which on a journaling file system also persists the new name.
-    this.#tag.write(toTagLabel(this.#hash));
+    if (tagHash !== null) this.#tag.write(toTagLabel(tagHash));
     this.#disk.fsyncSync(fd);
   }
 
@@ -225,12 +261,24 @@ export class HistoryStore {
     if (fd === null) throw new Error('the record of what was signed is closed');
     try {
       const line = formatLine(key, history);
-      this.#hash.update(line);
-      this.#write(fd, line);
-      this.#histories.set(key, history);
+      this.#write(fd, line, this.#hash.update(line));
+      this.#histories.set(key, mergeHistories(this.#histories.get(key) ?? noHistory, history));
+      this.#appendedLines += 1;
+      if (this.#appendedLines >= getAppendLimit(this.#histories.size)) this.#tryCompact();
     } catch (error) {
       this.close();
       throw error;
+    }
+  }
+
+  /** A failure that leaves the old file in place costs no vote. */
+  #tryCompact(): void {
+    try {
+      this.#compact();
+    } catch (error) {
+      // After EIO, POSIX leaves open whether a rename has happened.
+      if (this.#fd === null || (error as NodeJS.ErrnoException).code === 'EIO') throw error;
+      logFailure('Compacting the signing history', error);
     }
   }
 

@@ -205,9 +205,9 @@ const memoryDisk: StoreDisk = {
   rmSync: () => undefined,
   listFolder: () => [],
   getBirthTime: () => '0',
-  readFileSync: () => {
-    throw Object.assign(new Error('none'), { code: 'ENOENT' });
-  },
+  statSync: () => undefined,
+  readSync: () => 0,
+  openReader: () => Promise.reject(new Error('there is no file')),
 };
 const secret = '25295f0d1d592a90b333e26e85149708208e9f8e8bc18f6c77bd62f8ad7a6866';
 const fork = {
