@@ -1,6 +1,6 @@
 import type { DriverConfig, Health } from './driver.ts';
-import type { ClientLaunch, Obstacle } from './launch.ts';
-import type { InspectLayout } from './layout.ts';
+import type { ClientLaunch, Invocation, Obstacle } from './launch.ts';
+import type { ForeignFile, InspectLayout } from './layout.ts';
 import type { RunProgram } from './node.ts';
 import type { StateTransfer } from './transfer.ts';
 
@@ -19,6 +19,8 @@ export interface HandOverRules {
   /** Unlike `Driver.health`, this never acts on a client that has the key. */
   readProgress(config: DriverConfig, run: RunProgram, signal: AbortSignal): Promise<Progress>;
   readonly inspectLayout: InspectLayout;
+  /** Whether any process on the machine is a client that loads keys. */
+  isClient?(program: Invocation): boolean;
   /** What, apart from its keys, would keep the client from starting after the hand-over. */
   checkStart?(context: StartContext): Promise<Obstacle[]>;
   /** Without it, the starting watermark comes from the chain's head alone. */
@@ -29,6 +31,8 @@ export interface HandOverRules {
   keepsOwnKeys?(config: DriverConfig): boolean;
   /** Tells the driver that the client is verified to have no key. */
   allowStart?(config: DriverConfig): void;
+  /** Tells the driver which files it must leave where they are. */
+  keepForeignFiles?(config: DriverConfig, files: readonly ForeignFile[]): void;
   /** For the way back: what a guard that was killed or fenced has left in the stopped client. */
   removeGuardKeys?(config: DriverConfig): void;
 }

@@ -34,6 +34,21 @@ export interface Invocation {
   readonly toCommand: (args: readonly string[]) => string[];
 }
 
+export interface Outsider extends Invocation {
+  readonly pid: number;
+  /** The last part of its cgroup: a service, a container's scope or a login session. */
+  readonly group: string;
+}
+
+/** Where the unit, its containers and other staking tools keep files on this machine. */
+export interface Storage {
+  readonly folders: readonly string[];
+  /** Folders such as /var/lib, of which only some entries concern validators. */
+  readonly sharedFolders: readonly string[];
+  /** What may be missing from these, as clauses. */
+  readonly failures: readonly string[];
+}
+
 export interface ClientLaunch {
   /** What the next start will run. A script or a Compose project may run several programs. */
   readonly next: readonly Invocation[];
@@ -43,6 +58,10 @@ export interface ClientLaunch {
   readonly gaps: readonly Obstacle[];
   /** The unit file, its drop-ins, environment files, scripts and Compose files. */
   readonly files: readonly string[];
+  /** Asks the container runtimes again, so it can take seconds. Missing if the unit is unreadable. */
+  readonly listStorage?: () => Promise<Storage>;
+  /** The programs that run outside the unit and its containers. The guard's sandbox hides them. */
+  readonly listOutsiders?: () => Outsider[];
 }
 
 /** Every value of `--flag VALUE` and `--flag=VALUE`, in order. Empty for a flag without a value. */

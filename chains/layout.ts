@@ -17,6 +17,17 @@ export interface LayoutContext {
 /** `possible`: a key file whose public keys cannot be read. */
 export type KeyMatch = 'key' | 'possible' | 'other';
 
+export interface FileContent {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** A file that holds only other validators' keys, with `hashJson` of the text that showed it. */
+export interface ForeignFile {
+  readonly path: string;
+  readonly hash: string;
+}
+
 /** All paths are this machine's, as the settings spell them. They need not exist. */
 export interface ClientLayout {
   /** The files and folders whose keys the client signs with after its next start. */
@@ -28,10 +39,20 @@ export interface ClientLayout {
    * signer. A key there is not the node's own, but the hand-over moves it too.
    */
   readonly unusedPlaces: readonly string[];
+  /** Those of `unusedPlaces` from which a tool imports keys. No client has signed from them. */
+  readonly importSources?: readonly string[];
+  /** The files or folders that this client writes while it validates, such as its sign state. */
+  readonly signRecords?: readonly string[];
+  /** The same for whichever client keeps its key in this file, the nearest first. */
+  listSignRecords?(keyFile: string): readonly string[];
   /** Places among the above whose keys the guard has put there. */
   readonly guardPlaces?: readonly string[];
   /** Other proof that the client can sign without its guard, as a clause. */
   readonly ownSigner?: string | undefined;
+  /** A signer that the next start would use, with whatever keys, and that is not the guard. */
+  readonly foreignSigner?: Obstacle | undefined;
+  /** The next start would load a key that is probably a throwaway. Only an operator may risk that. */
+  readonly unguardedStart?: Obstacle | undefined;
   /** `ownSigner` always comes from a file, which the hand-over must find. */
   readonly needsKeyFile?: boolean;
   /** Set if the places may be incomplete. The fix names what to pass or change. */
@@ -41,7 +62,12 @@ export interface ClientLayout {
   /** The client's own configuration files, which the way back restores. */
   readonly settingsFiles: readonly string[];
   /** Whether a file holds a key of this validator. It is also used to search for copies. */
-  recognize(file: { readonly path: string; readonly text: string }): KeyMatch | Promise<KeyMatch>;
+  recognize(file: FileContent): KeyMatch | Promise<KeyMatch>;
+  /**
+   * For a file in `nextPlaces`: set if the client would sign with a key from it that is neither
+   * this validator's nor a standby's harmless identity.
+   */
+  describeForeignKey?(file: FileContent): Obstacle | null | Promise<Obstacle | null>;
   /**
    * The files and folders that must move with a key file, such as its password, or a folder that
    * the client rejects when it is empty. Never a sign state, a token or anything of another key.

@@ -1,6 +1,6 @@
 import type { HandOverRules } from '../hand-over.ts';
 import { parseNode } from './config.ts';
-import { inspectLayout } from './layout.ts';
+import { inspectLayout, isNode } from './layout.ts';
 import { readNodeStatus } from './node-status.ts';
 import { transfer } from './transfer.ts';
 
@@ -10,5 +10,6 @@ export const cometbftHandOver: HandOverRules = {
     return { synced: !sync.catching_up, height: sync.latest_block_height };
   },
   inspectLayout,
+  isClient: isNode,
   transfer,
 };

@@ -1,14 +1,22 @@
+import { verify } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { readClientFile } from '../../adapters/os/client-files.ts';
-import { getRawPublicKey, toPrivateKey } from '../../adapters/os/ed25519.ts';
+import { getRawPublicKey, toPrivateKey, toPublicKey } from '../../adapters/os/ed25519.ts';
 import { tryParseJson } from '../../core/parse.ts';
-import type { Obstacle } from '../launch.ts';
+import type { Invocation, Obstacle } from '../launch.ts';
 import type { InspectLayout, LayoutContext } from '../layout.ts';
 import { refuse } from '../transfer.ts';
 import { clientCheck } from './client-check.ts';
 import { parseNode, type CometbftNode } from './config.ts';
-import { findNodeHome, listNodeCommands, signerSetting, type NodeHome } from './node-home.ts';
+import {
+  findNodeHome,
+  listNodeCommands,
+  listUsualHomes,
+  signerSetting,
+  type NodeHome,
+} from './node-home.ts';
 import { readNodeStatus } from './node-status.ts';
 
 /** Whether a CometBFT node signs with its key file, through another signer or through its guard. */
@@ -16,14 +24,54 @@ import { readNodeStatus } from './node-status.ts';
 const keyFile = z.object({ priv_key: z.object({ value: z.string() }) });
 
 /** Reads priv_validator_key.json, and the base64 key of tmkms. */
-export const holdsKey = (text: string, publicKey: string): boolean => {
+const readPublicKey = (text: string): Buffer | null => {
   const encoded = tryParseJson(keyFile, text)?.priv_key.value ?? text.trim();
   const bytes = Buffer.from(z.base64().safeParse(encoded).data ?? '', 'base64');
-  const isMatch =
-    [32, 64].includes(bytes.length) &&
-    getRawPublicKey(toPrivateKey(bytes.subarray(0, 32))).toString('base64') === publicKey;
+  const publicKey = [32, 64].includes(bytes.length)
+    ? getRawPublicKey(toPrivateKey(bytes.subarray(0, 32)))
+    : null;
   bytes.fill(0);
-  return isMatch;
+  return publicKey;
+};
+
+export const holdsKey = (text: string, publicKey: string): boolean =>
+  readPublicKey(text)?.toString('base64') === publicKey;
+
+const lastVote = z.object({ signature: z.string(), signbytes: z.string() });
+
+/**
+ * Every full node has a key, which never votes. The signature decides, because a snapshot may bring
+ * another node's state file along.
+ */
+const hasVoted = (keyText: string, { stateFile }: NodeHome): boolean => {
+  const publicKey = readPublicKey(keyText);
+  const vote = tryParseJson(lastVote, readClientFile(stateFile) ?? '');
+  if (!publicKey || !vote) return false;
+  const signature = Buffer.from(vote.signature, 'base64');
+  return verify(null, Buffer.from(vote.signbytes, 'hex'), toPublicKey(publicKey), signature);
+};
+
+const signedHeight = z.object({ height: z.coerce.number().positive() });
+
+const hasSignState = (file: string): boolean =>
+  tryParseJson(signedHeight, readClientFile(file) ?? '') !== undefined;
+
+/** Each chain names its program differently, so only its home shows that it is a node. */
+export const isNode = (program: Invocation): boolean => {
+  if (!program.args.slice(1).some((arg) => ['start', 'node'].includes(arg))) return false;
+  const home = findNodeHome([program]);
+  return (
+    home !== null && (!home.isGuessed || listUsualHomes(program).includes(basename(home.folder)))
+  );
+};
+
+/** A container may know the guard's socket under another path. */
+const findUnguardedStart = (home: NodeHome | null, socket: string): Obstacle | undefined => {
+  if (!home || home.signerAddress.startsWith('unix://')) return undefined;
+  return {
+    cause: `the node would sign with ${home.signerAddress || home.keyFile} instead of its guard`,
+    fix: `Set ${signerSetting} = "${socket}" in ${home.configFile}.`,
+  };
 };
 
 export const hasKeyFile = ({ config }: Pick<LayoutContext, 'config'>, home: NodeHome): boolean =>
@@ -132,12 +180,23 @@ export const inspectLayout: InspectLayout = async (context) => {
     nextPlaces: listLoaded(known),
     runningPlaces: ownSigner === undefined ? [] : listLoaded(running),
     unusedPlaces: home ? [home.keyFile] : [],
+    signRecords: [home, running].flatMap((found) => found?.stateFile ?? []).filter(hasSignState),
+    listSignRecords: (file) =>
+      [join(file, '../../data/priv_validator_state.json')].filter(hasSignState),
     ownSigner,
+    unguardedStart: findUnguardedStart(known, node.socket),
     unknown,
     obstacles: home
       ? listObstacles(context, { node, home, status })
       : [describeUnknownHome(context)],
     settingsFiles: [],
     recognize: ({ text }) => (holdsKey(text, node.publicKey) ? 'key' : 'other'),
+    describeForeignKey: ({ path, text }) => {
+      if (!known || holdsKey(text, node.publicKey) || !hasVoted(text, known)) return null;
+      return {
+        cause: `the node would load ${path}, which is another validator's key and has voted`,
+        fix: "Check unit and chain.publicKey in the guard's file. If that validator has left this node, move its key to offline storage.",
+      };
+    },
   };
 };

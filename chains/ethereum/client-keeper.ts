@@ -48,8 +48,13 @@ export class ClientKeeper {
 
   /** Runs until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    await this.#resume().catch(logAndReturn('Starting the validator client', undefined));
+    let isResumed = false;
     while (!signal.aborted) {
+      // A start is refused for as long as the client would load a key.
+      isResumed ||= await this.#resume().then(
+        () => true,
+        logAndReturn('Starting the validator client', false),
+      );
       await this.#poll(signal).catch(logAndReturn('Checking the validator client', undefined));
       await this.#options.clock.sleep(pollMs, signal).catch(() => undefined);
     }
@@ -57,7 +62,9 @@ export class ClientKeeper {
 
   /** The unit is not enabled, so nothing else starts it after a boot. */
   async #resume(): Promise<void> {
-    if (!existsSync(this.#markerFile) || (await this.#monitor.check()).isMasked) return;
+    if (!existsSync(this.#markerFile)) return;
+    const { state, loadState } = await this.#monitor.read();
+    if (state === 'active' || loadState === 'masked') return;
     await this.#options.systemctl.start(this.#options.unit);
   }
 
@@ -72,7 +79,11 @@ export class ClientKeeper {
     }
     if (!this.#backoff.isDown) this.#backoff.onCrash();
     if (this.#backoff.isWaiting || signal.aborted) return;
-    if (await systemctl.start(unit)) this.#backoff.onStarted();
-    else this.#backoff.onFailedStart(`${unit} does not start`);
+    try {
+      if (!(await systemctl.start(unit))) throw new Error(`${unit} does not start`);
+      this.#backoff.onStarted();
+    } catch (error) {
+      this.#backoff.onFailedStart((error as Error).message);
+    }
   }
 }

@@ -1,7 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import type { HandOverRules } from '../hand-over.ts';
 import { getStartMarker } from './client-keeper.ts';
+import { isSigningClient } from './clients/find-client.ts';
 import { parseNode } from './config.ts';
+import { recordForeignWallets } from './foreign-wallets.ts';
 import { checkBeaconHealth } from './health.ts';
 import { clearImportRecord, hasImportedKeys } from './import-record.ts';
 import { KeystoreFolders } from './keymanager-folders.ts';
@@ -14,8 +16,10 @@ export const ethereumHandOver: HandOverRules = {
     return { synced, height };
   },
   inspectLayout,
+  isClient: isSigningClient,
   transfer,
   allowStart: ({ paths }) => writeFileSync(getStartMarker(paths.stateDir), ''),
+  keepForeignFiles: ({ paths }, files) => recordForeignWallets(paths.stateDir, files),
   removeGuardKeys: ({ chain, paths: { stateDir } }) => {
     const { keymanager, publicKeys } = parseNode(chain);
     if (!keymanager || !hasImportedKeys(stateDir)) return;

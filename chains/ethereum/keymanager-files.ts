@@ -2,6 +2,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSyn
 import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { tryParseJson } from '../../core/parse.ts';
+import { minWalletHexDigits } from './clients/key-files.ts';
 
 /** Finds the files in `keystoreDirs` that concern the validator's keys. It changes nothing. */
 
@@ -33,8 +34,6 @@ const keystore = z.object({
 /** What `sealKeystore` has used in every release. */
 const guardRounds = 1_024;
 const maxKeystoreBytes = 64_000_000;
-/** Prysm's cipher keeps the length of its text, in which one key pair takes 108 characters. */
-const minWalletHexDigits = 2 * 108;
 const unrelatedNames = [
   // Slashing protection. Teku keeps one file for each key.
   /\.sqlite|\.db$|[0-9a-f]{96}\.ya?ml$/,

@@ -2,6 +2,7 @@ import { lstatSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
 import { lstat } from 'node:fs/promises';
 import { hashKeyFile, readKeyFile, wipeFile } from '../../adapters/os/key-files.ts';
 import { copyAside, moveAside } from '../../adapters/os/set-aside.ts';
+import { isForeignWallet } from './foreign-wallets.ts';
 import { hasImportedKeys, readImportedFiles, recordImportedFiles } from './import-record.ts';
 import { readDefinitions } from './keymanager-definitions.ts';
 import { listClientFiles, type ClientFile } from './keymanager-files.ts';
@@ -119,7 +120,11 @@ export class KeystoreFolders {
   }
 
   #select(kinds: Kinds): JudgedFile[] {
-    const files = this.#judge();
+    const mustStay = (file: JudgedFile): boolean =>
+      file.kind === 'wallet' &&
+      isPlainFile(file) &&
+      isForeignWallet(this.#options.stateDir, file.path);
+    const files = this.#judge().filter((file) => !mustStay(file));
     return kinds.flatMap((kind) => files.filter((file) => file.kind === kind));
   }
 

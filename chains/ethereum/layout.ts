@@ -1,9 +1,10 @@
 import type { Obstacle } from '../launch.ts';
 import type { InspectLayout, LayoutContext } from '../layout.ts';
 import type { InspectedClient } from './clients/client.ts';
-import { listAccessories, readPublicKeys } from './clients/contents.ts';
+import { listAccessories, listSignRecords, readPublicKeys } from './clients/contents.ts';
 import { listImportSources } from './clients/eth-docker.ts';
 import { canSign, listClients, listImportsAtStart } from './clients/find-client.ts';
+import { describeForeignKey, findForeignSigner } from './clients/foreign-keys.ts';
 import { listObstacles } from './clients/obstacles.ts';
 import { locateAll } from './clients/paths.ts';
 import { describeSigner, isProvenOtherSigner, listOtherSigners } from './clients/signers.ts';
@@ -14,6 +15,8 @@ import { hasImportedKeys } from './import-record.ts';
 
 const nameTheKeys =
   "Pass the keystores with --key-file PATH, or the client's data folder with --home DIR.";
+const keepTheProject =
+  "First check that the container's volume exists: a Compose project with a new name has none of the old one's.";
 /** A variable after such a flag is its value. Anywhere else it may stand for more flags. */
 const takesValue =
   /^-[^=]*(graffiti|recipient|address|host|port|endpoint|node|url|provider|dir)s?$/i;
@@ -42,7 +45,11 @@ const findGap = (context: LayoutContext, clients: readonly InspectedClient[]): O
     ...clients.map(findHiddenPlace),
     hiddenImport && `keys are imported from ${hiddenImport.seen}, which Baton cannot find`,
   ].find(Boolean);
-  return cause ? { cause, fix: nameTheKeys } : null;
+  if (!cause) return null;
+  const lacksVolume = clients.some(
+    ({ invocation, dataFolder }) => invocation.image !== null && dataFolder.local === null,
+  );
+  return { cause, fix: lacksVolume ? `${keepTheProject} ${nameTheKeys}` : nameTheKeys };
 };
 
 /** A source of signatures that is not a file. */
@@ -99,8 +106,15 @@ export const inspectLayout: InspectLayout = async (context) => {
     nextPlaces,
     runningPlaces,
     unusedPlaces,
+    importSources: listImportSources(launch),
+    signRecords: collect((client) => [client.slashingProtection.seen]),
+    listSignRecords,
     guardPlaces: hasGuardKeys ? importPlaces : [],
     ownSigner: otherSigner && `the client signs through ${describeSigner(otherSigner)}`,
+    foreignSigner: clients
+      .filter(({ view }) => !view.isRunning)
+      .map((client) => findForeignSigner(node, client))
+      .find(Boolean),
     unknown:
       clients.map((client) => findOtherSource(node, client)).find(Boolean) ??
       (home === undefined ? gap : null),
@@ -110,11 +124,13 @@ export const inspectLayout: InspectLayout = async (context) => {
       ...clients.flatMap((client) => client.settings.files),
       ...collect((client) => [client.keyList]),
     ]),
-    recognize: async ({ text }) => {
-      const publicKeys = await readPublicKeys(clients, text);
+    recognize: async (file) => {
+      const publicKeys = await readPublicKeys(clients, file);
       if (publicKeys === null) return 'possible';
       return publicKeys.some((key) => ours.has(key)) ? 'key' : 'other';
     },
+    describeForeignKey: (file) =>
+      describeForeignKey({ clients, ours, loadedPlaces, hasGuardKeys }, file),
     listAccessories: (keyFile) => listAccessories(clients, keyFile),
   };
 };

@@ -1,7 +1,9 @@
+import { getProgramName } from '../client-search.ts';
 import type { HandOverRules } from '../hand-over.ts';
 import { getJson } from '../http.ts';
+import { listFlagValues } from '../launch.ts';
 import { parseNode } from './config.ts';
-import { inspectLayout } from './layout.ts';
+import { inspectLayout, isNeard } from './layout.ts';
 import { parseStatus } from './node-rpc.ts';
 
 export const nearHandOver: HandOverRules = {
@@ -10,5 +12,9 @@ export const nearHandOver: HandOverRules = {
     return { synced: !sync.syncing, height: sync.latest_block_height };
   },
   inspectLayout,
+  // Many other programs have the command `run`.
+  isClient: (program) =>
+    isNeard(program) &&
+    (getProgramName(program).includes('near') || listFlagValues(program, ['--home']).length > 0),
   safeStart: 'the chain is 30 blocks past its present height',
 };

@@ -98,6 +98,12 @@ const runsAsValidator = ({ rpc, publicKey }: NearNode, signal: AbortSignal): Pro
     .then((reply) => parseStatus(reply).validator_public_key === publicKey)
     .catch(() => false);
 
+/** Null unless the text holds a secret key. */
+const readPublicKey = (text: string): string | null => {
+  const file = tryParseJson(keyFile, text);
+  return file && (file.secret_key ?? file.private_key) !== undefined ? file.public_key : null;
+};
+
 export const inspectLayout: InspectLayout = async (context) => {
   const { config, home, signal } = context;
   const node = parseNode(config.chain);
@@ -110,16 +116,13 @@ export const inspectLayout: InspectLayout = async (context) => {
   const next = listHomes(search.next, search, named);
   if (next.length === 0) next.push(readHome(named, (file) => [file]));
   const running = listHomes(search.running, search, named);
-  const isKey = (text: string): boolean => {
-    const file = tryParseJson(keyFile, text);
-    return (
-      file?.public_key === node.publicKey && (file.secret_key ?? file.private_key) !== undefined
-    );
-  };
+  const isKey = (text: string): boolean => readPublicKey(text) === node.publicKey;
   const holdsKey = (file: string): boolean => isKey(readKeyCandidate(file));
 
   const nextPlaces = next.flatMap(({ keyFiles }) => keyFiles);
-  const sources = search.listSources(nextPlaces).filter(holdsKey);
+  const sources = search
+    .listSources(nextPlaces)
+    .filter((file) => readPublicKey(readKeyCandidate(file)) !== null);
   const runningPlaces = running.flatMap(({ keyFiles }) => keyFiles);
   // The operator edits config.json while neard still runs with the file that it named before.
   if (search.runsUnbound) runningPlaces.push(...running.map(({ folder }) => join(folder, keyName)));
@@ -140,6 +143,9 @@ export const inspectLayout: InspectLayout = async (context) => {
       .map((folder) => join(folder, keyName))
       .filter((file) => !used.some((place) => isSameFile(place, file))),
     guardPlaces: used.filter((file) => isSameFile(file, join(config.paths.keyDir, keyName))),
+    signRecords: [...next, ...running].map(({ folder }) => join(folder, 'data')),
+    listSignRecords: (file) =>
+      existsSync(join(file, '../config.json')) ? [join(file, '../data')] : [],
     needsKeyFile: true,
     ownSigner: isValidator ? `neard runs with the key ${node.publicKey}` : undefined,
     unknown: isNamed && !missing ? null : search.unknown,
@@ -149,5 +155,15 @@ export const inspectLayout: InspectLayout = async (context) => {
     ].filter(isFirstOfItsCause),
     settingsFiles: next.map(({ configFile }) => configFile),
     recognize: ({ text }) => (isKey(text) ? 'key' : 'other'),
+    // A standby needs no key, and one from `neard init` looks like any pool's.
+    describeForeignKey: ({ path, text }) => {
+      const publicKey = readPublicKey(text);
+      if (publicKey === null || publicKey === node.publicKey) return null;
+      if (sources.includes(path)) return search.refuseSource(path);
+      return {
+        cause: `neard would load ${path}, whose key ${publicKey} is not this validator's`,
+        fix: `Set "validator_key_file": "${join(config.paths.keyDir, keyName)}" in its config.json.`,
+      };
+    },
   };
 };

@@ -1,7 +1,7 @@
 import type { HandOverRules } from '../hand-over.ts';
 import { callRpc } from '../rpc.ts';
 import { parseNode } from './config.ts';
-import { inspectLayout } from './layout.ts';
+import { inspectLayout, isNode } from './layout.ts';
 import { fetchHeader, fetchHealth } from './node-rpc.ts';
 
 export const polkadotHandOver: HandOverRules = {
@@ -12,6 +12,7 @@ export const polkadotHandOver: HandOverRules = {
     return { synced: !isSyncing, height };
   },
   inspectLayout,
+  isClient: isNode,
   keepsOwnKeys: ({ chain }) => parseNode(chain).mode === 'distinct-keys',
   safeStart: 'finality is 10 blocks past the present head',
 };

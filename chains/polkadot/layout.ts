@@ -34,6 +34,9 @@ const listBasePaths = (client: Invocation): string[] => {
 const listKeystores = (base: string): string[] =>
   listClientFolder(join(base, 'chains')).map((id) => join(base, 'chains', id, 'keystore'));
 
+const listDatabases = (keystore: string): string[] =>
+  ['db', 'paritydb'].map((name) => join(dirname(keystore), name, 'full'));
+
 const listFlagObstacles = (client: Invocation, { config }: LayoutContext): Obstacle[] => {
   const { unit, paths } = config;
   const movesKeys = parseNode(config.chain).mode === 'insert-key';
@@ -100,6 +103,10 @@ const listUnitObstacles = ({ config: { unit, paths }, launch }: LayoutContext): 
   ];
 };
 
+/** A keystore names each file after the key's type and public key. */
+const toPublicKey = (path: string): string | undefined =>
+  /^[0-9a-f]{8}([0-9a-f]{64,66})/.exec(basename(path))?.[1];
+
 /** With mode `distinct-keys` each node keeps its own keys, so none is searched for or moved. */
 const noPlaces: Omit<ClientLayout, 'obstacles'> = {
   nextPlaces: [],
@@ -112,7 +119,7 @@ const noPlaces: Omit<ClientLayout, 'obstacles'> = {
 
 export const inspectLayout: InspectLayout = async (context) => {
   const { config, home } = context;
-  const { mode, sessionKeys } = parseNode(config.chain);
+  const { mode, sessionKeys = '' } = parseNode(config.chain);
   const search = new ClientSearch(context, {
     name: 'a Substrate node',
     isClient: isNode,
@@ -143,20 +150,31 @@ export const inspectLayout: InspectLayout = async (context) => {
     search.next.every(
       (client) => !listFlagValues(client, ['--keystore-path']).map(client.locate).includes(null),
     );
+  const isSessionKey = (path: string): boolean => {
+    const publicKey = toPublicKey(path);
+    return publicKey !== undefined && sessionKeys.includes(publicKey);
+  };
   return {
     nextPlaces: [...nextPlaces, ...sources],
     runningPlaces,
     unusedPlaces: [...usual, ...named].filter(
       (folder) => !used.some((place) => isSameFile(place, folder)),
     ),
+    signRecords: [...usual, ...named, ...runningPlaces].flatMap(listDatabases),
+    listSignRecords: (file) => listDatabases(dirname(file)),
     guardPlaces: used.filter((folder) => isSameFile(folder, config.paths.keyDir)),
     unknown: isNamed ? null : search.unknown,
     obstacles: [...obstacles, ...sources.map((file) => search.refuseSource(file))],
     settingsFiles: [],
-    // A keystore names each file after the key's type and public key.
-    recognize: ({ path }) => {
-      const publicKey = /^[0-9a-f]{8}([0-9a-f]{64,66})/.exec(basename(path))?.[1];
-      return publicKey !== undefined && sessionKeys.includes(publicKey) ? 'key' : 'other';
+    recognize: ({ path }) => (isSessionKey(path) ? 'key' : 'other'),
+    describeForeignKey: ({ path }) => {
+      // The validator's own keystore also has the keys that it has rotated away.
+      if (!toPublicKey(path) || listClientFolder(dirname(path)).some(isSessionKey)) return null;
+      if (sources.includes(path)) return search.refuseSource(path);
+      return {
+        cause: `the node would load ${path}, which is not among this validator's session keys`,
+        fix: `Start the node with --keystore-path ${config.paths.keyDir}.`,
+      };
     },
   };
 };

@@ -3,6 +3,7 @@ import { callRpc } from '../rpc.ts';
 import { parseNode } from './config.ts';
 import { inspectLayout } from './layout.ts';
 import { fetchSlot, requireHealthy } from './node-rpc.ts';
+import { isAgave, isFiredancer } from './start-settings.ts';
 import { transfer } from './transfer.ts';
 import { listXdpObstacles } from './xdp.ts';
 
@@ -17,6 +18,7 @@ export const solanaHandOver: HandOverRules = {
     return { synced, height };
   },
   inspectLayout,
+  isClient: (program) => isAgave(program) || isFiredancer(program),
   checkStart: listXdpObstacles,
   transfer,
 };

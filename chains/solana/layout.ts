@@ -1,5 +1,5 @@
-import { dirname } from 'node:path';
-import { isSameFile, readClientFile } from '../../adapters/os/client-files.ts';
+import { dirname, join } from 'node:path';
+import { isSameFile, listClientFolder, readClientFile } from '../../adapters/os/client-files.ts';
 import {
   ClientSearch,
   isFirstOfItsCause,
@@ -13,6 +13,7 @@ import { parseNode, type SolanaNode } from './config.ts';
 import { parseKeys } from './keys.ts';
 import { fetchIdentity } from './node-rpc.ts';
 import { listStartObstacles } from './obstacles.ts';
+import { consensusKinds, votesFile } from './saved-votes.ts';
 import {
   findFiredancerFile,
   isAgave,
@@ -108,6 +109,14 @@ export const inspectLayout: InspectLayout = async (context) => {
     ...search.listSources(listPlaces(next)),
     ...listLaterKeys(context.launch.next, search),
   ].filter(isStaked);
+  const identities = [
+    ...locate(next, 'identity'),
+    ...search.listSources(locate(next, 'identity')),
+    ...listLaterKeys(
+      context.launch.next.filter(({ args }) => args.includes('set-identity')),
+      search,
+    ),
+  ].filter((file) => readAddress(file) !== null);
 
   // A validator that is down or starting gives no reply, and then its files decide.
   const runsAs = search.runsUnbound
@@ -119,11 +128,18 @@ export const inspectLayout: InspectLayout = async (context) => {
     runningPlaces.push(...runningPlaces.map(dirname).flatMap(listJsonFiles).filter(isStaked));
   }
 
+  const listVotes = (ledger: string): string[] =>
+    consensusKinds.map((consensus) => votesFile(ledger, node.identity, consensus));
   const settingsFiles = search.next.flatMap(listFiles);
   return {
-    nextPlaces: [...listPlaces(next), ...sources],
+    nextPlaces: [...new Set([...listPlaces(next), ...sources, ...identities])],
     runningPlaces,
     unusedPlaces: separateVoters,
+    signRecords: listVotes(node.ledger),
+    listSignRecords: (file) =>
+      ['.', ...listClientFolder(dirname(file))].flatMap((name) =>
+        listVotes(join(dirname(file), name)),
+      ),
     needsKeyFile: true,
     ownSigner: runsAs === node.identity ? `the validator runs as ${node.identity}` : undefined,
     obstacles: [
@@ -140,5 +156,13 @@ export const inspectLayout: InspectLayout = async (context) => {
     unknown: search.unknown,
     settingsFiles,
     recognize: ({ text }) => (addresses.includes(parseAddress(text)) ? 'key' : 'other'),
+    describeForeignKey: ({ path, text }) => {
+      const address = identities.includes(path) ? parseAddress(text) : null;
+      if ([null, node.identity, node.spareIdentity].includes(address)) return null;
+      return {
+        cause: `the validator would run as ${address} from ${path}, which is not chain.spareIdentity`,
+        fix: `Start it only with the keypair of ${node.spareIdentity}, in ${node.spareKeypair}.`,
+      };
+    },
   };
 };

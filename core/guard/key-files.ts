@@ -9,7 +9,13 @@ export const maxKeyFiles = 20;
 /** Whether the node's client can sign without its guard. */
 const keyInventory = z.discriminatedUnion('state', [
   z.object({ state: z.enum(['own', 'none']) }),
-  z.object({ state: z.literal('unknown'), cause: path, fix: path }),
+  z.object({
+    state: z.literal('unknown'),
+    cause: path,
+    fix: path,
+    /** The client would load some other key. Released commands reject a further `state`. */
+    isForeign: z.boolean().optional(),
+  }),
 ]);
 
 /** What a node found when it searched its disk for the validator's key. Never the key itself. */
@@ -42,8 +48,12 @@ export const keyFiles = z.object({
     .max(maxKeyFiles),
   /** The folders that were searched. Empty if Baton cannot recognise this chain's keys. */
   searched: z.array(path).max(maxKeyFiles),
-  /** False if the search reached a limit. */
+  /** False if the search reached a limit, or could not read something. */
   isComplete: z.boolean(),
+  /** Why it is not complete. Guards before 0.5.0 report neither this nor `omitted`. */
+  failure: path.optional(),
+  /** How many copies and possible copies did not fit into `files`. */
+  omitted: z.number().optional(),
 });
 export type KeyFiles = z.infer<typeof keyFiles>;
 

@@ -22,6 +22,7 @@ import { namedPlacesFile, takeInventory } from './inventory.ts';
 import { describeInventory } from './key-search.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
 import { releaseStandby } from './release-standby.ts';
+import { checkStart } from './start-check.ts';
 
 /** Runs the inventory, the hand-over or the hand-back on this machine, for install.sh. */
 
@@ -98,6 +99,7 @@ const actions: Readonly<
   standby: setUpStandby,
   release: releaseStandby,
   inventory: printInventory,
+  'check-start': checkStart,
   places: namePlaces,
   rehearse: rehearseAdminCall,
 };

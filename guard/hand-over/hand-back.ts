@@ -218,7 +218,12 @@ const giveKeyBack = async (
     disconnect();
   };
   const finish = async (): Promise<void> => {
-    if (!needsNoKeyFile && (await inspect()).state !== 'own') {
+    const { state, foreign } = await inspect();
+    // The remote signer of the time before Baton is the validator's own.
+    if (foreign && !record.hadSigner && lease) {
+      instructions.push(`It stays stopped, because ${foreign.cause}. ${foreign.fix}`);
+    }
+    if (!needsNoKeyFile && state !== 'own') {
       instructions.push('Give it its key and its own settings again.');
     }
     const canStart = instructions.length === 0;

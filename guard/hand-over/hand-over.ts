@@ -1,4 +1,4 @@
-import { lstatSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { resolveLinks } from '../../adapters/os/client-files.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
@@ -18,6 +18,7 @@ import {
   takeInventory,
   type Inventory,
 } from './inventory.ts';
+import { findCopies, searchLimitMs, toKeyFolder, type Copies } from './key-search.ts';
 import {
   getGuardUnit,
   isRunning,
@@ -29,6 +30,7 @@ import {
   type NodeMachine,
 } from './machine.ts';
 import { readMarker, removeMarker, setStartBlocked, writeMarker } from './marker.ts';
+import { findOtherClient, type KeyUse } from './other-client.ts';
 import {
   getKeptFolder,
   listKeptFiles,
@@ -36,6 +38,7 @@ import {
   writeRecord,
   type HandOverRecord,
 } from './record.ts';
+import { resolveFolders } from './replace.ts';
 import { listChanges } from './settings.ts';
 
 /**
@@ -51,7 +54,7 @@ import { listChanges } from './settings.ts';
 type Plan = NonNullable<HandOverRecord['plan']>;
 
 const requireReady = async (machine: NodeMachine, isResuming: boolean): Promise<void> => {
-  const { config, property, readLease } = machine;
+  const { config, property } = machine;
   const guard = getGuardUnit(config);
   for (const unit of [config.unit, guard]) {
     if ((await property(unit, 'LoadState')) === 'loaded') continue;
@@ -60,8 +63,6 @@ const requireReady = async (machine: NodeMachine, isResuming: boolean): Promise<
   if (!isResuming && (await property(guard, 'ActiveState')) !== 'active') {
     throw refuse(`${guard} is not running`, `journalctl -u ${guard}`);
   }
-  // The guard will need the table to get the key.
-  await readLease();
 };
 
 /** A mistyped path must not pass for a place without a key. */
@@ -82,7 +83,7 @@ const requireNoObstacle = async (
   { config, property, run }: NodeMachine,
   inventory: Inventory,
 ): Promise<void> => {
-  const { unknown, vanished, loaded, unused, layout } = inventory;
+  const { unknown, foreign, vanished, loaded, unused, layout } = inventory;
   if (unknown) throw refuse(unknown.cause, unknown.fix);
   if (vanished.length > 0 && loaded.length + unused.length === 0) {
     throw refuse(
@@ -102,6 +103,8 @@ const requireNoObstacle = async (
     run,
   });
   const obstacles = [...layout.obstacles, ...(ofStart ?? [])];
+  // The chain's own obstacles say more, and usually cover a foreign key.
+  if (foreign && obstacles.length === 0) obstacles.push(foreign);
   if (obstacles.length === 0) return;
   const list = (part: keyof Obstacle): string[] => [
     ...new Set(obstacles.map((obstacle) => obstacle[part])),
@@ -110,6 +113,34 @@ const requireNoObstacle = async (
     `${config.unit} is not ready for its guard: ${list('cause').join('; ')}`,
     `${list('fix').join(' ')} Then run this command again, which restarts the client itself.`,
   );
+};
+
+/** A repeated hand-over has stopped the client and moved its key, so nothing shows its use any more. */
+const requireRightClient = async (machine: NodeMachine, use: KeyUse): Promise<void> => {
+  const { unit, paths } = machine.config;
+  const record = readRecord(paths.stateDir);
+  if (record && (record.plan?.isFinished !== true || record.files.length > 0)) return;
+  if (use.inventory.context.stage === 'protected') return;
+  const other = await findOtherClient(machine, use);
+  if (other)
+    throw refuse(
+      `${unit} is not the client that has been using the key: ${other.cause}`,
+      other.fix,
+    );
+};
+
+const warnOfCopies = ({ config, print }: NodeMachine, { copies, failure }: Copies): void => {
+  // A CometBFT node creates a throwaway key where its key was.
+  const moved = new Set(readRecord(config.paths.stateDir)?.files.map(({ path }) => path));
+  const left = copies.filter(({ path }) => existsSync(path) && !moved.has(resolveFolders(path)));
+  // One line for all keys of a client.
+  const byFolder = new Map(left.map((copy) => [toKeyFolder(copy.path), copy]));
+  for (const { path, match } of byFolder.values()) {
+    print(
+      `Warning: ${path} ${match === 'key' ? 'holds' : 'may hold'} a copy of the key, which could sign outside Baton. Move it and any like it to offline storage.`,
+    );
+  }
+  if (failure !== null) print(`Warning: a copy of the key may have been missed: ${failure}.`);
 };
 
 /** A file that the operator names moves even if Baton does not recognise it. */
@@ -165,7 +196,7 @@ const start = async (machine: NodeMachine): Promise<void> => {
 
 /** Checks everything, and then takes the steps, unless the node is handed over already. */
 const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
-  const { config, systemctl } = machine;
+  const { config } = machine;
   const { unit, chain } = config;
   const { stateDir } = config.paths;
   const { transfer } = getHandOverRules(chain);
@@ -173,8 +204,6 @@ const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void
   if (options.state !== undefined && !transfer) {
     throw refuse(`${chain.kind} has no sign state that --state could name`, 'Leave it out.');
   }
-  requireNamedPaths(machine, options);
-  await systemctl('daemon-reload');
   const inventory = await takeInventory(machine, options);
   await requireNoObstacle(machine, inventory);
   const wayBack = await setup.plan(machine, inventory);
@@ -233,7 +262,22 @@ export const handOver = async (machine: NodeMachine, options: HandOptions): Prom
   const { config, print } = machine;
   const { stateDir } = config.paths;
   await requireReady(machine, readRecord(stateDir) !== null);
+  // The guard will need the table to get the key.
+  const lease = await machine.readLease();
+  requireNamedPaths(machine, options);
+  await machine.systemctl('daemon-reload');
+  const inventory = await takeInventory(machine, options);
+  const search = await findCopies(config, inventory, machine.clock.timeout(searchLimitMs));
+  // Before the enrolment, a node cannot know that it is a standby.
+  if (!lease || lease.holder === config.node) {
+    await requireRightClient(machine, {
+      ...search,
+      inventory,
+      hasStateFile: options.state !== undefined,
+    });
+  }
   await takeKey(machine, options);
+  warnOfCopies(machine, search);
   print(`Handed over: ${config.unit} signs only through its guard.`);
   if (listKeptFiles(readRecord(stateDir)).length === 0) return;
   print(`The key file is kept in ${getKeptFolder(stateDir)}, where no validator loads it.`);

@@ -5,10 +5,11 @@ import * as z from 'zod';
 import { identifyFile, resolveLinks } from '../../adapters/os/client-files.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
 import type { ClientLaunch, Obstacle } from '../../chains/launch.ts';
-import type { ClientLayout, LayoutContext } from '../../chains/layout.ts';
+import type { ClientLayout, ForeignFile, LayoutContext } from '../../chains/layout.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';
 import { readHighestTerm } from '../state/term-file.ts';
+import { findForeignKeys } from './foreign-keys.ts';
 import { KeyWalk, type FoundFile } from './key-walk.ts';
 import { readMarker } from './marker.ts';
 import { readRecord } from './record.ts';
@@ -18,7 +19,7 @@ import { jsonFile } from './state-files.ts';
 /**
  * Whether the client on this node can sign without its guard, now or after its next start. The
  * result comes from the unit, the client's settings and the disk. It is `none` only if all of them
- * could be read.
+ * could be read, and show no key at all.
  */
 
 const requestMs = durationMs(1_000);
@@ -57,6 +58,11 @@ export interface Inventory {
   readonly state: 'own' | 'none' | 'unknown';
   /** Why a key may have been missed. This can also be set beside `own`. */
   readonly unknown: Obstacle | null;
+  /** The next start would sign with a key that is not known to be this validator's. */
+  readonly foreign: Obstacle | null;
+  readonly foreignFiles: readonly ForeignFile[];
+  /** A setting or a place of the next start cannot be read. */
+  readonly unreadable: Obstacle | null;
   /** The key files that the client has loaded, or will load. */
   readonly loaded: readonly string[];
   readonly isLoadedAtNextStart: boolean;
@@ -146,7 +152,8 @@ const inspect = async (
       return match === 'possible' && confirmed.has(identifyFile(file.path)) ? 'key' : match;
     },
   });
-  const next = await walk.find([...layout.nextPlaces, ...(layout.unknown ? named.keyFiles : [])]);
+  const places = [...layout.nextPlaces, ...(layout.unknown ? named.keyFiles : [])];
+  const next = await walk.find(places);
   const runsUnbound = context.stage === 'unbound' && context.launch.running.length > 0;
   const running = [...layout.runningPlaces, ...stillLoaded, ...(runsUnbound ? named.keyFiles : [])];
   const found = [...next, ...(await walk.find(running))];
@@ -168,6 +175,15 @@ const inspect = async (
     unknown ??= findUnrecordedKey(paths.stateDir);
     if (runsUnbound) unknown ??= await findUnseenEdit(host, layout);
   }
+  const foreign = await findForeignKeys({
+    layout,
+    places,
+    keyDir: paths.keyDir,
+    ownFiles: new Set(loaded),
+  });
+  const unreadable = foreign.failure === null ? null : toUnreadable(foreign.failure);
+  // Not `own`, which would stop this validator and its failovers for the sake of another key.
+  if (!isOwn && !doubtful) unknown = foreign.obstacle ?? unknown ?? unreadable;
   const otherwise = unknown ? 'unknown' : 'none';
   // A wallet that was open to the earlier settings may be closed to these.
   const earlier = seen ? [...seen.keyFiles, ...seen.unusedFiles] : [];
@@ -176,6 +192,9 @@ const inspect = async (
   return {
     state: isOwn ? 'own' : otherwise,
     unknown,
+    foreign: foreign.obstacle,
+    foreignFiles: foreign.files,
+    unreadable,
     loaded,
     isLoadedAtNextStart: listKeys(next).length > 0,
     unused: listKeys(unused),
@@ -210,8 +229,20 @@ export const takeInventory = async (
       settingsFiles: [],
       recognize: () => 'other',
     };
-    const nothing = { loaded: [], isLoadedAtNextStart: false, unused: [], vanished: [] };
-    return { state: 'unknown', unknown, ...nothing, named: { keyFiles: [] }, context, layout };
+    return {
+      state: 'unknown',
+      unknown,
+      foreign: null,
+      foreignFiles: [],
+      unreadable: unknown,
+      loaded: [],
+      isLoadedAtNextStart: false,
+      unused: [],
+      vanished: [],
+      named: { keyFiles: [] },
+      context,
+      layout,
+    };
   }
 };
 

@@ -1,41 +1,32 @@
-import { basename, dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { identifyFile, listClientFolder } from '../../adapters/os/client-files.ts';
 import { getSetAsideFolder } from '../../adapters/os/set-aside.ts';
 import { readCarriedWatermark } from '../../chains/ethereum/carried-state.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { formatInstallerCommand, maxKeyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
 import { toOneLine } from '../../core/safety/text.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';
-import { isWithin } from '../machine/machine-facts.ts';
+import { isWithin, listParents } from '../machine/machine-facts.ts';
 import type { Inventory } from './inventory.ts';
-import { KeyWalk, readSmallFile } from './key-walk.ts';
+import { KeyWalk, readSmallFile, type FoundFile } from './key-walk.ts';
 import { readMarker } from './marker.ts';
 import { getKeptFolder, isReversible, listKeptFiles, readRecord } from './record.ts';
 import { getReplacedFolder } from './replace.ts';
+import { findSearchArea } from './search-area.ts';
 
-/**
- * What a node publishes about its key: the inventory, and the copies beside the client's places and
- * in the home of the unit's user.
- */
+/** What a node publishes about its key: the inventory, and the copies on its disks. */
 
-/** Searching all of these would only use up the limit. */
-const systemFolders = /^\/(etc|home|mnt|opt|run|srv|usr|var|var\/lib)?$/;
+/** An enrolment waits for the first search after the hand-over. */
+export const searchLimitMs = durationMs(20_000);
 const maxTextLength = 600;
 
 type FoundKey = KeyFiles['files'][number];
 
-/** A place's folder, the one above it, and copies of that such as `.gaia.bak`. */
-const listNearbyFolders = (place: string): string[] => {
-  const above = dirname(dirname(place));
-  const copies = listClientFolder(dirname(above))
-    .filter((name) => above !== '/' && name.startsWith(basename(above)))
-    .map((name) => join(dirname(above), name));
-  return [dirname(place), above, ...copies];
-};
-
 export const summarizeInventory = (
   config: GuardConfig,
-  { state, unknown }: Inventory,
+  { state, unknown, foreign }: Inventory,
 ): NonNullable<KeyFiles['inventory']> => {
   if (state !== 'unknown') return { state };
   const { cause = '', fix = '' } = unknown ?? {};
@@ -47,15 +38,17 @@ export const summarizeInventory = (
     state,
     cause: cause.slice(0, maxTextLength),
     fix: fix.slice(0, maxTextLength) + command,
+    ...(unknown === foreign && { isForeign: true }),
   };
 };
 
 export const describeInventory = (config: GuardConfig, inventory: Inventory): string => {
   const summary = summarizeInventory(config, inventory);
   if (summary.state === 'unknown') {
-    return toOneLine(
-      `It is unknown whether this node has its own key: ${summary.cause}. ${summary.fix}`,
-    );
+    const finding = summary.isForeign
+      ? `Baton will not start ${config.unit}`
+      : 'It is unknown whether this node has its own key';
+    return toOneLine(`${finding}: ${summary.cause}. ${summary.fix}`);
   }
   return `${config.unit} has ${summary.state === 'own' ? 'its own key' : 'no key of its own'}.`;
 };
@@ -70,24 +63,72 @@ const dropAliases = (files: readonly FoundKey[]): FoundKey[] => {
   return [...byIdentity.values()];
 };
 
-export const searchKeyFiles = async (
+/** The same for all keystores of a client that gives each key a folder. */
+export const toKeyFolder = (path: string): string =>
+  dirname(path).replace(/\/(0x)?[0-9a-f]{96}$/i, '');
+
+/** Takes one file of each group in turn. */
+const interleave = (
+  files: readonly FoundKey[],
+  toGroup: (file: FoundKey) => string,
+): FoundKey[] => {
+  const sizes = new Map<string, number>();
+  const ranked = files.map((file) => {
+    const rank = sizes.get(toGroup(file)) ?? 0;
+    sizes.set(toGroup(file), rank + 1);
+    return { file, rank };
+  });
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ file }) => file);
+};
+
+/** A thousand keystores in one folder must push neither another folder nor another role off the list. */
+const pickFiles = (files: readonly FoundKey[]): FoundKey[] => {
+  const roles = ['copy', 'possible', 'loaded', 'kept'];
+  const byFolder = interleave(files, ({ path }) => toKeyFolder(path));
+  const picked = new Set(interleave(byFolder, ({ role }) => role).slice(0, maxKeyFiles));
+  return files
+    .filter((file) => picked.has(file))
+    .sort((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role));
+};
+
+const countCopies = (files: readonly FoundKey[]): number =>
+  files.filter(({ role }) => role === 'copy' || role === 'possible').length;
+
+const listOutermost = (roots: readonly string[]): string[] => {
+  const present = new Set(roots.filter(existsSync));
+  return [...present].filter(
+    (root) => !listParents(root).some((parent) => parent !== root && present.has(parent)),
+  );
+};
+
+export interface Copies {
+  /** Includes the files in the client's own places. */
+  readonly copies: readonly FoundFile[];
+  readonly searched: readonly string[];
+  readonly failure: string | null;
+}
+
+export const findCopies = async (
   config: GuardConfig,
   inventory: Inventory,
-): Promise<KeyFiles> => {
+  signal?: AbortSignal,
+): Promise<Copies> => {
   const { stateDir, keyDir } = config.paths;
-  const { layout, context, named } = inventory;
+  const { layout, context, named, loaded, unused, unreadable } = inventory;
   const record = readRecord(stateDir);
-  const kept = listKeptFiles(record).map((file) => file.kept);
-  const isPending = readMarker(stateDir) !== null || inventory.state === 'own';
-  const moved = isPending ? [...inventory.loaded, ...inventory.unused] : [];
   // Baton cannot read a daemon's key, so only the same bytes show a copy.
   const isDaemon = config.chain.kind === 'systemd';
-  const known = await Promise.all(
-    (isDaemon ? [...kept, ...moved] : []).map((file) => readSmallFile(file)),
-  );
+  const originals = [...listKeptFiles(record).map(({ kept }) => kept), ...loaded, ...unused];
+  const known = await Promise.all((isDaemon ? originals : []).map((file) => readSmallFile(file)));
   const walk = new KeyWalk({
     purpose: 'copies',
-    excluded: [keyDir, getKeptFolder(stateDir), ...(layout.guardPlaces ?? [])],
+    signal,
+    excluded: [
+      keyDir,
+      getKeptFolder(stateDir),
+      getSetAsideFolder(stateDir),
+      ...(layout.guardPlaces ?? []),
+    ],
     recognize: (file) => {
       if (!isDaemon) return layout.recognize(file);
       return known.some((key) => key?.equals(file.bytes)) ? 'key' : 'other';
@@ -98,19 +139,33 @@ export const searchKeyFiles = async (
     ...layout.runningPlaces,
     ...layout.unusedPlaces,
     ...named.keyFiles,
+    // No setting may name the places that the key has left.
+    ...unused,
+    ...(record?.files.map(({ path }) => path) ?? []),
   ].filter((place) => !isWithin(place, keyDir));
-  const homes = context.launch.next.flatMap(
-    ({ userHome, locate }) => (userHome && locate(userHome)) ?? [],
-  );
   const canRecognize = isDaemon
     ? known.length > 0
     : !getHandOverRules(config.chain).keepsOwnKeys?.(config);
-  const nearby = canRecognize
-    ? [...places.flatMap(listNearbyFolders), ...(isDaemon ? [] : homes)]
-    : [];
-  const searched = [...new Set(nearby)].filter((folder) => !systemFolders.test(folder));
-  const copies = await walk.find([...places, ...searched, getReplacedFolder(stateDir)]);
+  const { roots, failures } = canRecognize
+    ? await findSearchArea([...places, ...(layout.signRecords ?? [])], context.launch)
+    : { roots: [], failures: [] };
+  const copies = await walk.find([...places, ...roots, getReplacedFolder(stateDir)]);
   for (const bytes of known) bytes?.fill(0);
+  const failure = unreadable?.cause ?? walk.failure ?? failures[0] ?? null;
+  return { copies, searched: listOutermost(roots), failure };
+};
+
+export const searchKeyFiles = async (
+  config: GuardConfig,
+  inventory: Inventory,
+  signal?: AbortSignal,
+): Promise<KeyFiles> => {
+  const { stateDir } = config.paths;
+  const record = readRecord(stateDir);
+  const kept = listKeptFiles(record).map((file) => file.kept);
+  const isPending = readMarker(stateDir) !== null || inventory.state === 'own';
+  const moved = isPending ? [...inventory.loaded, ...inventory.unused] : [];
+  const { copies, searched, failure } = await findCopies(config, inventory, signal);
   const setAside = getSetAsideFolder(stateDir);
   const found = dropAliases([
     ...moved.map((path): FoundKey => ({ path, role: 'loaded' })),
@@ -124,8 +179,8 @@ export const searchKeyFiles = async (
       .filter((name) => !name.startsWith('.'))
       .map((name): FoundKey => ({ path: join(setAside, name), role: 'possible' })),
   ]);
-  // A thousand loaded keystores must not push a copy off the list.
-  const roles = ['copy', 'possible', 'loaded', 'kept'];
+  const files = pickFiles(found);
+  const omitted = countCopies(found) - countCopies(files);
   const lastDuty = readCarriedWatermark(stateDir);
   const settled = isReversible(record) ? 'reversible' : 'none';
   return {
@@ -133,10 +188,10 @@ export const searchKeyFiles = async (
     inventory: summarizeInventory(config, inventory),
     ...(lastDuty && { lastDuty }),
     unit: config.unit,
-    files: found
-      .sort((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role))
-      .slice(0, maxKeyFiles),
+    files,
     searched: searched.slice(0, maxKeyFiles),
-    isComplete: walk.failure === null,
+    isComplete: failure === null,
+    ...(failure !== null && { failure: failure.slice(0, maxTextLength) }),
+    ...(omitted > 0 && { omitted }),
   };
 };

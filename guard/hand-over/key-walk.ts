@@ -1,23 +1,42 @@
-import { constants } from 'node:fs';
-import { lstat, open, opendir, realpath, stat } from 'node:fs/promises';
+import { constants, type Dirent } from 'node:fs';
+import { open, opendir, realpath, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { identifyFile, isMissing, resolveLinks } from '../../adapters/os/client-files.ts';
+import { isMissing, resolveLinks } from '../../adapters/os/client-files.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import type { KeyMatch } from '../../chains/layout.ts';
 import { isWithin } from '../machine/machine-facts.ts';
 
 /** Walks folders in search of key files. It opens no archive. */
 
-const maxEntries = 20_000;
+const maxEntries = { places: 50_000, copies: 300_000 };
+/** So that one folder cannot use up the whole limit. */
+const maxFolderEntries = 20_000;
+const maxDepth = 16;
 /** Prysm's wallet holds all keys in one file. */
 const maxFileBytes = 2 * 1024 * 1024;
-/** Deep enough for Lighthouse's NETWORK/validators/KEY/ and Prysm's wallet. */
-const maxDepth = 4;
-const skippedFolders =
-  /\.(db|wal)$|^(?!0x)(db|\w+db|ledger|accounts_\w+|snapshots|wasm|go|node_modules|\.(git|cache|cargo|rustup|npm|ssh|gnupg|aws))$/;
-/** Outside a key's own folder, a search for copies opens only files with such names. */
-const likelyNames = /key|priv|valid|ident|secret|json|bak|old|^[0-9a-f]{72}/i;
 const maxKeyBytes = 65_536;
+
+/** What a search for copies does not enter. */
+const skippedFolders = [
+  // Chain data.
+  /\.(db|wal)$|^(chaindata|blobs|data-columns|accounts_\w+|snapshots|wasm)$/,
+  // Containers' images.
+  /^(overlay2?|fuse-overlayfs|vfs|containerd|buildkit)(-(layers|images|containers))?$/,
+  // Software, and other programs' secrets.
+  /^(go|node_modules|site-packages|\.(git|cache|cargo|rustup|npm|nvm|gradle|vscode-server|ssh|gnupg|aws))$/,
+];
+/** The tables of LevelDB, RocksDB and Pebble, and Solana's accounts. */
+const databaseFile = /^\d+\.(sst|ldb|blob|\d+)$/;
+/** A folder with so many of them holds nothing else. */
+const maxDatabaseFiles = 1_000;
+/** Below a root's own entries, a search for copies opens a file only if it or its folder has such a name. */
+const likelyNames = /key|priv|valid|ident|secret|wallet|json|bak|backup|old|^[0-9a-f]{72}/i;
+
+/** A monitoring container mounts these, and searching them would only use up the limit. */
+export const isSystemFolder = (path: string): boolean =>
+  /^\/(etc|run|tmp|usr(\/local)?|var(\/(lib|log|run|tmp))?|(proc|sys|dev(?!\/shm)|(usr\/)?(s?bin|lib|lib64))(\/.*)?)?$/.test(
+    path,
+  );
 
 /** Null unless it is a small regular file. Another user may swap it for a pipe at any time. */
 export const readSmallFile = async (
@@ -36,9 +55,11 @@ export const readSmallFile = async (
 };
 
 interface WalkOptions {
-  /** `places` follows links and skips nothing, as a client does. `copies` covers more ground. */
+  /** `places` skips nothing, as a client does. `copies` covers more ground. */
   readonly purpose: 'places' | 'copies';
   readonly excluded: readonly string[];
+  /** Cuts the search short. */
+  readonly signal?: AbortSignal | undefined;
   readonly recognize: (file: {
     path: string;
     text: string;
@@ -56,7 +77,7 @@ export class KeyWalk {
   failure: string | null = null;
   readonly #options: WalkOptions;
   readonly #excluded: readonly string[];
-  readonly #visited = new Set<string | null>();
+  readonly #visited = new Set<string>();
   #entries = 0;
 
   constructor(options: WalkOptions) {
@@ -64,16 +85,30 @@ export class KeyWalk {
     this.#excluded = options.excluded.map(resolveLinks);
   }
 
+  #isWanted(entry: Dirent, folder: string, depth: number): boolean {
+    const { name } = entry;
+    if (this.#options.purpose === 'places') return true;
+    if (entry.isFile())
+      return depth === 0 || likelyNames.test(name) || likelyNames.test(basename(folder));
+    return !skippedFolders.some((pattern) => pattern.test(name));
+  }
+
   /** Reads a limited number of names, because a database folder may hold millions. */
-  async #list(folder: string): Promise<string[]> {
+  async #list(folder: string, depth: number): Promise<string[]> {
     const paths: string[] = [];
-    for await (const { name } of await opendir(folder)) {
+    const { purpose } = this.#options;
+    let entries = 0;
+    let databaseFiles = 0;
+    for await (const entry of await opendir(folder, { bufferSize: 256 })) {
+      entries += 1;
       this.#entries += 1;
-      if (this.#entries > maxEntries) {
-        this.failure ??= `the search reached its limit of ${maxEntries} entries in ${folder}`;
+      if (depth >= maxDepth || entries > maxFolderEntries || this.#entries > maxEntries[purpose]) {
+        this.failure ??= `the search reached its limit in ${folder}`;
         break;
       }
-      paths.push(join(folder, name));
+      if (entry.isFile() && databaseFile.test(entry.name)) databaseFiles += 1;
+      else if (this.#isWanted(entry, folder, depth)) paths.push(join(folder, entry.name));
+      if (databaseFiles > maxDatabaseFiles && purpose === 'copies') break;
     }
     return paths.sort();
   }
@@ -93,17 +128,16 @@ export class KeyWalk {
 
   /** @returns a folder's entries, or what a file holds. */
   async #inspect(path: string, depth: number): Promise<string[] | KeyMatch> {
-    const isThorough = this.#options.purpose === 'places' || depth === 0;
-    const isFolder = (await (isThorough ? stat : lstat)(path)).isDirectory();
-    const name = basename(path);
-    const isLikely = isFolder ? !skippedFolders.test(name) : depth <= 1 || likelyNames.test(name);
-    if ((!isThorough && !isLikely) || (isFolder && depth >= maxDepth)) return 'other';
-    const real = await realpath(path);
+    const facts = await stat(path, { bigint: true });
+    const isFolder = facts.isDirectory();
+    // A container's file, seen through /proc, has no real path on this machine.
+    const real = await realpath(path).catch(() => path);
     if (this.#excluded.some((place) => isWithin(real, place))) return 'other';
-    const identity = isFolder ? identifyFile(path) : path;
+    if (this.#options.purpose === 'copies' && isSystemFolder(real)) return 'other';
+    const identity = isFolder ? `${facts.dev}:${facts.ino}` : path;
     if (this.#visited.has(identity)) return 'other';
     this.#visited.add(identity);
-    return isFolder ? this.#list(path) : this.#recognize(path);
+    return isFolder ? this.#list(path, depth) : this.#recognize(path);
   }
 
   /**
@@ -114,6 +148,10 @@ export class KeyWalk {
     const found: FoundFile[] = [];
     const queue = roots.map((path) => ({ path, depth: 0 }));
     for (const { path, depth } of queue) {
+      if (this.#options.signal?.aborted) {
+        this.failure ??= `the search ran out of time at ${path}`;
+        break;
+      }
       try {
         const result = await this.#inspect(path, depth);
         if (Array.isArray(result)) {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { KeyFolder } from '../../chains/key-folder.ts';
 import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
@@ -14,7 +15,7 @@ import {
   type Inventory,
   type InventoryHost,
 } from './inventory.ts';
-import { searchKeyFiles, summarizeInventory } from './key-search.ts';
+import { searchKeyFiles, searchLimitMs, summarizeInventory } from './key-search.ts';
 import { watchKeyFiles } from './key-watch.ts';
 import {
   isStartBlocked,
@@ -24,6 +25,7 @@ import {
   writeMarker,
 } from './marker.ts';
 import { readRecord } from './record.ts';
+import { findStartObstacle } from './start-check.ts';
 
 /**
  * How a running guard follows its node's key inventory. While the client has its own key, or is not
@@ -33,6 +35,8 @@ import { readRecord } from './record.ts';
 const tickMs = durationMs(3_000);
 /** For a healthy node without a key of its own. Any other is checked at each tick. */
 const settledMs = 30_000;
+/** The search shares its disk with the validator, so a long one is repeated less often. */
+const restPerSearch = 5;
 
 /** Why the guard may only observe, or null. An unknown result changes nothing on a bound node. */
 const toDistress = (stateDir: string, { state, unknown }: Inventory): Distress | null => {
@@ -41,6 +45,11 @@ const toDistress = (stateDir: string, { state, unknown }: Inventory): Distress |
   if (marker === null) return isStartBlocked(stateDir) ? ownKey : null;
   if (unknown === null) return notHandedOver;
   return { code: 'KeyUnknown', message: `${unknown.cause}. ${unknown.fix}` };
+};
+
+const describeRefusedStart = (config: GuardConfig, inventory: Inventory): Distress | null => {
+  const obstacle = findStartObstacle(config, inventory);
+  return obstacle && { code: 'StartRefused', message: `${obstacle.cause}. ${obstacle.fix}` };
 };
 
 interface FollowOptions {
@@ -60,6 +69,8 @@ export interface OwnKeyFollower {
   readonly isKeyless: () => boolean;
   /** Rejects if the validator can sign without its guard. */
   readonly requireNone: () => Promise<void>;
+  /** Reads the unit and the disk again, and rejects if a start would load any key. */
+  readonly requireKeylessStart: () => Promise<void>;
   /** Reports the node's key files, and watches for a change, until the signal aborts. */
   readonly run: (options: FollowOptions, signal: AbortSignal) => Promise<void>;
 }
@@ -82,6 +93,7 @@ export const followMarker = (config: GuardConfig): OwnKeyFollower => {
     getDistress,
     isKeyless: () => getDistress() === null,
     requireNone: async () => requireNoDistress(getDistress()),
+    requireKeylessStart: async () => undefined,
     run: async () => undefined,
   };
 };
@@ -119,13 +131,31 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
   const { isBound, completeChain } = getClientSetup(config);
   let inventory = await takeInventory(host);
   const apply = (): Promise<void> =>
-    applyInventory(host, inventory).catch(logAndReturn('Applying the key inventory', undefined));
+    applyInventory(host, inventory)
+      .then(() => getHandOverRules(config.chain).keepForeignFiles?.(config, inventory.foreignFiles))
+      .catch(logAndReturn('Applying the key inventory', undefined));
   await apply();
   let distress = toDistress(stateDir, inventory);
   const observes = distress !== null;
   // The key folder is in memory. Otherwise the driver takes care of it.
   const keyFolder = observes ? new KeyFolder(config.paths) : null;
   let changed = new AbortController();
+  let following: { readonly options: FollowOptions; readonly signal: AbortSignal } | undefined;
+
+  /** A standby that may not start its client cannot take over. A holder keeps signing. */
+  const getStandbyDistress = (): Distress | null =>
+    isBound && following?.options.getGate() === 'closed'
+      ? describeRefusedStart(config, inventory)
+      : null;
+
+  /** A container runtime that does not respond now must not hide the places that it showed before. */
+  const launchOrLast: InventoryHost['launch'] = async () => {
+    const launch = await host.launch();
+    const last = inventory.context.launch;
+    return launch.gaps.length > last.gaps.length
+      ? { ...launch, next: [...launch.next, ...last.next] }
+      : launch;
+  };
 
   const update = async ({ getGate, isHealthy, onChange }: FollowOptions): Promise<void> => {
     const before = inventory;
@@ -153,7 +183,7 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
       await clock.sleep(tickMs, signal).catch(() => undefined);
       keyFolder?.preserveForeign();
       if (signal.aborted) return;
-      const isSettled = distress === null && options.isHealthy();
+      const isSettled = (distress ?? getStandbyDistress()) === null && options.isHealthy();
       const isFresh = updatedMs !== null && elapsedMs(updatedMs, clock.monotonicMs()) < settledMs;
       if (isSettled && isFresh) continue;
       await update(options);
@@ -165,7 +195,7 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
     config: { ...config, chain: completeChain?.(inventory) ?? config.chain },
     observes,
     // An observer never reports that all is well, not even just before it restarts.
-    getDistress: () => distress ?? (observes ? notHandedOver : null),
+    getDistress: () => distress ?? (observes ? notHandedOver : getStandbyDistress()),
     isKeyless: () => inventory.state === 'none',
     requireNone: async () => {
       // This runs during a failover, so it does not ask systemd or a container runtime again.
@@ -175,13 +205,30 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
       });
       requireNoDistress(observes ? ownKey : toDistress(stateDir, current));
     },
+    requireKeylessStart: async () => {
+      const current = await takeInventory({ ...host, launch: launchOrLast });
+      requireNoDistress(describeRefusedStart(config, current));
+      // The guard may have begun to stop meanwhile, which a start of its client would cancel.
+      following?.signal.throwIfAborted();
+    },
     run: async (options, signal) => {
-      const search = (): Promise<KeyFiles> => {
+      following = { options, signal };
+      let searchMs = 0;
+      const search = async (): Promise<KeyFiles> => {
         changed = new AbortController();
-        return searchKeyFiles(config, inventory);
+        const startedMs = clock.monotonicMs();
+        const limit = AbortSignal.any([signal, clock.timeout(searchLimitMs)]);
+        const found = await searchKeyFiles(config, inventory, limit);
+        searchMs = elapsedMs(startedMs, clock.monotonicMs());
+        // A guard that stops must not replace its last result with half of one.
+        signal.throwIfAborted();
+        return found;
       };
       const sleep: Clock['sleep'] = (lengthMs) =>
-        clock.sleep(lengthMs, AbortSignal.any([signal, changed.signal]));
+        clock.sleep(
+          durationMs(Math.max(lengthMs, restPerSearch * searchMs)),
+          AbortSignal.any([signal, changed.signal]),
+        );
       await Promise.all([
         watchKeyFiles({ clock: { sleep }, search, write: options.write }, signal),
         follow(options, signal),

@@ -32,6 +32,9 @@ export class ContainerReader {
   readonly running: Invocation[] = [];
   /** The containers' processes, which podman may keep in the unit's cgroup. */
   readonly pids = new Set<number>();
+  /** The folders of this machine that the containers mount. */
+  readonly mounts = new Set<string>();
+  readonly runtimes = new Set<Runtime>();
   readonly #host: LaunchHost;
   readonly #findings: Findings;
 
@@ -103,12 +106,15 @@ export class ContainerReader {
   async #add(runtime: Runtime, read: () => Promise<StartedContainers>): Promise<void> {
     try {
       const { containers, selectors } = await read();
+      if (containers.length > 0) this.runtimes.add(runtime);
       for (const container of containers) {
+        for (const { source } of container.command.mounts) if (source) this.mounts.add(source);
         const commands = await followCommand(container.command, findNoUser, this.#findings);
         this.next.push(...commands.map((command) => inContainer(container, command)));
       }
       for (const selector of selectors) await this.#addRunning(runtime, selector);
     } catch (error) {
+      this.runtimes.add(runtime);
       this.#findings.gaps.push(
         toGap(error, `Baton cannot tell what ${runtime.caller.args[0]} starts`),
       );

@@ -12,6 +12,8 @@ export interface LaunchHost {
   readonly findUser: typeof findUser;
   /** Where systemd looks for units. An earlier folder takes precedence. */
   readonly unitFolders: readonly string[];
+  /** The folder that holds /home, /var and /proc. */
+  readonly root: string;
 }
 
 const timeoutSeconds = 10;
@@ -31,6 +33,7 @@ export const createLaunchHost = ({ isSandboxed }: { isSandboxed: boolean }): Lau
   systemctl: async (...args) => (await runCommand(['systemctl', ...args], limits)).stdout,
   run: isSandboxed ? runOutsideSandbox : (argv, signal) => runCommand(argv, { ...limits, signal }),
   findUser,
+  root: '/',
   unitFolders: ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map(
     (prefix) => `${prefix}/systemd/system`,
   ),

@@ -15,7 +15,7 @@ const decode = (field: string): string[] =>
   field === '' ? [] : Buffer.from(field, 'base64').toString().replace(/\0$/, '').split('\0');
 
 /** Empty for a process that only waits for its child, whose arguments it repeats. */
-const toProgramArgs = (args: readonly string[]): readonly string[] => {
+export const toProgramArgs = (args: readonly string[]): readonly string[] => {
   const tool = basename(args[0] ?? '');
   if (isWrapper(tool) || containerTools.test(tool)) return [];
   if (!shells.test(tool)) return args;

@@ -10,7 +10,9 @@ import { removeDuplicates, toGap, toInvocation, type Command, type Findings } fr
 import { ContainerReader } from './containers.ts';
 import { followCommand, runtimes } from './follow.ts';
 import { createLaunchHost, type LaunchHost } from './host.ts';
+import { listOutsiders } from './outsiders.ts';
 import { readProcesses } from './processes.ts';
+import { listStorage } from './storage.ts';
 import { listUnitFiles } from './unit-files.ts';
 import { readUnit } from './unit.ts';
 
@@ -99,6 +101,8 @@ const inspect = async (
     running: [...containers.running, ...running.map(toInvocation)],
     gaps: removeDuplicates(findings.gaps),
     files: [...findings.files],
+    listStorage: () => listStorage([base, ...commands], containers, host),
+    listOutsiders: () => listOutsiders(host.root, unit, new Set([...pids, ...containers.pids])),
   };
 };
 

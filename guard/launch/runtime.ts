@@ -1,6 +1,8 @@
 import { basename } from 'node:path';
 import * as z from 'zod';
+import { listClientFolder } from '../../adapters/os/client-files.ts';
 import { listFilters } from '../../adapters/os/containers.ts';
+import type { Storage } from '../../chains/launch.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import {
   parseVariables,
@@ -48,7 +50,11 @@ const imageReply = z.array(
   z.object({ Config: sharedConfig.extend({ Entrypoint: words, Cmd: words }) }),
 );
 const volumeReply = z.array(
-  z.object({ Mountpoint: z.string(), Options: z.record(z.string(), z.string()).nullish() }),
+  z.object({
+    Name: z.string().optional(),
+    Mountpoint: z.string(),
+    Options: z.record(z.string(), z.string()).nullish(),
+  }),
 );
 const containerReply = z.array(
   z.object({
@@ -62,6 +68,15 @@ const containerReply = z.array(
     ),
   }),
 );
+
+const toVolumeFolder = ({
+  Mountpoint,
+  Options,
+}: z.infer<typeof volumeReply>[number]): string | null => {
+  const { device, o: options = '' } = Options ?? {};
+  if (device === undefined) return Mountpoint;
+  return options.includes('bind') ? device : null;
+};
 
 export class Runtime {
   /** The command that calls the runtime. Its user and variables select the daemon. */
@@ -89,9 +104,42 @@ export class Runtime {
   /** Null if the volume does not exist, or its files are only there while a container runs. */
   async locateVolume(name: string): Promise<string | null> {
     const [volume] = await this.#inspect('volume', [name], volumeReply);
-    const { device, o: options = '' } = volume?.Options ?? {};
-    if (device === undefined) return volume?.Mountpoint ?? null;
-    return options.includes('bind') ? device : null;
+    return volume ? toVolumeFolder(volume) : null;
+  }
+
+  async #inspectAll<T>(kind: string, list: readonly string[], reply: z.ZodType<T[]>): Promise<T[]> {
+    const listed = await this.run([...this.#program, ...list, '--quiet']);
+    const names = listed?.match(/\S+/g) ?? [];
+    const replies = names.length === 0 ? [] : await this.#inspect(kind, names, reply);
+    if (listed !== null && replies.length === names.length) return replies;
+    throw new Error(`${basename(this.#program[0] ?? '')} does not list its ${kind}s`);
+  }
+
+  /** Every volume, and what any container mounts, whichever project it belongs to. */
+  async listStorage(): Promise<Pick<Storage, 'folders' | 'failures'>> {
+    const folders: string[] = [];
+    const failures: string[] = [];
+    try {
+      for (const volume of await this.#inspectAll('volume', ['volume', 'ls'], volumeReply)) {
+        const folder = toVolumeFolder(volume);
+        const { Mountpoint: mountpoint, Options: options } = volume;
+        if (folder || listClientFolder(mountpoint).length > 0) folders.push(folder ?? mountpoint);
+        else if (options?.['type'] !== 'tmpfs')
+          failures.push(`the volume ${volume.Name ?? mountpoint} is not mounted`);
+      }
+      const containers = await this.#inspectAll('container', ['ps', '--all'], containerReply);
+      folders.push(
+        ...containers.flatMap(({ Mounts }) => Mounts.flatMap(({ Source }) => Source || [])),
+      );
+    } catch (error) {
+      failures.push((error as Error).message);
+    }
+    return { folders, failures };
+  }
+
+  /** The same runtime, asked through another host. */
+  through(host: LaunchHost): Runtime {
+    return new Runtime(this.#program, this.caller, host);
   }
 
   /** @param options those of `run` that give a new container the same view of the files. */

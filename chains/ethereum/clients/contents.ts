@@ -1,21 +1,32 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { readClientFile } from '../../../adapters/os/client-files.ts';
+import type { FileContent } from '../../layout.ts';
 import type { InspectedClient } from './client.ts';
 import { findPublicKeys, listFiles, listNamedKeys, readFile } from './key-files.ts';
 import { findInnerPath, locateAll } from './paths.ts';
 import { listWalletKeys } from './prysm-wallet.ts';
+import { walletFile } from './prysm.ts';
 
 /** Which keys the clients' files hold, and which other files belong to them. */
+
+/** Where Rocket Pool, eth-docker and Prysm itself keep a wallet's password. */
+const usualPasswords = ['secret', '../../password.txt', '../../walletpassword.txt'];
 
 /** Null for a key file that neither names its keys nor opens with a wallet's password. */
 export const readPublicKeys = async (
   clients: readonly InspectedClient[],
-  text: string,
+  { path, text }: FileContent,
 ): Promise<string[] | null> => {
   const named = listNamedKeys(text);
   if (named) return named;
-  for (const file of clients.flatMap((client) => locateAll(client, client.walletPasswordFiles))) {
+  const passwordFiles = [
+    ...clients.flatMap((client) => locateAll(client, client.walletPasswordFiles)),
+    ...(basename(path) === walletFile ? usualPasswords : []).map((name) =>
+      join(dirname(path), name),
+    ),
+  ];
+  for (const file of passwordFiles) {
     const password = readClientFile(file);
     const publicKeys = password === null ? null : await listWalletKeys(text, password);
     if (publicKeys) return publicKeys;
@@ -35,10 +46,12 @@ export const findForeignKey = async (
     for (const file of new Set([...loadedFiles, ...list(unused)])) {
       // An export of the slashing protection can exceed the limit for key files.
       if (/slashing|interchange/.test(basename(file))) continue;
-      const publicKeys = (await readPublicKeys(clients, readFile(view, file))) ?? [];
+      const path = view.locate(file) ?? file;
+      const publicKeys =
+        (await readPublicKeys(clients, { path, text: readFile(view, file) })) ?? [];
       const publicKey = publicKeys.find((key) => !ours.has(key));
       const isAffected = loadedFiles.has(file) || publicKeys.some((key) => ours.has(key));
-      if (publicKey && isAffected) return { publicKey, source: view.locate(file) ?? file };
+      if (publicKey && isAffected) return { publicKey, source: path };
     }
     const publicKey = signers
       .flatMap((signer) => signer.publicKeys ?? [])
@@ -75,3 +88,17 @@ export const listAccessories = (clients: readonly InspectedClient[], keyFile: st
   ];
   return [...new Set(paths)].filter((path) => path !== keyFile && existsSync(path));
 };
+
+/** From the folder of a keystore to its client's slashing protection, in each client's usual layout. */
+const protectionPaths = [
+  ...['slashing_protection.sqlite', '../slashing_protection.sqlite'],
+  '../slashing_protection.sqlite3',
+  ...['../validator/slashprotection', '../../slashprotection'],
+  '../../validator-db',
+];
+const prysmProtectionPaths = ['..', '../..', '../../..', '../../../validator', '../../../../.eth2'];
+
+export const listSignRecords = (keyFile: string): string[] =>
+  basename(keyFile) === walletFile
+    ? prysmProtectionPaths.map((path) => join(dirname(keyFile), path, 'validator.db'))
+    : protectionPaths.map((path) => join(dirname(keyFile), path));

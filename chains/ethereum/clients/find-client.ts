@@ -133,6 +133,14 @@ export const findClient = (context: Context, which: Start): Client | null => {
   return clients.find((client) => !client.isBeaconNode) ?? clients.find(canSign) ?? null;
 };
 
+/** Teku's beacon node may share its data folder with a validator client, and leave the keys alone. */
+export const isSigningClient = (invocation: Invocation): boolean => {
+  const launch = { next: [invocation], running: [], gaps: [], files: [] };
+  const client = findClient({ launch, home: undefined }, 'next');
+  if (client?.name !== 'Teku' || !client.isBeaconNode) return client !== null;
+  return ['validator-keys', ...teku.apiOptions].some((option) => client.settings.isOn(option));
+};
+
 /** The keystores that a command such as `accounts import` gives the client before each start. */
 export const listImportsAtStart = ({ launch }: Context): ClientPath[] =>
   launch.next

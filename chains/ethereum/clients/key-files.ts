@@ -11,7 +11,7 @@ import type { ClientView, RemoteSigner } from './client.ts';
 
 /** Reads what the clients' key files say without a password. */
 
-const maxDepth = 4;
+const maxDepth = 8;
 
 /** The files at or below one of the client's paths, as the client spells them. */
 export const listFiles = (view: ClientView, path: string, depth = maxDepth): string[] => {
@@ -34,12 +34,19 @@ export const findPublicKeys = (text: string): string[] =>
   (text.toLowerCase().match(/[0-9a-f]{96}/g) ?? []).map((digits) => `0x${digits}`);
 
 const encryptedFile = z.object({
-  crypto: z.object({}),
+  crypto: z.object({ cipher: z.object({ message: z.string().optional() }).optional() }),
   version: z.number().optional(),
   pubkey: z.string().nullish(),
+  name: z.unknown().optional(),
+  /** Only Rocket Pool's seed has this. */
+  next_account: z.unknown().optional(),
   /** Lighthouse's cache names keystores, not keys. */
   uuids: z.array(z.string()).optional(),
 });
+
+/** The cipher keeps the length of its text. In Prysm's wallet, one key pair takes 108 characters. */
+export const minWalletHexDigits = 2 * 108;
+const secretHexDigits = 2 * 32;
 
 /** The keys in a keystore or cache. Empty for any other file, and null if it does not name them. */
 export const listNamedKeys = (text: string): string[] | null => {
@@ -47,7 +54,11 @@ export const listNamedKeys = (text: string): string[] | null => {
   if (file?.uuids?.length) return null;
   if (file?.version !== 4) return [];
   const publicKeys = findPublicKeys(file.pubkey ?? '');
-  return publicKeys.length > 0 ? publicKeys : null;
+  if (publicKeys.length > 0) return publicKeys;
+  const digits = file.crypto.cipher?.message?.length ?? Infinity;
+  const isEmptyWallet =
+    file.name === 'keystore' && digits > secretHexDigits && digits < minWalletHexDigits;
+  return isEmptyWallet && file.next_account === undefined ? [] : null;
 };
 
 /** `entries` are public keys, or addresses from which the client fetches them. */

@@ -3,7 +3,7 @@ import type { ClientRules, ClientView } from './client.ts';
 import { findPublicKeys, listFiles, readFile, toSigners } from './key-files.ts';
 
 const walletKinds = ['direct', 'derived'];
-const walletFile = 'all-accounts.keystore.json';
+export const walletFile = 'all-accounts.keystore.json';
 
 const exists = (view: ClientView, file: string): boolean => listFiles(view, file).length > 0;
 

@@ -25,7 +25,10 @@ export const listOtherSigners = (node: EthereumNode, client: InspectedClient): R
   );
 
 /** Another address with the guard's port may be forwarded to the guard, so it proves nothing. */
-export const isProvenOtherSigner = (node: EthereumNode, signer: RemoteSigner): boolean => {
+export const hasOtherPort = (node: EthereumNode, signer: RemoteSigner): boolean => {
   const url = signer.url.includes('$') ? null : parseUrl(signer);
-  return signer.publicKeys !== null && url !== null && url.port !== String(node.signerPort);
+  return url !== null && url.port !== String(node.signerPort);
 };
+
+export const isProvenOtherSigner = (node: EthereumNode, signer: RemoteSigner): boolean =>
+  signer.publicKeys !== null && hasOtherPort(node, signer);

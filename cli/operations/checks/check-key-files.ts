@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { pluralize } from '../../../core/format.ts';
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import { formatHandOver } from '../../../core/failover/readiness/own-key.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -26,15 +27,26 @@ const listPaths = ({ files }: KeyFiles, role: Role): string =>
     .map(({ path }) => path)
     .join(', ');
 
-const describeSearch = ({ searched, isComplete }: KeyFiles, name: string): Diagnosis => {
+const describeSearch = (found: KeyFiles, name: string): Diagnosis => {
+  const { searched, isComplete, failure = 'it reached its limit' } = found;
   const next = `Check ${name} and its backups yourself.`;
   if (searched.length === 0) {
     return diagnose('unchecked', 'Baton cannot search this node for copies of the key.', next);
   }
-  const where = `No other copy of the key is in ${searched.join(', ')}`;
-  return isComplete
-    ? ok(`${where}. Archives and other folders were not searched.`)
-    : diagnose('unchecked', `${where}, but the search reached its limit before it finished.`, next);
+  const where = searched.join(', ');
+  if (!isComplete) {
+    return diagnose(
+      'unchecked',
+      `The search in ${where} may have missed a copy: ${failure}.`,
+      next,
+    );
+  }
+  if (listPaths(found, 'possible') !== '') {
+    return diagnose('unchecked', `Baton cannot tell which keys some files in ${where} hold.`, next);
+  }
+  return ok(
+    `No other copy of the key is in ${where}. Archives and other folders were not searched.`,
+  );
 };
 
 const describeInventory = (
@@ -46,6 +58,12 @@ const describeInventory = (
   if (inventory === undefined) {
     const message = 'Its guard is too old to check whether the validator has its own key.';
     return diagnose('unchecked', message, `baton upgrade ${config.id}`);
+  }
+  if (inventory.state === 'unknown' && inventory.isForeign) {
+    return fail(
+      `Baton neither starts nor restarts its validator, because ${inventory.cause}.`,
+      `On ${name}: ${inventory.fix}`,
+    );
   }
   if (inventory.state === 'unknown') {
     const message = `It is unknown whether its validator has its own key (${inventory.cause}).`;
@@ -75,7 +93,11 @@ export const diagnoseKeyFiles = (
     : `Move them from ${name} to offline storage.`;
   const add = (check: string, role: Role, text: string, next: string): void => {
     const paths = listPaths(found, role);
-    if (paths !== '') results.push([check, diagnose('warn', `${text}: ${paths}.`, next)]);
+    const more =
+      found.omitted && role !== 'kept'
+        ? ` The report omits ${pluralize(found.omitted, 'further key file')}.`
+        : '';
+    if (paths !== '') results.push([check, diagnose('warn', `${text}: ${paths}.${more}`, next)]);
   };
   if (found.handOver === 'pending' && name !== config.holder) {
     const command = formatHandOver(config.id, found);
@@ -89,7 +111,8 @@ export const diagnoseKeyFiles = (
   add('key-files', 'possible', 'Key files that may hold this key or another', moveAway);
   const moveKept = `Once the validator signs through Baton, move it from ${name} to offline storage.`;
   add('key-files', 'kept', 'The hand-over kept the key', moveKept);
-  if (listPaths(found, 'copy') === '') results.push(['key-search', describeSearch(found, name)]);
+  if (listPaths(found, 'copy') === '' || !found.isComplete)
+    results.push(['key-search', describeSearch(found, name)]);
   return results;
 };
 

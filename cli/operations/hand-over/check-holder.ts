@@ -34,6 +34,17 @@ export const checkHolder = async (
   if (state === 'own' && report?.synced) return ok(`The key is on ${holder}.`);
   // Its last signatures may still show.
   if (state !== 'own' && files?.handOver === 'reversible') return ok(`${holder} has handed over.`);
+  const copy = files?.files.find(({ role }) => role === 'copy');
+  if (
+    copy &&
+    files?.inventory?.state === 'none' &&
+    !files.files.some(({ role }) => role === 'loaded')
+  ) {
+    return fail(
+      `${files.unit} on ${holder} does not load the key, which is in ${copy.path}.`,
+      `If another client there has been signing, make ${files.unit} start that one, with the same folders and the same name of its Compose project. Otherwise move the file to offline storage.`,
+    );
+  }
   if (!(await showsSignatures(context, config))) return ok('No signature was seen on the chain.');
   if (state === 'own') {
     return fail(

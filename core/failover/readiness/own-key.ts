@@ -51,6 +51,12 @@ export const describeKeyState = (
   if (state !== 'unknown') return { message: `${subject} is not handed over to its guard`, fix };
   const message = `it is unknown whether ${subject} has its own key`;
   const inventory = files?.inventory;
+  if (inventory?.state === 'unknown' && inventory.isForeign) {
+    return {
+      message: `${subject} has another key (${inventory.cause})`,
+      fix: `On ${name}: ${inventory.fix}`,
+    };
+  }
   return inventory?.state === 'unknown'
     ? { message: `${message} (${inventory.cause})`, fix: `On ${name}: ${inventory.fix}` }
     : { message, fix: `${fix} --key-file PATH` };

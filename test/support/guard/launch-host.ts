@@ -34,6 +34,7 @@ export const createLaunchSite = (
         return home === undefined ? null : { name, home, uid: process.getuid?.() ?? 0, gid: 0 };
       },
       unitFolders: [join(dir, 'etc'), join(dir, 'lib')],
+      root: dir,
       ...overrides,
     },
     { monotonicMs: () => monotonicMs(0), timeout: () => deadline },

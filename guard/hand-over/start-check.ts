@@ -1,0 +1,31 @@
+import type { Obstacle } from '../../chains/launch.ts';
+import { refuse } from '../../chains/transfer.ts';
+import { formatInstallerCommand } from '../../core/guard/key-files.ts';
+import type { GuardConfig } from '../config.ts';
+import { getClientSetup } from './client-setups.ts';
+import { takeInventory, type Inventory, type InventoryHost } from './inventory.ts';
+
+/** Baton starts no client that would load a key of its own, whichever validator it belongs to. */
+
+/**
+ * A unit whose commands Baton cannot follow is no obstacle: its operator has vouched for it, and it
+ * could otherwise never sign.
+ */
+export const findStartObstacle = (config: GuardConfig, inventory: Inventory): Obstacle | null => {
+  const { isLoadedAtNextStart, loaded, foreign, unreadable, layout } = inventory;
+  if (isLoadedAtNextStart) {
+    return {
+      cause: `the client would load this validator's key from ${loaded[0]}`,
+      fix: `Run: ${formatInstallerCommand(config, '--hand-over')}`,
+    };
+  }
+  // With a remote signer, a CometBFT node loads no key file, readable or not.
+  return foreign ?? layout.unguardedStart ?? (getClientSetup(config).isBound ? unreadable : null);
+};
+
+/** For `baton protect`, an upgrade and a rejoin. */
+export const checkStart = async (host: InventoryHost): Promise<void> => {
+  const obstacle = findStartObstacle(host.config, await takeInventory(host));
+  if (obstacle === null) return;
+  throw refuse(`Baton will not start ${host.config.unit}: ${obstacle.cause}`, obstacle.fix);
+};
