@@ -116,15 +116,17 @@ const findNewerRecord = (
   const ownMs = hasHadKey ? Math.max(0, ...signRecords.map(readLastWriteMs)) : 0;
 
   const explained = new Set([...loaded, ...(hasStateFile ? unused : [])].map(identifyFile));
+  // The oldest key file of each record remains, because keys are added over time.
   const keysByRecord = new Map(
     copies
       .filter(({ path, match }) => match === 'key' && !explained.has(identifyFile(path)))
-      .map(({ path }) => [findRecord(path), path]),
+      .map(({ path }) => ({ key: path, keyMs: statSync(path).mtimeMs }))
+      .sort((a, b) => b.keyMs - a.keyMs)
+      .map((copy) => [findRecord(copy.key), copy]),
   );
-  for (const [record, key] of keysByRecord) {
+  for (const [record, { key, keyMs }] of keysByRecord) {
     if (record === undefined || isOwn(record)) continue;
-    if (ownMs > 0 && readLastWriteMs(record) <= Math.max(ownMs, statSync(key).mtimeMs + backupMs))
-      continue;
+    if (ownMs > 0 && readLastWriteMs(record) <= Math.max(ownMs, keyMs + backupMs)) continue;
     const otherwise =
       unused.includes(key) && config.chain.kind === 'ethereum'
         ? 'If you mean to leave that folder, pass its sign state with --state FILE.'

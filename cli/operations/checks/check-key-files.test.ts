@@ -27,6 +27,7 @@ test.each<[KeyFiles['inventory'], string, boolean, object]>([
     { state: 'unknown', next: expect.stringContaining(unknown.fix) as string },
   ],
   [unknown, 'birch', false, { state: 'warn' }],
+  [{ ...unknown, isForeign: true }, 'birch', false, { state: 'fail' }],
   [undefined, 'amber', false, { state: 'unchecked' }],
 ])('the inventory %j on %s, prepared: %s', (inventory, name, isPrepared, expected) => {
   const found = new Map(diagnose(name, isPrepared, { inventory }));
@@ -41,4 +42,13 @@ test.each(['copy', 'possible', 'kept'] as const)('never advises deleting a %s fi
     expect(text).toContain('/k.json');
     expect(text).not.toMatch(/remove|shred|delete|erase/i);
   }
+});
+
+test.each<[Partial<KeyFiles>, string]>([
+  [{}, 'ok'],
+  [{ isComplete: false }, 'unchecked'],
+  [{ isComplete: false, files: [{ path: '/home/key.json', role: 'copy' }] }, 'unchecked'],
+  [{ files: [{ path: '/home/wallet', role: 'possible' }] }, 'unchecked'],
+])('the search %j is %s', (found, state) => {
+  expect(new Map(diagnose('amber', false, found)).get('key-search')?.state).toBe(state);
 });

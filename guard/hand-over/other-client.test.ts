@@ -1,0 +1,142 @@
+import { readdirSync, readFileSync, symlinkSync, utimesSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { makeKeystore, testKeys, writeFile } from '../../test/support/chains/ethereum-layouts.ts';
+import { birch, makeLease } from '../../test/support/core.ts';
+import {
+  clientKinds,
+  cometbftClient,
+  createClientNode,
+  ethereumClient,
+} from '../../test/support/guard/client-homes.ts';
+import { createLaunchSite } from '../../test/support/guard/launch-host.ts';
+import { makeInvocation, makeLaunch } from '../../test/support/guard/launch.ts';
+import { handOver } from './hand-over.ts';
+import type { NodeMachine } from './machine.ts';
+import { readMarker } from './marker.ts';
+
+type ClientNode = Awaited<ReturnType<typeof createClientNode>>;
+
+const noOptions = { keyFiles: [] };
+
+const expectRefusal = async (node: ClientNode, text: string, machine = node.machine) => {
+  const before = [node.snapshot(), node.state.running];
+  await expect(handOver(machine, noOptions)).rejects.toMatchObject({
+    code: 'GuardRefused',
+    message: expect.stringContaining(text) as string,
+  });
+  expect([node.snapshot(), node.state.running]).toEqual(before);
+};
+
+const expectHandOver = async (node: ClientNode, machine = node.machine) => {
+  await handOver(machine, noOptions);
+  expect(readMarker(node.stateDir)).toBeNull();
+};
+
+/** The machine, with a /proc that shows this command as the process 4242. */
+const withProcess = async (
+  { machine }: ClientNode,
+  command: string,
+  group: string,
+  root = '/',
+): Promise<NodeMachine> => {
+  const site = createLaunchSite();
+  site.writeUnit('ExecStart=/bin/true');
+  site.write({
+    'proc/4242/cmdline': command.replaceAll(' ', '\0'),
+    'proc/4242/environ': '',
+    'proc/4242/cgroup': `0::/system.slice/${group}\n`,
+  });
+  symlinkSync('/', join(site.dir, 'proc/4242/cwd'));
+  symlinkSync(root, join(site.dir, 'proc/4242/root'));
+  const launch = await site.read();
+  return { ...machine, launch: async () => ({ ...launch, ...(await machine.launch()) }) };
+};
+
+const age = (path: string, days: number): void => {
+  const time = new Date(Date.now() - days * 86_400_000);
+  utimesSync(path, time, time);
+};
+const ageFolder = (folder: string, days: number): void => {
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' }))
+    age(join(folder, name), days);
+};
+
+describe.each(clientKinds)('%s', (_, kind) => {
+  test('an empty client beside the one that has signed is refused, except on a known standby', async () => {
+    const node = await createClientNode(kind, 'nobody');
+    node.startClient();
+    await kind.write(node.dir, 'former', 'validator');
+    await expectRefusal(node, join(node.dir, 'former'));
+    node.state.lease = makeLease({ holder: birch });
+    await expectHandOver(node);
+  });
+
+  test('a client with the key is refused if another has used it since', async () => {
+    const node = await createClientNode(kind, 'validator');
+    ageFolder(join(node.dir, 'client'), 9);
+    age((await kind.write(node.dir, 'current', 'validator')).keyFile, 8);
+    await expectRefusal(node, join(node.dir, 'current'));
+  });
+
+  test('a stopped unit is refused while another unit runs on its folder', async () => {
+    const node = await createClientNode(kind, 'validator');
+    await expectRefusal(node, 'old.service', await withProcess(node, node.command, 'old.service'));
+  });
+
+  test('a standby hands over beside a cold copy, which is named, and beside another validator', async () => {
+    const node = await createClientNode(kind, 'nobody');
+    const { keyFile } = await createClientNode(kind, 'validator');
+    const copy = writeFile(join(node.dir, 'usb', basename(keyFile)), readFileSync(keyFile, 'utf8'));
+    const { command } = await kind.write(node.dir, 'neighbour', 'stranger');
+    const lines: string[] = [];
+    const machine = await withProcess(node, command, 'neighbour.service');
+    await expectHandOver(node, { ...machine, print: (line) => lines.push(line) });
+    expect(lines.join()).toContain(copy);
+  });
+});
+
+test.each([
+  ['a fresh backup', 0],
+  ['the folder that it used last year', 365],
+])('a holder hands over beside %s', async (_, days) => {
+  const node = await createClientNode(cometbftClient, 'validator');
+  ageFolder(join(node.dir, 'client'), 1);
+  await cometbftClient.write(node.dir, 'client.bak', 'validator');
+  ageFolder(join(node.dir, 'client.bak'), days);
+  await expectHandOver(node);
+});
+
+test.each(['node.service', 'docker-1.scope'])(
+  'the running client in %s is no other client',
+  async (group) => {
+    const node = await createClientNode(cometbftClient, 'validator');
+    node.startClient();
+    await expectHandOver(node, await withProcess(node, node.command, group));
+  },
+);
+
+test("a client is found in another container's own file system", async () => {
+  const node = await createClientNode(cometbftClient, 'nobody');
+  const { dir } = await createClientNode(cometbftClient, 'validator');
+  node.startClient();
+  await expectRefusal(
+    node,
+    '4242',
+    await withProcess(node, 'gaiad start --home /client', 'docker-1.scope', dir),
+  );
+});
+
+test("eth-docker's import folder alone does not make a client the holder's", async () => {
+  const node = await createClientNode(ethereumClient('Teku', 'signer'), 'nobody');
+  const source = join(node.dir, '.eth/validator_keys');
+  writeFile(join(source, 'keystore-0.json'), await makeKeystore(testKeys[0]));
+  const next = [makeInvocation(`docker-entrypoint-vc.sh ${node.command}`, { image: 'teku' })];
+  const machine = {
+    ...node.machine,
+    launch: async () => makeLaunch({ next, files: [join(node.dir, 'teku.yml')] }),
+  };
+  await expectRefusal(node, source, machine);
+  await handOver(machine, { keyFiles: [source] });
+  expect(readdirSync(source)).toEqual([]);
+});
