@@ -42,7 +42,11 @@ export const describeOpenFailure = (error: unknown, mayPass: boolean): OpenFailu
     };
   }
   const distress = toDistress(error);
-  const isTemporary = error instanceof NotReadyError || (mayPass && distress.code !== 'KeyInvalid');
+  // A standby reports a refused start itself, for as long as the cause remains.
+  const isTemporary =
+    error instanceof NotReadyError ||
+    distress.code === 'StartRefused' ||
+    (mayPass && distress.code !== 'KeyInvalid');
   // Verify takes a report without a code for a wait. A message may begin with its own.
   const hasCode = parseDistressCode({ distress: formatDistress(distress) }) !== null;
   const needsCode = !hasCode && !(error instanceof NotReadyError);

@@ -17,6 +17,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../adapters/os/clock.ts';
 import { connectToAws, requireRegion } from './aws/aws-connection.ts';
 import { inspectLaunch, watchClient } from './reporting/client-watch.ts';
+import type { StartCheck } from './checked-unit.ts';
 import { superviseCompanions } from './companions/host.ts';
 import type { CompanionSupervisor } from './companions/supervisor.ts';
 import { isGuardSigner, type GuardConfig } from './config.ts';
@@ -65,9 +66,10 @@ const onWaitingForTable = (watchdog: Watchdog): void => {
   loggedWaiting = true;
 };
 
-export const openUnit = (config: GuardConfig): ValidatorUnit =>
+export const openUnit = (config: GuardConfig, checkStart?: StartCheck): ValidatorUnit =>
   createValidatorUnit(config, {
     isSandboxed: !isDrill(config, process.env['BATON_ROOT']),
+    checkStart,
   });
 
 export interface Runnable extends Pick<Guard, 'run'> {
@@ -118,7 +120,7 @@ export const createSharedParts = (
     if (config.custody === 'gate') await memberTable.requireRecorded(id, timeout());
     await records.writeRest(config, { table: id, term: readHighestTerm(stateDir) }, timeout());
   };
-  const unit = openUnit(config);
+  const unit = openUnit(config, ownKey.requireKeylessStart);
   const signingUnit = isGuardSigner(config) || ownKey.observes ? undefined : unit;
   const reporter = new Reporter({
     config,

@@ -22,7 +22,7 @@ import { namedPlacesFile, takeInventory } from './inventory.ts';
 import { describeInventory } from './key-search.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
 import { releaseStandby } from './release-standby.ts';
-import { checkStart } from './start-check.ts';
+import { checkStart, checkUpgrade } from './start-check.ts';
 
 /** Runs the inventory, the hand-over or the hand-back on this machine, for install.sh. */
 
@@ -100,6 +100,7 @@ const actions: Readonly<
   release: releaseStandby,
   inventory: printInventory,
   'check-start': checkStart,
+  'check-upgrade': checkUpgrade,
   places: namePlaces,
   rehearse: rehearseAdminCall,
 };

@@ -23,9 +23,20 @@ export const findStartObstacle = (config: GuardConfig, inventory: Inventory): Ob
   return foreign ?? layout.unguardedStart ?? (getClientSetup(config).isBound ? unreadable : null);
 };
 
-/** For `baton protect`, an upgrade and a rejoin. */
+/** For `baton protect` and a rejoin. */
 export const checkStart = async (host: InventoryHost): Promise<void> => {
   const obstacle = findStartObstacle(host.config, await takeInventory(host));
   if (obstacle === null) return;
   throw refuse(`Baton will not start ${host.config.unit}: ${obstacle.cause}`, obstacle.fix);
+};
+
+/** For an upgrade that may stop the client. One with this validator's key must stop anyway. */
+export const checkUpgrade = async (host: InventoryHost): Promise<void> => {
+  const inventory = await takeInventory(host);
+  const obstacle = findStartObstacle(host.config, inventory);
+  if (obstacle === null || inventory.state === 'own') return;
+  throw refuse(
+    `this upgrade may stop ${host.config.unit}, and the new guard would not start it again: ${obstacle.cause}`,
+    `${obstacle.fix} Then upgrade again.`,
+  );
 };

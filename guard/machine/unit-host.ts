@@ -7,6 +7,7 @@ import { replaceDurably } from '../../adapters/os/durable.ts';
 import { maxScriptBytes } from '../../adapters/os/workload.ts';
 import { KeyFolder } from '../../chains/key-folder.ts';
 import { ensureStopped } from '../../chains/node.ts';
+import { CheckedUnit, type StartCheck } from '../checked-unit.ts';
 import type { GuardConfig } from '../config.ts';
 import { readMarker } from '../hand-over/marker.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
@@ -105,16 +106,18 @@ const minSystemctlMs = 3_000;
 
 export const createValidatorUnit = (
   { unit, launches, paths, timing }: Pick<GuardConfig, 'unit' | 'launches' | 'paths' | 'timing'>,
-  options: { isSandboxed: boolean },
-): ValidatorUnit =>
-  new ValidatorUnit({
+  { isSandboxed, checkStart }: { isSandboxed: boolean; checkStart?: StartCheck | undefined },
+): ValidatorUnit => {
+  const options = {
     unit,
     launches,
     stopMs: timing.stopMs,
     timeoutMs: Math.max(minSystemctlMs, timing.stopMs),
     clock: systemClock,
-    host: createUnitHost({ stateDir: paths.stateDir, ...options }),
-  });
+    host: createUnitHost({ stateDir: paths.stateDir, isSandboxed }),
+  };
+  return checkStart ? new CheckedUnit(options, checkStart) : new ValidatorUnit(options);
+};
 
 /**
  * Stops the unit and its container without a driver, and wipes the key.

@@ -120,6 +120,12 @@ mainSteps:
           [ "$active" = active ] || refuse "the guard is $active"
           # The guard may have found a key as it started.
           require_keyless
+          # Guards before 0.5.0 have neither check-upgrade nor check-start.
+          release="$root/opt/baton/$SSM_Validator/current"
+          if [ "$(fact STANDBY_RUNS)" = yes ] && grep -qs check-upgrade "$release/install.sh"; then
+            timeout 20 "$release/run" --config "$root/etc/baton/$SSM_Validator.json" --hand check-start >&2 ||
+              refuse "its validator may load a key of its own. To see which, run there: sudo $release/run --config /etc/baton/$SSM_Validator.json --hand check-start"
+          fi
           # Where the guard is the signer, the validator runs on a standby too and asks it in vain.
           if [ "$(fact STANDBY_RUNS)" = yes ]; then systemctl start "$unit" >/dev/null || refuse "the validator does not start"; fi
           printf '{"baton":"rejoin","validator":"%s","term":%s,"nonce":"%s","guardActive":"%s","ok":true}\n' "$SSM_Validator" "$SSM_Term" "$SSM_Nonce" "$active"

@@ -147,6 +147,21 @@ test.each([
   await expectUntouched();
 });
 
+test("refuses a silent holder whose key is in another client's folder", async () => {
+  Object.assign(world, {
+    stoppedMs: -60_000,
+    restartMs: Infinity,
+    holderReport: { distress: null },
+  });
+  const files = [{ path: '/old/key.json', role: 'copy' as const }];
+  await writeKeyFiles(amber, { inventory: { state: 'none' }, files });
+  const { json } = await protect();
+  expect(json.checks?.find(({ check }) => check === 'signer')).toMatchObject({
+    state: 'fail',
+    sentence: expect.stringContaining('/old/key.json') as string,
+  });
+});
+
 test('enrols a holder whose client is stopped with its own key', async () => {
   const holderReport = { synced: false, height: null, distress: 'OwnKey: port 14957 is closed.' };
   Object.assign(world, { stoppedMs: -60_000, restartMs: Infinity, holderReport });

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { formatFacts } from '../../../local/node/facts.ts';
@@ -198,4 +198,22 @@ describe('the watermark of a rejoining node', () => {
       last: { code: 'WatermarkUnknown' },
     });
   });
+});
+
+test.each([
+  ['finds no key', 'check-upgrade', 0, true],
+  ['finds a key', 'check-upgrade', 4, false],
+  ['cannot finish its check', 'check-upgrade', 3, false],
+  ['is too old to check', '', 3, true],
+])('a rejoin of a standby whose guard %s', (_, installer, exitCode, ok) => {
+  const release = nodePath('opt/baton/hub-1/current');
+  mkdirSync(release, { recursive: true });
+  run('fence', 4);
+  writeFileSync(join(release, 'install.sh'), installer);
+  writeFileSync(join(release, 'run'), `#!/bin/sh\nexit ${exitCode}\n`, { mode: 0o755 });
+  writeFileSync(
+    nodePath('etc/baton/hub-1.env'),
+    formatFacts({ validator: 'hub-1', unit: 'x.service', standbyRuns: true }),
+  );
+  expect(run('rejoin', 4).last).toMatchObject({ ok });
 });

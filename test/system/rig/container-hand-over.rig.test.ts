@@ -97,6 +97,7 @@ const composeFile = (variables: string) => `services:
     restart: unless-stopped
     user: client
     volumes: ['data:/data']
+    networks: { default: { aliases: [vc] } }
     entrypoint: ${JSON.stringify(entrypoint.split(' '))}
     ${variables}
   validator-keys:
@@ -114,7 +115,7 @@ const toInterchange = (duty: Parameters<typeof toHistory>[0]) =>
 const inCompose = {
   runtime: 'docker',
   variables: "environment: ['NETWORK=${NETWORK}', 'VC_EXTRAS=${VC_EXTRAS:-}']",
-  useHostNetwork: "echo '    network_mode: host' >>custom.yml",
+  useHostNetwork: "printf '    %s\\n' 'network_mode: host' 'networks: !reset null' >>custom.yml",
 };
 
 describe.each([
@@ -216,6 +217,37 @@ ExecStart=/usr/bin/docker compose -p env-file up -d\nExecStop=/usr/bin/docker co
     expect(refusal.stdout).toContain('network_mode');
     expect(refusal.exitCode).toBe(4);
     expect([await readClient(), await describeSetup()]).toEqual(before);
+  });
+
+  test.runIf(name === 'eth-docker')(
+    'a unit with another name for the project is refused',
+    async () => {
+      const unitFile = `/etc/systemd/system/${name}.service`;
+      const client = await readClient();
+      await sh(`docker volume create eth_data; sed -i 's/-p ${name} up/-p eth up/' ${unitFile}`);
+      const refusal = await machine.run(toCommand(name, '--hand-over 2>&1'), {}, limitMs);
+      await sh(`sed -i 's/-p eth up/-p ${name} up/' ${unitFile}; systemctl daemon-reload`);
+      expect(refusal.stdout).toContain(`${volume}/validator.db`);
+      expect([refusal.exitCode, await readClient()]).toEqual([4, client]);
+    },
+  );
+
+  test('a copy in another volume is named, and a container that runs on it is refused', async () => {
+    await sh(`${runtime} volume create old_data`);
+    const old = await findVolume(runtime, 'old');
+    await sh(`cp -a ${volume}/. ${old}`);
+    await expect
+      .poll(async () => (await readKeyFiles(name))?.files, waiting)
+      .toContainEqual({ path: `${old}/direct/accounts/all-accounts.keystore.json`, role: 'copy' });
+    expect((await readKeyFiles(name))?.failure).toBeUndefined();
+    await sh(
+      `${runtime} run -d --name old --network none -u client -e NETWORK=hoodi -v old_data:/data localhost/client ${entrypoint}`,
+    );
+    const pid = await sh(`${runtime} inspect --format '{{.State.Pid}}' old`);
+    const refusal = await machine.run(toCommand(name, '--hand-over 2>&1'), {}, limitMs);
+    await sh(`${runtime} rm -f old; ${runtime} volume rm old_data`);
+    expect(refusal.stdout).toContain(`/proc/${pid}/root/data/direct`);
+    expect(refusal.exitCode).toBe(4);
   });
 
   test('the hand-over moves every keystore, and carries the slashing protection', async () => {

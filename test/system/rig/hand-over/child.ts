@@ -5,6 +5,7 @@ import { reportAndExit } from '../isolate.ts';
 import { setUpNetwork } from '../net.ts';
 import { cases, formatCase, sites } from './cases.ts';
 import { startControlPlane } from './control-plane.ts';
+import { tryForeignKey } from './foreign-key.ts';
 import { formatRestartCase, restartCases, tryGuardRestarts } from './guard-restarts.ts';
 import { clientLog } from './site.ts';
 import { Trial } from './trial.ts';
@@ -33,9 +34,10 @@ const main = async (): Promise<string[]> => {
   const amber = new ValidatorMachine({ ...values, name: 'amber', site, log });
   const birch = new ValidatorMachine({ ...values, name: 'birch', site, log });
   const parts = { site, controlPlane, amber, log };
+  const tryHolder = 'hasForeignKey' in row ? tryForeignKey : tryGuardRestarts;
   const faults = await ('state' in row
     ? new Trial({ ...row, ...parts, birch }).run()
-    : tryGuardRestarts({ ...row, ...parts }).catch((error: unknown) => [String(error)]));
+    : tryHolder({ ...row, ...parts }).catch((error: unknown) => [String(error)]));
   for (const machine of 'state' in row ? [amber, birch] : [amber]) {
     const { stdout: clientLines } = await machine.sh(`tail -n 50 ${clientLog}`);
     writeFileSync(

@@ -16,6 +16,8 @@ export interface RestartCase {
   readonly survives: Survived;
   /** Also tries a guard that takes longer to start than its client may wait. */
   readonly hasSlowStart?: true;
+  /** The client also has another validator's key: see foreign-key.ts. */
+  readonly hasForeignKey?: true;
 }
 
 export const restartCases: readonly RestartCase[] = [
@@ -28,12 +30,15 @@ export const restartCases: readonly RestartCase[] = [
   { site: 'Teku signer with -c', policy: 'stop', survives: 'every restart' },
   { site: 'NEAR', policy: 'stop', survives: 'orderly restarts' },
   { site: 'systemd', policy: 'stop', survives: 'no restart' },
+  { site: 'Teku signer with -c', policy: 'stop', survives: 'every restart', hasForeignKey: true },
+  { site: 'Teku keymanager', policy: 'hold', survives: 'every restart', hasForeignKey: true },
+  { site: 'Teku keymanager', policy: 'stop', survives: 'no restart', hasForeignKey: true },
 ];
 
-export const formatRestartCase = ({ site, policy }: RestartCase): string =>
-  `${site}, guard restarts under ${policy}`;
+export const formatRestartCase = ({ site, policy, hasForeignKey }: RestartCase): string =>
+  `${site}, ${hasForeignKey ? 'another key' : 'guard restarts'} under ${policy}`;
 
-interface RestartOptions extends Omit<RestartCase, 'site'> {
+export interface RestartOptions extends Omit<RestartCase, 'site'> {
   readonly site: Site;
   readonly controlPlane: ControlPlane;
   readonly amber: ValidatorMachine;
@@ -44,7 +49,7 @@ const silenceMs = 3_000;
 const program = `/opt/baton/${validator}/current/guard.mjs`;
 const kill = `systemctl kill --signal=SIGKILL ${guardUnit}`;
 
-const enrolHolder = async ({
+export const enrolHolder = async ({
   amber,
   site,
   controlPlane,
