@@ -528,6 +528,11 @@ if [ "$stop" = yes ] && [ "$keeps_key" = yes ] && [ "$kind" != cometbft ]; then 
 release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; fact adminWrites; } | sha256sum | cut -c 1-12)
 now=$(read_release current)
 [ "$binds" = yes ] || [ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { log "Release $release of the guard of $validator is already installed and running."; exit 0; }
+# A client outlives the upgrade only if its guard has recorded its state (guard/machine/succession.ts).
+if [ -n "$now" ] && [ ! -e "$marker" ] && [ "$kind" != cometbft ] && ! is_down "$unit" &&
+  [ ! -e "/run/baton-guard/$validator/keyless" ] && [ ! -e "/run/baton-guard/$validator/signing" ]; then
+  check --config "$config" --hand check-upgrade || exit
+fi
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
 rm -rf "$stage"
