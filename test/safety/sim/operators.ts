@@ -19,11 +19,12 @@ import {
   type DecisionRequest,
 } from '../../../core/approvals/decision.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { parseAttestedNode } from '../../../core/compat/legacy-text.ts';
+import { formatFact, type AttestedFact } from '../../../core/approvals/attestation.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';
 import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
 import { durationMs } from '../../../core/safety/time.ts';
+import { followRequest, type Attester } from './attester.ts';
 import { createClients, type Services } from './cloud/clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './node/guard-run.ts';
@@ -98,6 +99,7 @@ interface OperatorWorld {
   readonly wire: Wire;
   readonly services: Services;
   readonly chain: Chain;
+  readonly otherChain?: Pick<Chain, 'getProbes'> | undefined;
   readonly lambda: Lambda;
   readonly faults: Faults;
   readonly keyId: string;
@@ -111,6 +113,7 @@ interface OperatorWorld {
 }
 
 export class Operators {
+  attester: Attester = followRequest;
   readonly #world: OperatorWorld;
 
   constructor(world: OperatorWorld) {
@@ -124,7 +127,7 @@ export class Operators {
   }
 
   createContext(by: string, proc: Proc = this.newProcess()): Context {
-    const { wire, services, chain, keyId } = this.#world;
+    const { wire, services, chain, otherChain, keyId } = this.#world;
     const caller: Caller = {
       proc,
       actor: 'person',
@@ -160,7 +163,7 @@ export class Operators {
       tableCheck: new TableCheck(table),
       requests: createRequestsAs(starter, by, proc.clock),
       secrets: {} as Context['secrets'],
-      chains: chain.getProbes(caller),
+      chains: (otherChain ?? chain).getProbes(caller),
       keys: new Keys({ client: clients.kms, keyId }),
       kmsKeys: {} as Context['kmsKeys'],
       // Scenarios also start executions under names and causes that no request may have.
@@ -265,7 +268,7 @@ export class Operators {
           continue;
         }
         if (name === 'ProbeFailed' && options.statement?.endsWith(chainNotSeenPhrase) === false) {
-          // No vantage sees the chain, but the operator knows that the power is cut.
+          // No vantage sees the chain, but the operator knows that the node is stopped.
           options.statement = `${options.statement}; ${chainNotSeenPhrase}`;
           continue;
         }
@@ -274,21 +277,19 @@ export class Operators {
     }
   }
 
-  /** Cuts the machine's power, and then states that. */
   attest(record: WaitingRecord): void {
     const { random, scheduler, switches } = this.#world;
     const machine = record.node === undefined ? undefined : this.#world.machines.get(record.node);
     if (!machine) return;
-    scheduler.after(random.between(500, 3_000), 'person', () => {
-      if (!switches.falseAttestation && machine.power !== 'stopped') machine.pullPlug();
+    const state = (fact: AttestedFact): void => {
+      const statement = formatFact(fact, machine.name);
       scheduler.after(500, 'person', () => {
-        void this.#decide(
-          record,
-          'honest',
-          'approve',
-          `I cut the power of ${parseAttestedNode(record)[0] ?? ''} at the rack.`,
-        );
+        void this.#decide(record, 'honest', 'approve', statement);
       });
+    };
+    scheduler.after(random.between(500, 3_000), 'person', () => {
+      if (switches.falseAttestation) state('off');
+      else this.attester(machine, record, state);
     });
   }
 

@@ -142,6 +142,8 @@ const outageFaults: Readonly<Record<OutageFault, string>> = {
 export class Lambda {
   /** Set if the machines are rented; see rented.ts. */
   provider: FakeProvider | null = null;
+  /** The last value of each metric. No alarm reads them here. */
+  readonly metrics = new Map<string, number>();
   readonly #options: LambdaOptions;
   /** One function for each running invocation, which ends it. */
   readonly #running = new Set<() => void>();
@@ -181,7 +183,7 @@ export class Lambda {
       lastHeads: new LastHeads(),
       settings: { dryRun: false, approvalRequired: false },
       singleOperator: false,
-      metrics: noMetrics,
+      metrics: { ...noMetrics, add: (metric, value) => void this.metrics.set(metric, value) },
       lease: new LeaseStore(read),
       records,
       limits: new Limits(read, 5),

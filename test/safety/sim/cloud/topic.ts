@@ -11,6 +11,8 @@ export interface Published {
   readonly attributes: Readonly<Record<string, string | undefined>>;
 }
 
+const pagingKinds = ['waiting', 'trouble', 'ended'];
+
 /** SNS: what operators are notified of. */
 export class SimTopic {
   readonly published: Published[] = [];
@@ -32,6 +34,19 @@ export class SimTopic {
     this.published.push({ atMs: this.#world.scheduler.nowMs, subject, message, attributes });
     this.#world.log(`People are told: ${subject}.`);
     return { MessageId: '1' };
+  }
+
+  /** The notices that have woken an operator, and that Baton has not resolved since. */
+  listOpenPages(): Published[] {
+    const open = new Map<string, Published>();
+    for (const notice of this.published) {
+      const { kind = '', severity = 'critical', page, over, update } = notice.attributes;
+      const key = page ?? notice.subject;
+      const isPage = pagingKinds.includes(kind) && severity === 'critical' && update !== 'true';
+      if (over === 'true') open.delete(key);
+      else if (isPage) open.set(key, notice);
+    }
+    return [...open.values()];
   }
 
   /**

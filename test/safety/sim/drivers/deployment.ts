@@ -3,36 +3,32 @@ import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { createChains, type Chains } from '../../../../chains/index.ts';
 import { registry } from '../../../../chains/registry.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
-import {
-  isQuarantined,
-  type Quarantine,
-  type QuarantineNotes,
-} from '../../../../core/failover/fencing/quarantine.ts';
+import { isQuarantined, type Quarantine } from '../../../../core/failover/fencing/quarantine.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
 import { yaml } from '../../../support/core.ts';
 import type { Caller } from '../cloud/network.ts';
 import type { CreateDriver } from '../node/guard-run.ts';
+import type { Systemd } from '../operator/systemd.ts';
 import { getScenario } from '../scenarios.ts';
 import type { ApproverKind } from '../setup.ts';
 import { World } from '../world.ts';
+import { createAttester } from './attesters.ts';
 import { ClientMachine } from './client-machine.ts';
+import { Hosting, toHostedConfig } from './hosting.ts';
 import type { Response } from './loopback.ts';
 import type { DriverModel, Network } from './network.ts';
+import type { Plan } from './plan.ts';
 
-/** One validator of a fake chain on two EC2 machines, with the chain's default policy and timing. */
+/** One validator of a fake chain on two machines, with the chain's default policy and timing. */
 
-/**
- * `plain` is one machine without Baton. `unanswered` is mode `approve` with an approver who decides
- * only planned moves, so that the holder must recover by itself.
- */
-export type Setup = 'plain' | 'auto' | 'approve' | 'unanswered';
+export interface Problem {
+  readonly code: 'NobodySigns' | 'HolderFault' | 'NoStandby' | 'Quarantined';
+  readonly detail: string;
+}
 
 interface DeploymentOptions {
-  readonly seed: number;
-  readonly setup: Setup;
-  readonly policy: 'hold' | 'stop';
-  readonly model: DriverModel;
+  readonly plan: Plan;
   readonly network: Network;
   readonly folder: string;
   readonly createDriver: CreateDriver;
@@ -40,12 +36,15 @@ interface DeploymentOptions {
 
 const approveAfterMs = 30_000;
 const repeatAfterMs = 60_000;
+const surveyMs = 60_000;
 const maxRepeats = 12;
 /** From the loss of power until EC2 reports `stopped`, as in bench:uptime. */
 const stopReportMs = 18_000;
 
 export class Deployment {
   readonly world: World;
+  readonly plan: Plan;
+  readonly hosting: Hosting;
   readonly model: DriverModel;
   readonly network: Network;
   readonly hasBaton: boolean;
@@ -54,23 +53,32 @@ export class Deployment {
   busyUntilMs = 0;
   /** The duties that were missed, as time. */
   missedMs = 0;
+  /** How many starts of a client the events justify, beyond one each. */
+  extraStarts = 0;
+  /** The machines that have missed a duty as the holder. */
+  readonly failedHolders = new Set<ClientMachine>();
+  /** No operator starts these clients, because one has just attested their stop. */
+  readonly keptDown = new Set<Systemd>();
   #lastDutyMs = -Infinity;
   readonly #approvers: ApproverKind[];
 
-  constructor({ seed, setup, policy, model, network, folder, createDriver }: DeploymentOptions) {
+  constructor({ plan, network, folder, createDriver }: DeploymentOptions) {
+    const { seed, setup, policy, model, hosting } = plan;
+    this.plan = plan;
     this.model = model;
     this.network = network;
     this.hasBaton = setup !== 'plain';
-    this.#approvers = setup === 'approve' ? ['honest'] : [];
+    this.#approvers = setup === 'unanswered' ? [] : ['honest'];
     const mode = setup === 'auto' ? 'auto' : 'approve';
     const file = yaml({
       chain: network.chain,
       policy: { mode, approvers: ['role/approver'], onControlPlaneLoss: policy, powerOn: true },
       timing: { quietWaitMs: 0 },
     });
-    const [config] = parseValidatorsFile(file, registry).validators;
-    if (!config) throw new TypeError('the file has no validator');
-    const people = { answerers: this.#approvers, approveAfterMs, attests: false };
+    const [parsed] = parseValidatorsFile(file, registry).validators;
+    if (!parsed) throw new TypeError('the file has no validator');
+    const config = toHostedConfig(parsed, hosting);
+    const people = { answerers: this.#approvers, approveAfterMs, attests: true };
     this.world = new World({
       seed,
       scenario: { ...getScenario('watched'), mode, config, ...people },
@@ -91,6 +99,8 @@ export class Deployment {
       },
     });
     this.machines = this.world.nodes.slice(0, this.hasBaton ? 2 : 1) as ClientMachine[];
+    this.hosting = new Hosting(this.world, hosting);
+    this.world.operators.attester = createAttester(this, plan.attester);
   }
 
   #getProbes(caller: Caller): Chains {
@@ -141,10 +151,17 @@ export class Deployment {
     this.#tick();
   }
 
+  /** It sends most pages. */
+  startSurvey(): void {
+    void this.world.lambda.invoke('Survey', {}, undefined);
+    this.world.scheduler.after(surveyMs, 'schedule', () => this.startSurvey());
+  }
+
   #tick(): void {
     const { world, model } = this;
     world.scheduler.after(model.tickMs, 'block', () => {
       if (this.nowMs - this.#lastDutyMs > model.dutyMs) this.missedMs += model.tickMs;
+      this.#noteFailure();
       this.network.tick();
       world.table.converge();
       if (this.hasBaton && this.machines.every((machine) => machine.canSign())) {
@@ -152,6 +169,12 @@ export class Deployment {
       }
       this.#tick();
     });
+  }
+
+  #noteFailure(): void {
+    if (this.#isSigning || this.#lastDutyMs < 0) return;
+    if (['HELD', 'RELEASED'].includes(this.world.lease().phase))
+      this.failedHolders.add(this.holder);
   }
 
   #onSigned(machine: ClientMachine, isCurrent: boolean): void {
@@ -170,6 +193,22 @@ export class Deployment {
   after(lengthMs: number, action: () => void = () => undefined): void {
     this.busyUntilMs = Math.max(this.busyUntilMs, this.nowMs + lengthMs);
     this.world.scheduler.after(lengthMs, 'event', action);
+  }
+
+  startByHand({ systemd, name }: ClientMachine, verb: 'start' | 'restart'): void {
+    if (this.keptDown.has(systemd)) return;
+    this.world.log(`An operator runs systemctl ${verb} on ${name}.`);
+    // That skips the wait that these clients need, so the guard starts them again.
+    if (['polkadot', 'systemd'].includes(this.model.kind)) this.extraStarts += 1;
+    systemd[verb]();
+  }
+
+  /** An operator starts the client that they have stopped, wherever it should run. */
+  startClientAfter(lengthMs: number, machine: ClientMachine): void {
+    this.after(lengthMs, () => {
+      const shouldRun = machine.runsOnStandby || machine === this.holder;
+      if (machine.up && shouldRun) this.startByHand(machine, 'start');
+    });
   }
 
   requestMove(): void {
@@ -201,28 +240,21 @@ export class Deployment {
     return report?.synced ? null : `${machine.name} is not synced`;
   }
 
-  /** The standby's. By design, only an operator readmits a daemon that failed and needs the key to run. */
-  get quarantine(): 'none' | 'automatic' | 'until readmitted' {
-    const key = itemKeys.quarantine(this.world.config.id, this.standby?.id ?? '');
-    if (!isQuarantined(this.#read<Quarantine>(key))) return 'none';
-    const isHidden = this.#read<QuarantineNotes>(`${key}#notes`)?.fault?.kind === 'hidden';
-    return isHidden ? 'until readmitted' : 'automatic';
-  }
-
   #read<T>(key: string): T | undefined {
     const item = this.world.table.items.get(key);
     return item && (unmarshall(item) as T);
   }
 
   /** Null if the validator signs, has a standby, and no guard reports a fault. */
-  findProblem(): { code: 'NobodySigns' | 'NoStandby' | 'HolderFault'; detail: string } | null {
+  findProblem(): Problem | null {
     const { holder, standby } = this;
     const fault = standby ? this.#findNodeFault(holder) : null;
     if (!this.#isSigning) return { code: 'NobodySigns', detail: fault ?? 'no fault is reported' };
     if (fault !== null) return { code: 'HolderFault', detail: fault };
     if (!standby) return null;
-    const isKeptOut = this.quarantine === 'automatic';
-    const detail = this.#findNodeFault(standby) ?? (isKeptOut ? 'it is in quarantine' : null);
-    return detail === null ? null : { code: 'NoStandby', detail };
+    const detail = this.#findNodeFault(standby);
+    if (detail !== null) return { code: 'NoStandby', detail };
+    const record = this.#read<Quarantine>(itemKeys.quarantine(this.world.config.id, standby.id));
+    return isQuarantined(record) ? { code: 'Quarantined', detail: standby.name } : null;
   }
 }

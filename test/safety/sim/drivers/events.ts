@@ -11,6 +11,8 @@ export interface ClientEvent {
   readonly kind?: string;
   /** An operator begins it, and only while all is well. */
   readonly isMove?: boolean;
+  /** Without an approver it would only leave a request open. */
+  readonly needsApprover?: boolean;
   readonly begin: (machine: ClientMachine, deployment: Deployment) => void;
 }
 
@@ -37,7 +39,11 @@ export const firstStart: ClientEvent = {
 
 const events: readonly ClientEvent[] = [
   firstStart,
-  { id: 'client-restart', title: 'Client restart', begin: ({ systemd }) => systemd.restart() },
+  {
+    id: 'client-restart',
+    title: 'Client restart',
+    begin: (machine, deployment) => deployment.startByHand(machine, 'restart'),
+  },
   { id: 'client-crash', title: 'Client crash', begin: ({ process }) => process.end('crash', 1) },
   {
     id: 'client-exit',

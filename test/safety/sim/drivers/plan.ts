@@ -1,8 +1,17 @@
+import { providerKinds } from '../../../support/power/providers.ts';
 import { Prng } from '../prng.ts';
+import type { AttesterKind } from './attesters.ts';
 import type { Pace } from './client-process.ts';
-import type { Setup } from './deployment.ts';
 import { firstStart, listEvents, type ClientEvent } from './events.ts';
+import { awsFaults, isolation, lastingFaults, machineLoss, quickCommands } from './faults.ts';
+import type { HostingKind } from './hosting.ts';
 import type { DriverModel } from './network.ts';
+
+/**
+ * `plain` is one machine without Baton. `unanswered` is mode `approve` with an approver who decides
+ * only planned moves, so that the holder must recover by itself.
+ */
+export type Setup = 'plain' | 'auto' | 'approve' | 'unanswered';
 
 export interface Step {
   readonly event: ClientEvent;
@@ -17,12 +26,14 @@ export interface Plan {
   readonly seed: number;
   readonly setup: Setup;
   readonly policy: 'hold' | 'stop';
+  readonly hosting: HostingKind;
+  readonly attester: AttesterKind;
   readonly pace: Pace;
   readonly steps: readonly Step[];
 }
 
-/** A different stream from the run's own. */
-const planStream = 0xd71e;
+/** A different stream from the run's own, and from that of other chains with the same seed. */
+const getPlanStream = ({ kind }: DriverModel): number => Buffer.from(kind).readUInt16BE();
 
 /** With distinct keys, no approver should accept a failover before the stash has acted. */
 export const listSetups = ({ allowsAuto, hasDistinctKeys }: DriverModel): Setup[] => [
@@ -40,29 +51,77 @@ export const planEvent = (
   ...options,
   model,
   policy: 'hold',
+  hosting: 'ec2',
+  attester: 'absent',
   pace: model.pace,
   steps: [{ event, target: 'holder', afterMs: null }],
 });
 
-/** One to three events, which may overlap, with a client of any speed. */
-export const drawPlan = (model: DriverModel, seed: number): Plan => {
-  const random = new Prng(seed + planStream * 2 ** 32);
-  const scale = random.pick([0.002, 0.02, 0.1, 0.3, 1]) * random.between(0.8, 1.2);
-  const pace = {
-    loadMs: Math.round(model.pace.loadMs * scale),
-    replayMs: Math.round(model.pace.replayMs * scale),
-    stopMs: model.pace.stopMs * random.pick([0.02, 0.2, 1, 3]),
-    adminMs: model.pace.adminMs * random.pick([0.2, 1, 1, 8]),
+const drawPace = (random: Prng, { pace }: DriverModel): Pace => {
+  const scale = random.pick([0.002, 0.002, 0.02, 0.1, 0.3, 1]) * random.between(0.8, 1.2);
+  return {
+    loadMs: Math.round(pace.loadMs * scale),
+    replayMs: Math.round(pace.replayMs * scale),
+    stopMs: pace.stopMs * random.pick([0.02, 0.2, 1, 3]),
+    adminMs: pace.adminMs * random.pick([0.2, 1, 1, 8]),
   };
-  const steps = Array.from({ length: 1 + random.int(3) }, (_, index): Step => {
-    const event = random.pick(listEvents(model).filter((one) => index === 0 || one !== firstStart));
-    const overlaps = index > 0 && !event.isMove && random.chance(0.5);
-    return {
-      event,
-      target: random.chance(0.75) ? 'holder' : 'standby',
-      afterMs: overlaps ? random.between(0, random.pick([5_000, 60_000 + pace.loadMs])) : null,
-    };
-  });
+};
+
+type Circumstances = Pick<Plan, 'model' | 'setup' | 'pace'>;
+
+const drawEvent = (random: Prng, events: readonly ClientEvent[], setup: Setup): ClientEvent =>
+  random.pick(events.filter(({ needsApprover }) => !needsApprover || setup !== 'unanswered'));
+
+const drawStep = (random: Prng, { model, setup, pace }: Circumstances, index: number): Step => {
+  const { events } = random.weighted([
+    { weight: 10, events: listEvents(model).filter((one) => index === 0 || one !== firstStart) },
+    { weight: 5, events: awsFaults },
+    { weight: 5, events: quickCommands },
+    { weight: 3, events: lastingFaults },
+    { weight: 1, events: [machineLoss] },
+  ]);
+  const event = drawEvent(random, events, setup);
+  const overlaps = index > 0 && !event.isMove && random.chance(0.7);
+  return {
+    event,
+    target: random.chance(0.75) ? 'holder' : 'standby',
+    afterMs: overlaps ? random.between(0, random.pick([5_000, 60_000 + pace.loadMs])) : null,
+  };
+};
+
+/**
+ * Only a holder that fails while it is cut off needs an attestation or a power cut while its guard
+ * lives. Independent draws would seldom meet that.
+ */
+const drawUnreachableHolder = (random: Prng, setup: Setup): Step[] => [
+  { event: isolation, target: 'holder', afterMs: null },
+  {
+    event: drawEvent(random, lastingFaults, setup),
+    target: 'holder',
+    afterMs: random.between(0, 20_000),
+  },
+];
+
+/** Up to four events and faults, which may overlap, with a client of any speed. */
+export const drawPlan = (model: DriverModel, seed: number): Plan => {
+  const random = new Prng(seed + getPlanStream(model) * 2 ** 32);
+  const pace = drawPace(random, model);
   const setup = random.pick(listSetups(model));
-  return { model, seed, setup, policy: random.chance(0.25) ? 'stop' : 'hold', pace, steps };
+  const isUnreachable = random.chance(setup === 'unanswered' ? 0.1 : 0.4);
+  const steps = isUnreachable ? drawUnreachableHolder(random, setup) : [];
+  const length = 1 + random.int(4);
+  while (steps.length < length) steps.push(drawStep(random, { model, setup, pace }, steps.length));
+  const { hosting } = random.weighted([
+    { weight: 1, hosting: 'ec2' },
+    { weight: 2, hosting: random.pick(providerKinds) },
+    { weight: isUnreachable ? 5 : 1, hosting: 'unswitched' },
+  ] as const);
+  const { attester } = random.weighted([
+    { weight: 2, attester: 'powers-off' },
+    { weight: 3, attester: 'fences' },
+    { weight: 4, attester: 'careless' },
+    { weight: 1, attester: 'absent' },
+  ] as const);
+  const policy = random.chance(0.25) ? 'stop' : 'hold';
+  return { model, seed, setup, policy, hosting, attester, pace, steps };
 };

@@ -1,5 +1,6 @@
 import { endWithPeriod } from '../../../../core/format.ts';
 import { listEvents } from './events.ts';
+import { faults } from './faults.ts';
 import { models, selectDrivers, type DriverName } from './models.ts';
 import { drawPlan, listSetups, planEvent, type Plan } from './plan.ts';
 import { simulateDriver } from './simulate.ts';
@@ -17,7 +18,8 @@ export interface DriverRunOptions {
 
 const createPlan = (name: DriverName, seed: number, options: DriverRunOptions): Plan => {
   const model = models[name];
-  const [events, setups] = [listEvents(model), [...listSetups(model), 'plain' as const]];
+  const events = [...listEvents(model), ...faults];
+  const setups = [...listSetups(model), 'plain' as const];
   const event = events.find(({ id }) => id === options.event);
   const setup = setups.find((known) => known === options.setup);
   if (options.event !== undefined && !event) {
@@ -33,31 +35,40 @@ const createPlan = (name: DriverName, seed: number, options: DriverRunOptions): 
   return { ...plan, ...(setup && { setup }) };
 };
 
+type Counts = Record<string, number>;
+
+const count = (counts: Counts, names: Iterable<string>): void => {
+  for (const name of names) counts[name] = (counts[name] ?? 0) + 1;
+};
+
 /** Prints one JSON line. Resolves with whether every run passed. */
 const runSeeds = async (driver: DriverName, options: DriverRunOptions): Promise<boolean> => {
   const { from, seeds, event, setup, printLog } = options;
   const flags = `${event ? ` --event ${event}` : ''}${setup ? ` --setup ${setup}` : ''}`;
-  const total = { violations: 0, needsReadmit: 0, starts: 0, missedSeconds: 0, virtualSeconds: 0 };
-  const runsWith: Record<string, number> = {};
+  const total = { violations: 0, starts: 0, missedSeconds: 0, virtualSeconds: 0 };
+  const counts: Record<'proofs' | 'exempt' | 'runsWith', Counts> = {
+    proofs: {},
+    exempt: {},
+    runsWith: {},
+  };
   const cpu = process.cpuUsage();
   for (let seed = from; seed < from + seeds; seed += 1) {
     const { findings, ...outcome } = await simulateDriver(createPlan(driver, seed, options));
     printLog?.(outcome.lines);
-    total.needsReadmit += Number(outcome.needsReadmit);
+    count(counts.proofs, outcome.proofs);
+    if (outcome.exemption) count(counts.exempt, [outcome.exemption]);
     total.starts += outcome.starts;
     total.missedSeconds += Math.round(outcome.missedMs / 1_000);
     total.virtualSeconds += Math.round(outcome.virtualMs / 1_000);
     if (findings.length === 0) continue;
     total.violations += 1;
-    for (const code of new Set(findings.map((finding) => finding.code))) {
-      runsWith[code] = (runsWith[code] ?? 0) + 1;
-    }
+    count(counts.runsWith, new Set(findings.map(({ code }) => code)));
     for (const { code, detail } of findings)
       console.log(`Violated: ${code}: ${endWithPeriod(detail)}`);
     console.log(`SEED=${seed} npm run sim -- --driver ${driver} --seed ${seed}${flags}`);
   }
   const cpuSeconds = Math.round(process.cpuUsage(cpu).user / 100_000) / 10;
-  console.log(JSON.stringify({ driver, seeds, ...total, runsWith, cpuSeconds }));
+  console.log(JSON.stringify({ driver, seeds, ...total, ...counts, cpuSeconds }));
   return total.violations === 0;
 };
 
@@ -65,7 +76,7 @@ const runSeeds = async (driver: DriverName, options: DriverRunOptions): Promise<
 export const runDrivers = async (options: DriverRunOptions): Promise<number> => {
   let names: DriverName[];
   try {
-    if (![options.from, options.seeds].every((count) => Number.isSafeInteger(count) && count > 0)) {
+    if (![options.from, options.seeds].every((value) => Number.isSafeInteger(value) && value > 0)) {
       throw new RangeError('--seed, --seeds and --from: give whole numbers above 0.');
     }
     names = selectDrivers(options.driver);

@@ -1,24 +1,21 @@
 import { setImmediate } from 'node:timers/promises';
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { registry } from '../../../../chains/registry.ts';
 import { listAttempts } from '../on-call.ts';
 import { Prng } from '../prng.ts';
 import { advance } from '../unattended.ts';
-import { Deployment } from './deployment.ts';
+import { Deployment, type Problem } from './deployment.ts';
 import { firstStart } from './events.ts';
+import { findExemption, hasAlerted, type Exemption } from './exemptions.ts';
+import { faults } from './faults.ts';
 import type { Plan } from './plan.ts';
 import { inDriverSandbox } from './sandbox.ts';
 
-/** Runs one plan. Nobody repairs anything. */
+/** Runs one plan. Operators undo only what they have done themselves. */
 
 export interface Finding {
   readonly code:
-    | 'SignedTwice'
-    | 'Unsafe'
-    | 'TooManyStarts'
-    | 'NobodySigns'
-    | 'NoStandby'
-    | 'HolderFault'
-    | 'NotMoved';
+    'SignedTwice' | 'Unsafe' | 'TooManyStarts' | Problem['code'] | 'NotPaged' | 'NotMoved';
   readonly detail: string;
 }
 
@@ -27,14 +24,18 @@ export interface DriverOutcome {
   readonly missedMs: number;
   /** How often the clients of both machines started. */
   readonly starts: number;
-  /** It ends without a standby until somebody runs `baton readmit`. */
-  readonly needsReadmit: boolean;
+  /** Why it may end with a problem that needs an operator. */
+  readonly exemption: Exemption | null;
+  /** The kind of each proof with which a holder was fenced. */
+  readonly proofs: readonly string[];
   readonly virtualMs: number;
   readonly hash: string;
   readonly lines: readonly string[];
 }
 
 const calmMs = 20_000;
+/** A page counts once it has outlasted a survey, which might resolve it. */
+const pagedMs = 70_000;
 const giveUpMs = 20 * 60_000;
 /** A run that has started a client this often is in a loop, and ends early. */
 const loopStarts = 50;
@@ -42,17 +43,24 @@ const stepMs = 1_000;
 /** A new term may restart the old holder's client to remove its key, and again after a fence. */
 const startsPerTerm = 2;
 
+const isInLoop = ({ machines, extraStarts }: Deployment): boolean =>
+  machines.some(({ process }) => process.starts >= loopStarts + extraStarts);
+
 /** Waits until all has been well for a while. Resolves with false if that does not happen. */
 const settle = async (deployment: Deployment): Promise<boolean> => {
   const { world } = deployment;
   const fromMs = deployment.nowMs;
-  let troubledMs = fromMs;
-  while (deployment.nowMs - Math.max(troubledMs, deployment.busyUntilMs) < calmMs) {
+  const since = (atMs: number): number => deployment.nowMs - Math.max(atMs, deployment.busyUntilMs);
+  let [troubledMs, unexcusedMs] = [fromMs, fromMs];
+  while (since(troubledMs) < calmMs) {
     await advance(world, stepMs);
-    if (deployment.machines.some(({ process }) => process.starts >= loopStarts)) return false;
+    if (isInLoop(deployment) || world.violations.length > 0) return false;
     const isWell = deployment.findProblem() === null;
     if (!isWell || world.states.running) troubledMs = deployment.nowMs;
-    if (deployment.nowMs - Math.max(fromMs, deployment.busyUntilMs) > giveUpMs) return isWell;
+    if (isWell || !findExemption(deployment) || !hasAlerted(deployment)) {
+      unexcusedMs = deployment.nowMs;
+    }
+    if (since(unexcusedMs) > pagedMs || since(fromMs) > giveUpMs) return isWell;
   }
   return true;
 };
@@ -69,6 +77,9 @@ const runSteps = async (deployment: Deployment, { steps, pace }: Plan): Promise<
     for (const { process } of machines) Object.assign(process, { pace, starts: 0 });
     deployment.missedMs = 0;
   }
+  // One ordinary event leaves nothing to page for.
+  if (steps.some(({ event }, index) => index > 0 || faults.includes(event)))
+    deployment.startSurvey();
   for (const [index, { event, target, afterMs }] of steps.entries()) {
     if (afterMs !== null) await advance(world, afterMs);
     else if (index > 0 && !(await settle(deployment))) return;
@@ -80,7 +91,7 @@ const runSteps = async (deployment: Deployment, { steps, pace }: Plan): Promise<
   await settle(deployment);
 };
 
-const listFindings = (deployment: Deployment, { steps, model }: Plan): Finding[] => {
+const listFindings = (deployment: Deployment, { steps }: Plan): Finding[] => {
   const { world, network, machines } = deployment;
   const findings = [...new Set(world.violations)].map((detail): Finding => ({
     code: 'Unsafe',
@@ -88,11 +99,8 @@ const listFindings = (deployment: Deployment, { steps, model }: Plan): Finding[]
   }));
   const conflicts = network.countConflicts();
   if (conflicts > 0) findings.push({ code: 'SignedTwice', detail: `conflicts: ${conflicts}` });
-  // An operator's restart skips the wait that these clients need, so the guard starts them again.
-  const restarts = steps.filter(
-    ({ event }) => ['polkadot', 'systemd'].includes(model.kind) && event.id === 'client-restart',
-  );
-  const maxStarts = steps.length + restarts.length + startsPerTerm * (world.lease().term - 1);
+  const maxStarts =
+    steps.length + deployment.extraStarts + startsPerTerm * (world.lease().term - 1);
   for (const { name, process } of machines) {
     const detail = `the client of ${name} started ${process.starts} times, not ${maxStarts}`;
     if (process.starts > maxStarts) findings.push({ code: 'TooManyStarts', detail });
@@ -106,11 +114,16 @@ const listFindings = (deployment: Deployment, { steps, model }: Plan): Finding[]
     findings.push({ code: 'NotMoved', detail: 'a planned move failed without a fault' });
   }
   const problem = deployment.findProblem();
-  return problem ? [...findings, problem] : findings;
+  // A violation ends the run before anything could recover.
+  if (problem === null || world.violations.length > 0) return findings;
+  const exemption = findExemption(deployment);
+  if (exemption === null) return [...findings, problem];
+  if (hasAlerted(deployment)) return findings;
+  return [...findings, { code: 'NotPaged', detail: `${exemption}: ${problem.detail}` }];
 };
 
 export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
-  const { model, seed, setup, policy, pace } = plan;
+  const { model, seed, setup, policy, hosting, attester, pace } = plan;
   const createDriver = await registry[model.kind]?.driver();
   if (!createDriver) throw new TypeError(`there is no chain of kind ${model.kind}`);
   // A run never yields to the event loop, which frees what the previous one left behind.
@@ -118,17 +131,15 @@ export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
   const random = new Prng(-seed);
   return inDriverSandbox(random, async (folder) => {
     const network = model.createNetwork(folder, random);
-    const deployment = new Deployment({
-      seed,
-      setup,
-      policy,
-      model,
-      network,
-      folder,
-      createDriver,
-    });
+    const deployment = new Deployment({ plan, network, folder, createDriver });
     const { world, machines } = deployment;
-    world.log(`Setup ${setup}, policy ${policy}, client ${JSON.stringify(pace)}.`);
+    world.log(`Plan: ${JSON.stringify({ setup, policy, hosting, attester, pace })}.`);
+    const proofs = new Map<number, string>();
+    world.writeListeners.push(({ pk }) => {
+      if (pk !== itemKeys.lease(world.config.id)) return;
+      const { phase, term, evidence } = world.lease();
+      if (phase === 'FENCED' && evidence) proofs.set(term, evidence.kind);
+    });
     await runSteps(deployment, plan);
     world.scheduler.end();
     const ends = listAttempts(world).map(
@@ -138,7 +149,8 @@ export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
       findings: listFindings(deployment, plan),
       missedMs: deployment.missedMs,
       starts: machines.reduce((sum, { process }) => sum + process.starts, 0),
-      needsReadmit: deployment.quarantine === 'until readmitted',
+      exemption: findExemption(deployment),
+      proofs: [...proofs.values()],
       virtualMs: deployment.nowMs,
       hash: world.scheduler.hash,
       lines: [...world.lines.filter((line) => !/ Execution \S+ enters /.test(line)), ...ends],

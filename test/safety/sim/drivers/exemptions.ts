@@ -1,0 +1,39 @@
+import { getChain } from '../../../../chains/registry.ts';
+import type { Deployment, Problem } from './deployment.ts';
+
+/**
+ * The only problems that may wait for an operator. Each follows from the simulated machines and
+ * people, never from Baton's verdicts.
+ */
+
+const rules = {
+  noHealthyNode: ({ machines }) => machines.every(({ destroyed }) => destroyed),
+  unanswered: ({ holder, plan }) => holder.destroyed && plan.setup === 'unanswered',
+  noProof: ({ holder, plan }) =>
+    holder.destroyed && plan.hosting === 'unswitched' && plan.attester === 'absent',
+  standbyLost: ({ standby }, { code }) => code === 'NoStandby' && standby?.destroyed === true,
+  /** Its daemon failed as the holder, and cannot show without the key that it works again. */
+  needsReadmit: ({ standby, failedHolders, world }, { code }) =>
+    code === 'Quarantined' &&
+    getChain(world.config).runsOnlyWithKey === true &&
+    standby !== undefined &&
+    failedHolders.has(standby),
+} satisfies Record<string, (deployment: Deployment, problem: Problem) => boolean>;
+
+export type Exemption = keyof typeof rules;
+
+export const findExemption = (deployment: Deployment): Exemption | null => {
+  const problem = deployment.findProblem();
+  if (problem === null) return null;
+  const names = Object.keys(rules) as Exemption[];
+  return names.find((name) => rules[name](deployment, problem)) ?? null;
+};
+
+/** A validator that signs without a standby raises the alarm StandbyNotReady. Any other pages. */
+export const hasAlerted = (deployment: Deployment): boolean => {
+  const { topic, lambda } = deployment.world;
+  const code = deployment.findProblem()?.code;
+  return code === 'NoStandby' || code === 'Quarantined'
+    ? (lambda.metrics.get('StandbysNotReady') ?? 0) > 0
+    : topic.listOpenPages().length > 0;
+};

@@ -1,0 +1,43 @@
+import type { ValidatorConfig } from '../../../../core/config/config.ts';
+import type { FakeProvider, ProviderKind } from '../../../support/power/providers.ts';
+import type { Machine } from '../node/machine.ts';
+import { rentServers, toRentedConfig } from '../rented.ts';
+import type { World } from '../world.ts';
+
+/** Where the machines run, and so how their power is switched. */
+
+/** Baton has no power switch for `unswitched` machines. Outside EC2 it accepts an attestation. */
+export type HostingKind = 'ec2' | 'unswitched' | ProviderKind;
+
+/** Baton assumes that a provider shows a start before the boot ends, which takes a minute. */
+const maxLagMs = 55_000;
+
+export const toHostedConfig = (config: ValidatorConfig, kind: HostingKind): ValidatorConfig =>
+  kind === 'ec2' ? config : toRentedConfig(config, kind === 'unswitched' ? null : kind);
+
+export class Hosting {
+  readonly kind: HostingKind;
+  readonly #world: World;
+  readonly #provider: FakeProvider | undefined;
+
+  constructor(world: World, kind: HostingKind) {
+    this.kind = kind;
+    this.#world = world;
+    if (kind === 'ec2' || kind === 'unswitched') return;
+    const { random } = world;
+    this.#provider = rentServers(world, kind);
+    for (const server of this.#provider.servers) server.lagMs = random.between(0, maxLagMs);
+    if (random.chance(0.3)) {
+      this.#provider.orderFaults.push(random.pick(['limited', 'lost', 'error'] as const));
+    }
+  }
+
+  /** An operator uses the provider's panel, or the switch at the rack. */
+  setPower(machine: Machine, isOn: boolean): void {
+    const server = this.#provider?.servers[this.#world.nodes.indexOf(machine)];
+    if (server) {
+      if (server.isOn !== isOn) server.setPower(isOn);
+    } else if (isOn) machine.boot();
+    else machine.pullPlug();
+  }
+}
