@@ -30,6 +30,8 @@ export interface CheckerOptions {
   readonly log: (message: string) => void;
   /** Whether a function kept running past its timeout in this run. */
   readonly hasZombies: () => boolean;
+  /** How long ago the request that is being served was sent. */
+  readonly getTransitMs: () => number;
   /**
    * Whether the table was restored, in which case the next term is above all that the nodes have
    * seen.
@@ -238,10 +240,10 @@ export class InvariantChecker {
 
   /**
    * No term is taken and no key released while the fleet is frozen, except by a function that read
-   * the breaker earlier.
+   * the breaker earlier. The network can delay its write, so the time of sending counts.
    */
   #requireNotFrozen(description: string): void {
-    const forMs = this.#freeze.forMs(this.#options.scheduler.nowMs);
+    const forMs = this.#freeze.forMs(this.#options.scheduler.nowMs - this.#options.getTransitMs());
     if (forMs !== null && forMs > maxFrozenMs[this.#options.hasZombies() ? 'zombie' : 'usual']) {
       this.violate(`${description}, and the fleet is frozen for ${Math.floor(forMs)} ms`);
     }

@@ -11,6 +11,8 @@ import { covers } from '../../../../core/safety/watermark.ts';
 import type { Chain } from '../chain.ts';
 import { readWriterId } from '../cloud/documents.ts';
 import type { SimEc2 } from '../cloud/ec2.ts';
+import type { Lambda } from '../cloud/lambda.ts';
+import type { SimTopic } from '../cloud/topic.ts';
 import { publicKey as enrolledKey } from '../enrolment.ts';
 import type { Machine } from '../node/machine.ts';
 import { countArrivals, countFreePlaces } from '../machines/checker.ts';
@@ -34,6 +36,8 @@ export interface Deployment {
   /** Its executions, oldest first. */
   readonly executions: readonly Execution[];
   readonly ec2: SimEc2;
+  readonly lambda: Lambda;
+  readonly topic: SimTopic;
   readonly chain: Chain;
   readonly publicKey: string;
   /** When its key last signed. */
@@ -54,7 +58,7 @@ const isBreakerOpen = (deployment: Deployment): boolean =>
   (readItem<{ last: number }>(deployment, itemKeys.breaker('suspicions'))?.last ?? 0) >
   (readItem<{ through: number }>(deployment, itemKeys.breaker('clearance'))?.through ?? 0);
 
-const isPaused = (deployment: Deployment): boolean =>
+export const isPaused = (deployment: Deployment): boolean =>
   readItem<Partial<Pause>>(deployment, itemKeys.pause(deployment.config.id))?.reason !== undefined;
 
 /** The last decision is a denial. It no longer counts once the validator has recovered since. */

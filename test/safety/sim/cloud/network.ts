@@ -42,6 +42,8 @@ export const connected = { out: true, back: true };
 
 export class Wire {
   readonly outages: ServiceOutages;
+  /** How long the request that is being served has travelled. */
+  transitMs = 0;
   readonly #scheduler: Scheduler;
   readonly #random: Prng;
   readonly #faults: Faults;
@@ -109,6 +111,7 @@ export class Wire {
       };
       const happen = (afterMs: number, responds: boolean, backMs = hop()): void => {
         this.#later(afterMs, site, () => {
+          this.transitMs = afterMs;
           this.#serve(request.effect, fault === 'stale' ? staleMs : 0, (result) => {
             if (!responds) return;
             this.#later(backMs, site, () => {
@@ -122,6 +125,7 @@ export class Wire {
               }
             });
           });
+          this.transitMs = 0;
         });
       };
       if (!out || fault === 'drop') fail(caller.timeoutMs, 'TimeoutError');

@@ -13,12 +13,14 @@ export interface Published {
 
 const pagingKinds = ['waiting', 'trouble', 'ended'];
 
+type TopicHost = Pick<World, 'scheduler' | 'faults' | 'table' | 'log' | 'checkOutput'>;
+
 /** SNS: what operators are notified of. */
 export class SimTopic {
   readonly published: Published[] = [];
-  readonly #world: World;
+  readonly #world: TopicHost;
 
-  constructor(world: World) {
+  constructor(world: TopicHost) {
     this.#world = world;
   }
 
@@ -63,7 +65,7 @@ export class SimTopic {
       alertingEnds.has(error) &&
       !failed &&
       !isIncident &&
-      !this.#world.notices.includes(`Baton: ${error} ${id}`)
+      !this.published.some(({ subject }) => subject === `Baton: ${error} ${id}`)
     ) {
       checker.violate(`it ended in ${error}, and nobody was called`);
     }

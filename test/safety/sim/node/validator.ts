@@ -44,6 +44,7 @@ export class SimValidator {
       secrets: this.key.secrets,
       violations: world.violations,
       prefix: this.#prefix,
+      getTransitMs: () => world.wire.transitMs,
       hasZombies: () => world.faults.struck.some((fault) => fault.endsWith('=zombie')),
       isRestored: () => world.table.restored,
       getReport: (node) => {
@@ -69,11 +70,23 @@ export class SimValidator {
   /** Its true state. */
   inspect(): Deployment {
     const { id: name, config, machines } = this;
-    const { table, ec2, chain, states } = this.#world;
+    const { table, ec2, lambda, topic, chain, states } = this.#world;
     const executions = states.listExecutions(name);
     const signer = { publicKey: this.key.publicKey, lastSignedMs: this.signatures.lastMs };
     const lease = this.lease();
-    return { name, config, lease, machines, table, executions, ec2, chain, ...signer };
+    return {
+      name,
+      config,
+      lease,
+      machines,
+      table,
+      executions,
+      ec2,
+      lambda,
+      topic,
+      chain,
+      ...signer,
+    };
   }
 
   /**

@@ -14,13 +14,13 @@ const listDeployments = ({ chain }: Shared, stack: Stack): Deployment[] =>
     const config = stack.config(id);
     const lease = stack.lease(id);
     if (config?.custody !== 'release' || !lease || lease.claim === endClaim) return [];
-    const { machines, table, ec2 } = stack;
+    const { machines, table, ec2, lambda, topic } = stack;
     const executions = stack.states.listExecutions(id);
     // No approver denies in these runs, so the time of the last signature does not matter.
     const signer = { publicKey: watchedKey(config), lastSignedMs: 0 };
     const name = `${id} in stack ${stack.name}`;
     const isHolderRekeyed = stack.rekeyedIn.get(lease.holder) === lease.releasedTerm;
-    const facts = { machines, table, executions, ec2, chain, isHolderRekeyed };
+    const facts = { machines, table, executions, ec2, lambda, topic, chain, isHolderRekeyed };
     return [{ name, config, lease, ...facts, ...signer }];
   });
 

@@ -21,6 +21,7 @@ import type { Scheduler } from '../scheduler.ts';
 import { SimSsm } from '../cloud/ssm.ts';
 import { SimStates } from '../cloud/step-functions.ts';
 import { Table, type TableWrite } from '../cloud/table.ts';
+import { SimTopic } from '../cloud/topic.ts';
 import type { Wire } from '../cloud/network.ts';
 import { definition, runTask } from '../cloud/workflow.ts';
 import type { Checker } from './checker.ts';
@@ -55,6 +56,7 @@ export class Stack {
   readonly lambda: Lambda;
   readonly states: SimStates;
   readonly ec2: SimEc2;
+  readonly topic: SimTopic;
   readonly machines = new Map<string, Machine>();
   readonly table = new Table((write) => {
     this.#onWrite(write);
@@ -87,13 +89,20 @@ export class Stack {
     const ssm = new SimSsm({ scheduler, machines });
     const ec2 = new SimEc2({ scheduler, machines, faults, seed, draws: true });
     this.ec2 = ec2;
+    this.topic = new SimTopic({
+      scheduler,
+      faults,
+      table: this.table,
+      log: logWithName,
+      checkOutput: () => undefined,
+    });
     const services: Services = {
       dynamo: (action, input, caller) => this.table.handle(action, input, caller.actor, null),
       kms: (action, input, caller) => callKms(kms, action, input, caller.arn),
       ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
       ec2: (action, input, _caller, staleMs) => ec2.serve(action, input, staleMs),
       sfn: (action, input, _caller, staleMs) => this.states.serve(action, input, staleMs),
-      sns: () => ({ MessageId: '1' }),
+      sns: (_action, input) => this.topic.publish(input),
     };
     this.#services = services;
     const parts = { scheduler, random, wire, chain, keyId };
@@ -109,7 +118,8 @@ export class Stack {
       scheduler,
       random,
       clock: new Proc(scheduler, 'states', { rate: 1, aheadMs: 0 }).clock,
-      invoke: (_execution, call) => runTask({ faults, lambda }, call, () => ({ MessageId: '1' })),
+      invoke: (_execution, call) =>
+        runTask({ faults, lambda }, call, (input) => this.topic.publish(input)),
       onEnd: (execution) => {
         logWithName(`Execution ${execution.name} ends: ${execution.error || execution.status}.`);
       },
