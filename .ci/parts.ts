@@ -29,6 +29,11 @@ const simControl = (args: string, violation: RegExp): CiJob => ({
   output: violation,
 });
 
+/** Each day has seeds of its own, which begin with its UTC date. A failure prints its seed. */
+const firstSeedOfToday = Number(new Date().toISOString().slice(2, 10).replaceAll('-', '')) * 1_000;
+const simToday = (args: string, offset = 0): CiJob =>
+  sim(`${args} --from ${firstSeedOfToday + offset}`);
+
 const signedTwice = 3;
 
 /** A loaded machine may miss a drill's time limits once. Two signatures get no second attempt. */
@@ -215,21 +220,24 @@ export const fullParts: readonly CiPart[] = [
   },
   {
     name: 'seeds',
-    description: '200 more simulator seeds, and 100 more operator runs',
+    description: "1,000 of today's simulator seeds, 500 operator runs and 100 of active-active",
     needs: [],
-    jobs: [301, 401].map((from) => sim(`--seeds 100 --from ${from}`)),
+    jobs: [
+      ...[0, 250, 500, 750].map((offset) => simToday('--seeds 250', offset)),
+      simToday('--gate --seeds 100'),
+    ],
   },
   {
     name: 'machines',
-    description: '90 more seeds of drains, lost machines and capacities',
+    description: "90 of today's seeds of drains, lost machines and capacities",
     needs: [],
-    jobs: [10, 55].map((from) => sim(`--machines --seeds 45 --from ${from}`)),
+    jobs: [0, 45].map((offset) => simToday('--machines --seeds 45', offset)),
   },
   {
     name: 'drivers',
-    description: '200 seeds of each driver against slow clients',
+    description: "200 of today's seeds of each driver against slow clients",
     needs: [],
-    jobs: driverNames.map((name) => sim(`--driver ${name} --seeds 200`)),
+    jobs: driverNames.map((name) => simToday(`--driver ${name} --seeds 200`)),
   },
   {
     name: 'watch-days',
