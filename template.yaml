@@ -1715,7 +1715,9 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
-                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#*, config##order#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: WriteLease
                 Effect: Allow
                 Action: dynamodb:UpdateItem
@@ -1929,7 +1931,9 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
-                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#*#cut#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#*#cut#*, config##order#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - { Sid: SeePower, Effect: Allow, Action: ec2:DescribeInstances, Resource: '*' }
               - Sid: ReadPowerSecrets
                 Effect: Allow
@@ -2067,7 +2071,7 @@ Resources:
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence-test#*, config##switch#*, fence##cut#server#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence-test#*, config##switch#*, fence##cut#server#*, config##order#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CallGuards
                 Effect: Allow

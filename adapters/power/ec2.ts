@@ -1,9 +1,12 @@
+import type { EC2ServiceException } from '@aws-sdk/client-ec2';
 import type { NamedSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { ShownPower } from '../../core/failover/fencing/power-order.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Ec2InstanceState, PowerRequest } from '../../core/safety/power-proof.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
+import { isRefusalStatus } from './errors.ts';
 import type { PowerSwitch } from './switch.ts';
 
 /** The operations of the EC2 adapter. */
@@ -29,9 +32,26 @@ interface Order {
   readonly wasOn: boolean;
 }
 
+const runningStates: readonly string[] = ['running', 'pending'];
+const shownPower: Readonly<Record<string, ShownPower>> = {
+  pending: 'on',
+  running: 'on',
+  stopping: 'stopping',
+  'shutting-down': 'stopping',
+  stopped: 'off',
+  terminated: 'off',
+};
+
+/** If the SDK has retried, an earlier attempt may have worked. */
+const wasRefused = ({ cause }: Error): boolean => {
+  const { httpStatusCode = 0, attempts = 1 } =
+    (cause as Partial<EC2ServiceException> | undefined)?.$metadata ?? {};
+  return isRefusalStatus(httpStatusCode) && attempts === 1;
+};
+
 /** The description may be stale, but the response is not. */
 const foundRunning = (describedState: string, response: Order['response']): boolean =>
-  ['running', 'pending'].includes(describedState) && response !== 'stopped';
+  runningStates.includes(describedState) && response !== 'stopped';
 
 /** If `stopped` would prove nothing, cutting the power would only cost signatures. */
 const hibernationError = ({ validator, node }: PowerRequest): BatonError =>
@@ -94,14 +114,18 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
     return response;
   };
   return {
-    off: async (request, signal, onOrder) => {
+    off: async (request, signal, onOrder, announce) => {
       const { state, hibernates } = await power.describe(request.node, signal, site);
       // A terminated instance accepts no order, and has no power to cut.
       if (state === 'terminated') return true;
       if (hibernates) throw hibernationError(request);
       const isRepeat = findRecent(request) !== undefined;
+      const withdraw = isRepeat ? undefined : await announce?.(runningStates.includes(state));
       const response = await order(request, signal, state);
-      if (response instanceof Error) throw response;
+      if (response instanceof Error) {
+        if (wasRefused(response)) await withdraw?.();
+        throw response;
+      }
       if (!isRepeat) onOrder?.(foundRunning(state, response));
       return true;
     },
@@ -119,6 +143,8 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
       await power.on(node, signal, site);
       return 'started';
     },
+    follow: async ({ node }, signal) =>
+      shownPower[(await power.describe(node, signal, site)).state] ?? 'unknown',
     state: async (request, signal) => {
       const { node } = request;
       const described = await power.describe(node, signal, site);

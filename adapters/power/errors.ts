@@ -14,6 +14,9 @@ export class PowerError extends Error {
   }
 }
 
+/** Unlike any other failure, such a status shows that the request had no effect. */
+export const isRefusalStatus = (status: number): boolean => status >= 400 && status < 500;
+
 /** @param subject the start of the message, such as `the controller`. */
 export const toPowerError = (error: unknown, subject: string): PowerError => {
   if (error instanceof PowerError) return error;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { RedfishPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { ShownPower } from '../../core/failover/fencing/power-order.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import {
   offStates,
@@ -19,12 +20,13 @@ import {
 } from './redfish-session.ts';
 import {
   OrderTracker,
+  type Announce,
   type OnOrder,
   type PowerOnResult,
   type PowerTarget,
   type PowerSwitch,
 } from './switch.ts';
-import { parseJson, PowerError } from './errors.ts';
+import { isRefusalStatus, parseJson, PowerError } from './errors.ts';
 
 /**
  * Cuts the power below the operating system, through the machine's management controller and
@@ -62,7 +64,13 @@ const actionInfo = z.looseObject({
     .max(20),
 });
 
-const knownStates: readonly string[] = ['On', 'Off', 'PoweringOn', 'PoweringOff', 'Paused'];
+const shownPower = new Map<string, ShownPower>([
+  ['On', 'on'],
+  ['PoweringOn', 'on'],
+  ['Paused', 'on'],
+  ['PoweringOff', 'stopping'],
+  ['Off', 'off'],
+]);
 
 const maxChassis = 10;
 const links = z.array(z.looseObject({ '@odata.id': z.string().max(300) }));
@@ -226,6 +234,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     request: PowerRequest<RedfishPower>,
     signal: AbortSignal,
     onOrder?: OnOrder,
+    announce?: Announce,
   ): Promise<boolean> {
     if (this.#orders.isRecent(request)) return true;
     try {
@@ -235,7 +244,9 @@ export class Redfish implements PowerSwitch<RedfishPower> {
         if (isOn) await this.#orders.recordOn(request, signal);
         if (system.PowerState === 'Off' && this.#orders.wasAccepted(request)) return;
         const { target } = await findResetTarget(connection, system);
+        const withdraw = await announce?.(isOn);
         const reply = await connection.request('POST', target, { ResetType: 'ForceOff' });
+        if (isRefusalStatus(reply.status)) await withdraw?.();
         const isAlreadyOff = system.PowerState === 'Off' && isAlreadyOffError(reply);
         if (!acceptedStatuses.includes(reply.status) && !isAlreadyOff) {
           throw toStatusError(reply.status, 'the reset request');
@@ -268,7 +279,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
       const system = await fetchSystem(connection);
       if (system.PowerState === 'PoweringOff') return 'busy';
       if (system.PowerState === 'PoweringOn') return 'starting';
-      if (!knownStates.includes(system.PowerState)) {
+      if (!shownPower.has(system.PowerState)) {
         throw new PowerError('PowerUnusable', 'the controller reports no known power state');
       }
       if (system.PowerState !== 'Off') return 'running';
@@ -286,6 +297,11 @@ export class Redfish implements PowerSwitch<RedfishPower> {
         { cause, fix: `Check the controller at ${power.url}.` },
       );
     }
+  }
+
+  async follow({ power }: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<ShownPower> {
+    const system = await this.#withConnection(power, signal, fetchSystem, false);
+    return shownPower.get(system.PowerState) ?? 'unknown';
   }
 
   /**
@@ -335,7 +351,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     const inspect = async (connection: Connection): Promise<PowerTest> => {
       const system = await fetchSystem(connection);
       const { listed } = await findResetTarget(connection, system);
-      if (!knownStates.includes(system.PowerState)) {
+      if (!shownPower.has(system.PowerState)) {
         throw new PowerError('PowerUnusable', 'the controller reports no known power state');
       }
       const restores =

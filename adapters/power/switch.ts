@@ -5,6 +5,7 @@ import type {
   RedfishPower,
   WebhookPower,
 } from '../../core/config/power.ts';
+import type { ShownPower } from '../../core/failover/fencing/power-order.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { PowerRequest, PowerReading } from '../../core/safety/power-proof.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
@@ -23,6 +24,12 @@ export type PowerOnResult = 'started' | 'starting' | 'running' | 'busy' | 'gone'
  */
 export type OnOrder = (wasOn: boolean) => void;
 
+/**
+ * Called just before a request that can interrupt the power, which is not sent if this rejects.
+ * @returns a function to call if the request has certainly had no effect. It never rejects.
+ */
+export type Announce = (isOn: boolean) => Promise<() => Promise<void>>;
+
 /** The interface of everything that can cut a node's power. */
 export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
   /**
@@ -30,14 +37,24 @@ export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
    * @returns true if an order in this term has been accepted, or if there is nothing left to cut.
    * @throws BatonError PowerFailed. The power may have been cut anyway.
    */
-  off(target: PowerRequest<P>, signal: AbortSignal, onOrder?: OnOrder): Promise<boolean>;
+  off(
+    target: PowerRequest<P>,
+    signal: AbortSignal,
+    onOrder?: OnOrder,
+    announce?: Announce,
+  ): Promise<boolean>;
   /** Whether `off` found the machine powered on in this term. Never rejects. */
   wasOn(target: PowerRequest<P>, signal: AbortSignal): Promise<boolean>;
   /**
    * Orders the power on, if the machine is off.
    * @throws BatonError PowerFailed. The machine may start anyway.
    */
-  on(target: PowerRequest<P>, signal: AbortSignal): Promise<PowerOnResult>;
+  on(target: PowerRequest<P>, signal: AbortSignal, announce?: Announce): Promise<PowerOnResult>;
+  /**
+   * What has become of an earlier order. Unlike `state`, it gathers no evidence. It undoes the
+   * preparation of an order that has had no effect.
+   */
+  follow(target: PowerRequest<P>, signal: AbortSignal): Promise<ShownPower>;
   /**
    * The reported power state, and which machine it refers to. Never rejects: an error gives
    * `unknown`.

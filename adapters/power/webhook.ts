@@ -2,6 +2,7 @@ import { timingSafeEqual } from 'node:crypto';
 import * as z from 'zod';
 import type { WebhookPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { ShownPower } from '../../core/failover/fencing/power-order.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import {
   onStates,
@@ -15,6 +16,7 @@ import { call, getAddressScope, type Reply } from './call.ts';
 import {
   requestTimeoutMs,
   OrderTracker,
+  type Announce,
   type OnOrder,
   type PowerOnResult,
   type PowerSwitch,
@@ -186,6 +188,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     target: PowerRequest<WebhookPower>,
     signal: AbortSignal,
     onOrder?: OnOrder,
+    announce?: Announce,
   ): Promise<boolean> {
     if (this.#orders.isRecent(target)) return true;
     try {
@@ -195,16 +198,18 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
       if (before?.kind === 'unknown') {
         throw new PowerError('PowerUnreachable', 'it did not report the power state');
       }
+      const isOn =
+        before?.kind === 'webhook' &&
+        before.received.state === onStates.webhook &&
+        isAbout(before.sent, before.received);
+      // A refusal is not signed, so it does not show that the order was dropped.
+      await announce?.(isOn);
       const { requested, response } = await this.#send('fence.off', target, signal);
       if (!isAbout(requested, response)) {
         throw new PowerError('PowerOtherMachine', 'its response does not match the request');
       }
       this.#orders.recordOrder(target);
-      onOrder?.(
-        before?.kind === 'webhook' &&
-          before.received.state === onStates.webhook &&
-          isAbout(before.sent, before.received),
-      );
+      onOrder?.(isOn);
       return true;
     } catch (cause) {
       throw new BatonError(
@@ -246,6 +251,11 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
         },
       );
     }
+  }
+
+  async follow(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<ShownPower> {
+    const { requested, response } = await this.#send('fence.state', target, signal);
+    return isAbout(requested, response) ? response.state : 'unknown';
   }
 
   async state(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerReading> {

@@ -21,6 +21,7 @@ const facts: ProviderFacts = {
   reading: { kind: 'provider', server, id: 'second', state: 'off', guards: [guard] },
   firstOff: { readId: 'first', heartbeat: getHeartbeat(report), waitedMs: 1_000 },
   report,
+  mayPredateGuard: false,
   maySign: false,
   waitedMs: 1_000 + guardSilenceMs,
   atMs: 5,
@@ -67,6 +68,7 @@ test.each<[string, Partial<ProviderFacts>]>([
   ['the guard has reported', { report: { ...report, sequence: report.sequence + 1 } }],
   ['a new guard tries to report', { report: { ...report, rival: 'b'.repeat(32) } }],
   ['the guard may yet report', { waitedMs: facts.waitedMs - 1 }],
+  ['the guard has only just started', { mayPredateGuard: true }],
   ['the chain shows signatures', { maySign: true }],
 ])('no proof if %s', (_, change) => {
   expect(proveServerOff(fencing(), { ...facts, ...change })).toEqual(noProof(wording()));

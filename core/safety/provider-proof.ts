@@ -45,6 +45,8 @@ export interface ProviderFacts {
   readonly firstOff: FirstOff | undefined;
   /** The holder's report, read after `reading`. */
   readonly report: NodeReport | undefined;
+  /** The guard of `report` started so recently that `reading` may show the time before. */
+  readonly mayPredateGuard: boolean;
   /** False only if Watch's latest view of the chain has no signature. */
   readonly maySign: boolean;
   readonly waitedMs: number;
@@ -65,6 +67,7 @@ const findDoubt = (lease: Lease, facts: ProviderFacts): string | null => {
   if (!coversGuard(reading.guards, { validator, node, term, writer: report.writer })) {
     return doubt('Baton did not see it go off');
   }
+  if (facts.mayPredateGuard) return doubt('that state may be older than its restarted guard');
   if (firstOff === undefined || firstOff.readId === reading.id) return doubt('only once so far');
   if (firstOff.heartbeat !== getHeartbeat(report)) return doubt('its guard has reported since');
   if (facts.waitedMs - firstOff.waitedMs < guardSilenceMs) return doubt('its guard may yet report');

@@ -86,12 +86,24 @@ export const describeRunning = (progress: DrainProgress): string => {
 };
 
 const toTenant = (snapshot: ValidatorSnapshot): Tenant[] => {
-  const { config, lease, pause: paused, reports, quarantined, head } = snapshot;
+  const { config, lease, pause: paused, reports, quarantined, pendingOrders, head } = snapshot;
   const silent = buildNodeViews(snapshot).flatMap(({ id, guard }) =>
     guard === 'silent' ? [id] : [],
   );
   return config
-    ? [{ config, isPrepared: false, lease, paused, reports, silent, quarantined, head }]
+    ? [
+        {
+          config,
+          isPrepared: false,
+          lease,
+          paused,
+          reports,
+          silent,
+          quarantined,
+          pendingOrders,
+          head,
+        },
+      ]
     : [];
 };
 

@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { hasSameHeartbeat } from '../failover/fencing/fence-progress.ts';
+import { explainPendingOrder } from '../failover/fencing/power-order.ts';
 import type { DrainState } from '../failover/placement/placement.ts';
 import { estimateHead, getReadiness, moveKinds } from '../failover/readiness/standby.ts';
 import { formatBuild } from '../guard/builds.ts';
@@ -22,7 +23,7 @@ export interface NodeView {
   readonly guard: 'alive' | 'silent' | 'never reported' | 'unknown';
   /** Its report, or null if that may be out of date. */
   readonly current: NodeReport | null;
-  /** The report and its age, formatted. */
+  /** The report, its age and any power order that is under way, formatted. */
   readonly text: string;
   /** Why it could not take over, or null. */
   readonly notReady: string | null;
@@ -94,13 +95,18 @@ export const buildNodeViews = (snapshot: ValidatorSnapshot): NodeView[] => {
   const { config, reports, lease } = snapshot;
   if (!config) return [];
   const state = toValidatorState(snapshot, config);
-  return config.nodes.map(({ id, name }) => ({
-    name,
-    id,
-    holder: id === lease?.holder,
-    quarantined: state.quarantined.includes(id),
-    drain: state.drains?.[id] ?? null,
-    ...evaluateReport(snapshot, reports[id]),
-    notReady: getReadiness(state, id, moveKinds.manual).reason,
-  }));
+  return config.nodes.map(({ id, name }) => {
+    const report = evaluateReport(snapshot, reports[id]);
+    const order = explainPendingOrder(state.pendingOrders, id);
+    return {
+      name,
+      id,
+      holder: id === lease?.holder,
+      quarantined: state.quarantined.includes(id),
+      drain: state.drains?.[id] ?? null,
+      ...report,
+      text: order === null ? report.text : `${report.text}; ${order}`,
+      notReady: getReadiness(state, id, moveKinds.manual).reason,
+    };
+  });
 };

@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { BatonError } from '../errors.ts';
 import type { Attempt } from '../failover/attempts.ts';
+import type { PendingOrders } from '../failover/fencing/power-order.ts';
 import type { RejoinProgress } from '../failover/fencing/quarantine.ts';
 import type { Frozen } from '../failover/limits/breaker.ts';
 import type { Pause } from '../failover/limits/pause.ts';
@@ -56,6 +57,7 @@ export interface ValidatorSnapshot extends PlacementFacts {
   readonly atMs: number;
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
+  readonly pendingOrders?: PendingOrders | undefined;
   readonly rejoins?: Readonly<Record<string, RejoinProgress | undefined>>;
   /** The nodes whose provider's switch a real cut has confirmed. Absent means none. */
   readonly confirmedSwitches?: readonly NodeId[] | undefined;

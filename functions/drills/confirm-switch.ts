@@ -1,21 +1,22 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { formatConfirmCommand, getServerId, type ProviderPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
-import { orderTimesMs } from '../../core/failover/fencing/server-record.ts';
+import { orderTimesMs, type PowerOrder } from '../../core/failover/fencing/power-order.ts';
 import { findBootId } from '../../core/fleet/fence-test.ts';
 import { maxReportIntervalMs } from '../../core/guard/pace.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import type { PowerRequest } from '../../core/safety/power-proof.ts';
 import { getHeartbeat } from '../../core/safety/provider-proof.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { createAnnouncer, updateOrders } from '../failover/record-order.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { requireTestCut, type TestCut } from '../queries/test-cut.ts';
 import { inspectNode } from './inspect-node.ts';
 
 /**
  * Confirms a provider's switch with one real cut of a standby. Its guard must be silent while the
- * provider shows "off", and return from a new boot. That tests Baton's reading of the provider's
- * documentation, and that the configured server is this node.
+ * provider shows "off", and return from a new boot once it shows "on". That tests Baton's reading of
+ * the provider's documentation, and that the configured server is this node.
  */
 
 interface Trial extends TestCut {
@@ -31,6 +32,8 @@ interface Trial extends TestCut {
 const pollMs = durationMs(2_000);
 /** Any live guard reports within this time. */
 const reportMs = maxReportIntervalMs + 5_000;
+/** Baton reuses a provider's response for up to this long. */
+const maxReadAgeMs = 10_000;
 /** The function's last seconds are for storing the results. */
 const reserveMs = 30_000;
 
@@ -54,15 +57,20 @@ const waitUntil = async (
   return true;
 };
 
+const readHeartbeat = async ({
+  deps,
+  config,
+  node,
+  signal,
+}: Trial): Promise<string | undefined> => {
+  const report = await deps.records.readReport(config.id, node.id, signal);
+  return report && getHeartbeat(report);
+};
+
 /** Whether the guard reports between now and the limit. */
 const seesReport = async (trial: Trial, limitMs: number): Promise<boolean> => {
-  const { deps, config, node, signal } = trial;
-  const read = async (): Promise<string | undefined> => {
-    const report = await deps.records.readReport(config.id, node.id, signal);
-    return report && getHeartbeat(report);
-  };
-  const before = await read();
-  return waitUntil(trial, limitMs, async () => (await read()) !== before);
+  const before = await readHeartbeat(trial);
+  return waitUntil(trial, limitMs, async () => (await readHeartbeat(trial)) !== before);
 };
 
 /** An alert guard reports every 2 s, which exposes an "off" that comes only a little early. */
@@ -93,11 +101,12 @@ const requireAlive = async (trial: Trial): Promise<string> => {
 
 const orderOff = async (trial: Trial): Promise<void> => {
   const { deps, request, signal } = trial;
-  const isOrdered = await waitUntil(trial, reportMs, async () => {
-    // The key may have moved here meanwhile.
-    await requireTestCut(deps, request, signal);
-    return deps.remotePower.provider.off(request, signal);
-  });
+  // The key may have moved here meanwhile.
+  const confirm = (): Promise<TestCut> => requireTestCut(deps, request, signal);
+  const announce = createAnnouncer(deps, { ...trial, purpose: 'test', confirm }, signal);
+  const isOrdered = await waitUntil(trial, reportMs, () =>
+    deps.remotePower.provider.off(request, signal, undefined, announce),
+  );
   if (!isOrdered) throw notConfirmed(trial, 'an earlier order is still under way');
 };
 
@@ -118,13 +127,26 @@ const observeCut = async (trial: Trial): Promise<string | null> => {
     : null;
 };
 
-const powerOn = (trial: Trial): Promise<boolean> =>
-  waitUntil(trial, Infinity, async () => {
-    const result = await trial.deps.remotePower.provider
-      .on(trial.request, trial.signal)
-      .catch(logAndReturn(`Powering ${trial.node.name} on`, null));
+/** @returns `late` if the provider still showed "off" after the guard had returned. */
+const powerOn = async (trial: Trial): Promise<'on' | 'late' | 'off'> => {
+  const { deps, node, request, signal } = trial;
+  const announce = createAnnouncer(deps, { ...trial, purpose: 'start' }, signal);
+  const heartbeats = new Set<string>();
+  let returnedMs = Infinity;
+  let shownOffMs = -Infinity;
+  const isOn = await waitUntil(trial, Infinity, async () => {
+    const heartbeat = await readHeartbeat(trial).catch(logAndReturn('Reading the report', null));
+    const nowMs = deps.clock.monotonicMs();
+    if (heartbeat && heartbeats.add(heartbeat).size > 1) returnedMs = Math.min(returnedMs, nowMs);
+    const result = await deps.remotePower.provider
+      .on(request, signal, announce)
+      .catch(logAndReturn(`Powering ${node.name} on`, null));
+    if (result === 'starting') shownOffMs = nowMs;
     return result === 'running';
   });
+  if (!isOn) return 'off';
+  return shownOffMs - returnedMs > maxReadAgeMs ? 'late' : 'on';
+};
 
 /** @returns what went wrong, or null. */
 const observeReturn = async (trial: Trial, oldBootId: string): Promise<string | null> => {
@@ -163,11 +185,16 @@ export const confirmSwitch = async (
   const cutFailure = await record(false)
     .then(() => observeCut(trial))
     .catch((error: unknown) => (error as Error).message);
-  if (!(await powerOn(trial))) {
+  const start = await powerOn(trial);
+  if (start === 'off') {
     const stillOff = `${getServerId(power)} may still be off: start it in the provider's console`;
     throw notConfirmed(trial, cutFailure === null ? stillOff : `${cutFailure}; ${stillOff}`);
   }
-  const failure = cutFailure ?? (await observeReturn(trial, bootId));
+  const lag = `its guard returned before ${getServerId(power)} was shown as on, so the provider's state is too old to prove anything`;
+  const failure = cutFailure ?? (start === 'late' ? lag : await observeReturn(trial, bootId));
   if (failure !== null) throw notConfirmed(trial, failure);
+  const change = (order: PowerOrder): PowerOrder =>
+    order.purpose === 'fence' ? order : { ...order, status: 'closed' };
+  await updateOrders(deps, { users: cut.users, observedMs: deps.clock.epochMs(), change }, signal);
   await record(true);
 };

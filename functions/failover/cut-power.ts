@@ -17,7 +17,7 @@ import {
   toCutGuard,
 } from '../../core/failover/fencing/neighbours.ts';
 import { decidePowerCut } from '../../core/failover/fencing/power-cut.ts';
-import { orderTimesMs } from '../../core/failover/fencing/server-record.ts';
+import { orderTimesMs } from '../../core/failover/fencing/power-order.ts';
 import {
   maxOrderAgeMs,
   needsAnotherOrder,
@@ -34,6 +34,7 @@ import {
 import type { Proof } from '../../core/safety/proofs.ts';
 import { findLostMachine, readMachineRequest } from '../queries/incident.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
+import { announceCut, explainArrival } from './announce-cut.ts';
 import { noProof, type CutObstacle, type ProofSearch } from './proof-search.ts';
 import { readServerProof } from './server-proof.ts';
 import { readSharedPower, sendSharedOrder, type SwitchTarget } from './share-order.ts';
@@ -49,6 +50,9 @@ const neighbourGraceMs = memberSilenceMs + 2_000;
 
 /** Controllers and the services behind webhooks limit their requests. */
 const remoteReadMs = 1_000;
+
+/** Assumed, because Hetzner does not say how old the state is that it shows. */
+const panelLagMs = 15_000;
 
 /** Why the power stays on for now. */
 interface Refusal {
@@ -99,6 +103,8 @@ const checkMachineApproval = async (
 const checkNeighbours = async (search: ProofSearch): Promise<Refusal | null> => {
   const { deps, config, lease, planHash, pass, waitedMs, signal } = search;
   pass.neighbours = await readNeighbours(deps, config, lease.holder, signal);
+  const arrival = explainArrival(search, pass.neighbours);
+  if (arrival !== null) return { reason: arrival };
   const active = pass.neighbours.flatMap((neighbour) => {
     const heartbeat = neighbour.report && trackHeartbeat(pass.progress, neighbour.report, waitedMs);
     const state = getNeighbourState(neighbour, heartbeat, waitedMs);
@@ -140,6 +146,7 @@ const checkCut = async (search: ProofSearch): Promise<Refusal | null> => {
       return { reason: decision.reason, obstacle: { kind: 'holder-signs' } };
     }
   }
+  if (search.pass.progress.isEnding) return { reason: 'the fence sends no further order' };
   return checkNeighbours(search);
 };
 
@@ -246,12 +253,18 @@ const orderPowerOff = async (
     if (reason !== null) return waitForTurn(search, noProof(reason));
     pass.ordered = true;
   } else {
-    pass.ordered = await powerSwitch.off(request, signal);
+    pass.ordered = await powerSwitch.off(request, signal, undefined, announceCut(search, request));
   }
   if (pass.ordered) pass.progress.cutMs ??= search.waitedMs;
   if (pass.ordered && (await powerSwitch.wasOn(request, signal))) await recordCut(search);
   return null;
 };
+
+/** An operator may have turned the server off just before this move. The button would start it. */
+const mayMissPanel = ({ config, plan, waitedMs }: ProofSearch): boolean =>
+  plan !== undefined &&
+  (plan.approval.required || plan.batch !== undefined || plan.cause.kind === 'operator') &&
+  waitedMs < Math.min(panelLagMs, config.timing.fenceDeadlineMs / 2);
 
 /** The server's own record shares one order and its reads among all fences on the machine. */
 const seekServerOff = async (search: ProofSearch, power: ProviderPower): Promise<Proof> => {
@@ -275,10 +288,15 @@ const seekServerOff = async (search: ProofSearch, power: ProviderPower): Promise
     const refusal = await checkCut(search);
     pass.obstacle = refusal?.obstacle;
     if (refusal) return noProof(refusal.reason);
+    if (power.kind === 'hetzner-robot' && mayMissPanel(search)) {
+      return noProof('Hetzner may not show yet that an operator has turned it off');
+    }
     const guards = [own, ...(pass.neighbours ?? []).map(toCutGuard)];
-    const isOrdered = await provider.off({ ...request, guards }, signal, () => {
+    const onOrder = (): void => {
       progress.hasOrdered = true;
-    });
+    };
+    const announce = announceCut(search, request);
+    const isOrdered = await provider.off({ ...request, guards }, signal, onOrder, announce);
     if (!isOrdered) return noProof("it waits for its turn at the provider's API");
     progress.cutMs ??= waitedMs;
     delete progress.switchDueMs;
@@ -305,6 +323,8 @@ export const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
     powerSwitch: getPowerSwitch(deps, power, findNodeSite(config, lease.holder)),
   };
   const shared = pass.sharesMachines ? await readSharedPower(search, target) : undefined;
+  // `cutMs` shows that an order of this term was accepted.
+  if (pass.progress.isEnding && pass.progress.cutMs !== undefined) pass.ordered = true;
   const result = pass.ordered ? null : await orderPowerOff(search, target, shared);
   return result ?? (await readProof(search, target, shared)).proof;
 };

@@ -115,6 +115,8 @@ describe('rate limits', () => {
     await poll(101_000);
     expect(world.sent.length).toBe(1);
     await poll(102_000);
+    expect(world.sent.length, 'it would outlast the deadline').toBe(1);
+    await poll(130_000);
     expect(sent()).toEqual(nonces(2));
   });
   test('after a crash between the intent and the command, the same command is sent', async () => {

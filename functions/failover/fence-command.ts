@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { acceptsEvidence, proveStopped, type Proof } from '../../core/safety/proofs.ts';
+import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Deps } from '../middleware/deps.ts';
 
@@ -47,10 +47,12 @@ export interface SentCommands {
 
 export interface FenceCommandContext {
   readonly deps: Pick<Deps, 'clock' | 'records' | 'fenceCommand'>;
-  readonly config: Pick<ValidatorConfig, 'timing' | 'nodes' | 'policy'>;
+  readonly config: Pick<ValidatorConfig, 'timing' | 'nodes'>;
   readonly lease: Lease;
   readonly report: NodeReport | undefined;
   readonly waitedMs: number;
+  /** No new command may be sent. */
+  readonly isEnding?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -94,7 +96,14 @@ const send = async (
   const intent = sent[attempt] ?? (attempt === 0 ? { nonce } : { nonce, waitedMs });
   const isNew = !sent[attempt];
   if (isNew) {
-    await records.writeFenceIntent(lease.validator, lease.term, intent, signal, attempt);
+    await Promise.all([
+      records.writeFenceIntent(lease.validator, lease.term, intent, signal, attempt),
+      records.orders.addCommand(
+        { validator: lease.validator, node: lease.holder },
+        { term: lease.term, dueMs: deps.clock.epochMs() + commandLostMs },
+        signal,
+      ),
+    ]);
   }
   sent[attempt] = intent;
   const commandId = await fenceCommand.sendOnce(
@@ -166,6 +175,16 @@ const checkCommand = async (
   return proof;
 };
 
+/** Whether SSM may still deliver the newest command. One whose reply was lost has no id. */
+export const isCommandUnderWay = (
+  { config, waitedMs }: FenceCommandContext,
+  { sent, ends }: SentCommands,
+): boolean => {
+  const last = sent.at(-1);
+  if (!last || ends.has(sent.length - 1)) return false;
+  return waitedMs < (last.waitedMs ?? config.timing.softFenceMs) + commandLostMs;
+};
+
 /** When the next command may be sent, in milliseconds after TakeTerm. */
 const getNextSendMs = (
   { config, waitedMs }: FenceCommandContext,
@@ -175,11 +194,10 @@ const getNextSendMs = (
   if (last < 0) return 0;
   const sentMs = sent[last]?.waitedMs ?? config.timing.softFenceMs;
   const dueMs = sentMs + (ends.has(last) ? retryDelayMs * 2 ** last : commandLostMs);
-  // Nobody reads a command's result while an attestation is requested. If the machine returned then,
-  // a queued command would stop the guard whose proof withdraws that request.
+  // If the machine returned after the deadline, a queued command would stop a holder that has its
+  // term back, or the guard whose proof withdraws the request for an attestation.
   const { fenceDeadlineMs } = config.timing;
   const wouldOutlastFence =
-    acceptsEvidence(config.policy, 'attested') &&
     latest !== 'failed' &&
     waitedMs >= sentMs + queuedMs &&
     waitedMs + commandLostMs > fenceDeadlineMs;
@@ -204,6 +222,7 @@ export const stopByCommand = async (
   );
   const proof = proofs.find(({ outcome }) => outcome === 'proof');
   if (proof) return proof;
+  if (context.isEnding) return proofs.at(-1) ?? noProof('no command was sent');
   const last = sent.length - 1;
   const dueMs = getNextSendMs(context, commands);
   const isUnsent = last >= 0 && sent[last]?.commandId === undefined;

@@ -13,7 +13,10 @@ import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { fence as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import type { FenceDeps, Pass } from './proof-search.ts';
+import { readPendingOrder } from '../queries/power-orders.ts';
+import { recordPoweredOff } from './announce-cut.ts';
+import { isCommandUnderWay } from './fence-command.ts';
+import type { FenceDeps, Pass, ProofSearch } from './proof-search.ts';
 import { seekProof } from './seek-proof.ts';
 import { isAttestationDue } from './signs-of-life.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
@@ -90,6 +93,18 @@ const getDeadlineMs = (
   return Math.max(deadlineMs, progress.switchDueMs ?? 0);
 };
 
+/**
+ * A holder gets its term back only once nothing that was sent can stop it. A guard that reports
+ * stores its new term at once, and its node then refuses the commands of this one.
+ */
+const mayStillBeHit = async (search: ProofSearch, isReporting: boolean): Promise<boolean> => {
+  const { deps, config, lease, pass, signal } = search;
+  if (!isReporting && pass.commands && isCommandUnderWay(search, pass.commands)) return true;
+  return (
+    (await readPendingOrder(deps, { config, lease, node: lease.holder }, signal)) !== undefined
+  );
+};
+
 /** Seeks proof that the holder cannot sign, and records the first proof in the lease. */
 const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps, signal) => {
   const { clock, records } = deps;
@@ -143,14 +158,13 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
       .readReport(input.validator, lease.holder, signal)
       .catch(logAndReturn("Reading the holder's report", undefined));
     firstReport ??= lastReport;
-    const proof = await seekProof(
-      { ...search, lease, report: lastReport, waitedMs: waitedMs() },
-      config.policy.evidence,
-    );
+    const current = { ...search, lease, report: lastReport, waitedMs: waitedMs() };
+    const proof = await seekProof(current, config.policy.evidence);
     if (proof.outcome === 'proof') {
       const { evidence } = proof;
       const attempt = attemptId.parse(`${input.claim}/RecordProof/${input.term}`);
       await deps.lease.mustWrite(recordProof(input, { evidence, attempt }), signal);
+      if (evidence.kind === 'powered-off') await recordPoweredOff(current);
       deps.metrics.split('FenceMs', evidence.kind, waitedMs());
       const sentence = `${getNodeName({ config }, lease.holder)} is fenced (${evidence.kind}): ${evidence.how}`;
       return { state: 'fenced', kind: evidence.kind, ...progress(), sentence };
@@ -167,9 +181,11 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
     );
   }
 
-  await records.machines
-    .writeProgress(input.validator, input.term, pass.progress, signal)
-    .catch(logAndReturn('Recording the progress of the fence', undefined));
+  const storeProgress = (): Promise<void> =>
+    records.machines
+      .writeProgress(input.validator, input.term, pass.progress, signal)
+      .catch(logAndReturn('Recording the progress of the fence', undefined));
+  await storeProgress();
   const { obstacle } = pass;
   const deadlineMs = getDeadlineMs(config, pass, input.approvalId !== null);
   const pending = { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` } as const;
@@ -185,11 +201,19 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
     firstReport !== undefined &&
     lastReport !== undefined &&
     lastReport.sequence > firstReport.sequence;
+  const attestable = config.policy.evidence.includes('attested') && !isSpared;
+  const holderAlive = isReporting || isSpared;
+  const wouldReinstate = holderAlive && (!attestable || input.approvalId !== null);
+  if ((wouldReinstate || pass.progress.isEnding) && (await mayStillBeHit(latest, isReporting))) {
+    pass.progress.isEnding = true;
+    await storeProgress();
+    return pending;
+  }
   return {
     state: 'exhausted',
-    attestable: config.policy.evidence.includes('attested') && !isSpared,
+    attestable,
     attestSeconds: Math.ceil(config.policy.approvalMs / 1_000),
-    holderAlive: isReporting || isSpared,
+    holderAlive,
     ...progress(),
     sentence: `No accepted proof within ${Math.round(Math.min(deadlineMs, latest.waitedMs) / 1_000)} s. ${reason}`,
   };
@@ -206,6 +230,7 @@ export const fence: typeof runPass = async (input, deps, ...rest) => {
 
 export const handler = createStepHandler({ name: 'Fence', ...contract, warm: 'config' }, fence, {
   clock: make.clock,
+  randomHex: make.randomHex,
   metrics: make.metrics,
   records: make.records,
   lease: make.lease,

@@ -5,23 +5,35 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig, isProviderPower } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import { maySignTwiceAtBoot, type Neighbour } from '../../core/failover/fencing/neighbours.ts';
+import {
+  maySignTwiceAtBoot,
+  toCutGuard,
+  type Neighbour,
+} from '../../core/failover/fencing/neighbours.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
-import { decidePowerOn, onPowerOnResult } from '../../core/failover/fencing/power-on.ts';
-import { orderTimesMs } from '../../core/failover/fencing/server-record.ts';
+import {
+  decidePowerOn,
+  onPowerOnResult,
+  type PowerCut,
+} from '../../core/failover/fencing/power-on.ts';
+import { onPoweredOff, type PowerOrder } from '../../core/failover/fencing/power-order.ts';
+import { listCutGuards } from '../../core/failover/fencing/server-record.ts';
 import {
   getSwitchKey,
   isFenceExpected,
   type SharedPower,
 } from '../../core/failover/fencing/shared-power.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
+import { acceptsEvidence } from '../../core/safety/proofs.ts';
+import { coversGuard } from '../../core/safety/provider-proof.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
 import { readExcludedFor } from '../queries/placement.ts';
+import { createAnnouncer, updateOrders } from './record-order.ts';
 
-export type PowerOnDeps = 'clock' | 'records' | 'lease' | 'power' | 'remotePower';
+export type PowerOnDeps = 'clock' | 'randomHex' | 'records' | 'lease' | 'power' | 'remotePower';
 
 const outcomes = {
   started: 'Baton has ordered its power on, and it rejoins once it works',
@@ -30,6 +42,9 @@ const outcomes = {
   gone: 'its instance is terminated',
   running: null,
 } as const;
+
+/** A controller's or webhook's "off" that has proved nothing in a whole new fence never will. */
+const fenceRetryMs = 120_000;
 
 const stayedOff = 'it stayed off after the order to power it on, so Baton has sent another';
 const volumeKeyHint =
@@ -62,8 +77,31 @@ const isFencedNext = async (
   return !hasEnded && getActivePause(pause, clock.epochMs()) === undefined;
 };
 
+/** Whether this validator's fence can get its proof from the machine's being off. */
+const canUseOff = async (
+  { records, clock }: Pick<Deps, 'records' | 'clock'>,
+  user: Omit<Neighbour, 'verdict'>,
+  cut: PowerCut,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const { nodes, policy, timing } = user.config;
+  const node = nodes.find(({ id }) => id === user.node);
+  const power = node && getPowerConfig(node);
+  if (!power || !acceptsEvidence(policy, 'powered-off')) return false;
+  if (power.kind === 'ec2') return true;
+  if (!isProviderPower(power)) {
+    return clock.epochMs() < cut.atMs + timing.fenceDeadlineMs + fenceRetryMs;
+  }
+  const [isConfirmed, record] = await Promise.all([
+    records.servers.isConfirmed(node.id, power, signal),
+    records.servers.read(power, signal),
+  ]);
+  return isConfirmed && coversGuard(listCutGuards(record), toCutGuard(user));
+};
+
 /**
- * Powers the node on if Baton switched it off, the policy asks for that, and no fence needs it off.
+ * Powers the node on if Baton switched it off, the policy asks for that or the cut was unwanted, and
+ * no fence needs it off.
  * @returns why the node cannot rejoin yet, or null if Baton has nothing to do about its power.
  */
 export const restorePower = async (
@@ -75,9 +113,10 @@ export const restorePower = async (
   const { records, clock } = deps;
   const nodeConfig = config.nodes.find(({ id }) => id === node);
   const power = nodeConfig && getPowerConfig(nodeConfig);
-  if (config.policy.powerOn !== true || !power) return null;
+  if (!power) return null;
   const cut = await records.machines.readCut(config.id, node, signal);
   if (cut === undefined || cut.isClosed) return null;
+  if (config.policy.powerOn !== true && cut.isUnwanted !== true) return null;
   const [lease, report, neighbours, pause, frozen, excluded] = await Promise.all([
     deps.lease.read(config.id, signal),
     records.readReport(config.id, node, signal),
@@ -87,15 +126,16 @@ export const restorePower = async (
     readExcludedFor(deps, 'failover', signal),
   ]);
   if (!lease) return null;
-  const guards = [{ config, node }, ...neighbours];
+  const guards = [{ config, node, lease, report }, ...neighbours];
   const clients = await Promise.all(
     guards.map((guard) => records.readClient(guard.config.id, guard.node, signal)),
   );
   const switchKey = getSwitchKey(node, power);
-  const [shared, failedStops, areNext] = await Promise.all([
+  const [shared, failedStops, areNext, areUsable] = await Promise.all([
     neighbours.length > 0 ? records.machines.readSharedPower(switchKey, signal) : undefined,
     Promise.all(neighbours.map((neighbour) => hasFailedStop(deps, neighbour, signal))),
     Promise.all(neighbours.map((neighbour) => isFencedNext(deps, neighbour, signal))),
+    Promise.all(guards.map((guard) => canUseOff(deps, guard, cut, signal))),
   ]);
   const hasUncontrolledSigner =
     failedStops.includes(true) || clients.some((client) => isStopObstacle(client?.setting));
@@ -111,7 +151,7 @@ export const restorePower = async (
     shared,
     hasUncontrolledSigner,
     signingElsewhere: neighbours.filter(maySignTwiceAtBoot).map((other) => other.config.id),
-    orderTimeMs: isProviderPower(power) ? orderTimesMs[power.kind] : 0,
+    cannotUseOff: guards.filter((_, index) => !areUsable[index]).map((guard) => guard.config.id),
     isSuspended,
     isDrained: excluded[node] !== undefined,
     nowMs,
@@ -130,14 +170,27 @@ export const restorePower = async (
   if (takesTurn && !(await recordStart(shared, false))) {
     return 'another validator has just sent an order to its power switch';
   }
+  const request = { validator: config.id, node, term: cut.term, power };
   const result = await getPowerSwitch(deps, power, findNodeSite(config, node))
-    .on({ validator: config.id, node, term: cut.term, power }, signal)
+    .on(
+      request,
+      signal,
+      createAnnouncer(deps, { request, purpose: 'start', users: guards }, signal),
+    )
     .catch((error: unknown) => {
       if (!(error instanceof BatonError)) throw error;
       logFailure(`Powering ${node} on`, error);
       return error;
     });
   if (takesTurn && result === 'started') await recordStart(shared, true);
+  if (result === 'started') {
+    // The validator that follows the order may not have seen the machine off.
+    const change = (order: PowerOrder): PowerOrder =>
+      isProviderPower(power)
+        ? { ...order, status: 'done' }
+        : onPoweredOff(order, power.kind, nowMs);
+    await updateOrders(deps, { users: guards, observedMs: nowMs, change }, signal);
+  }
   const next = onPowerOnResult(cut, result instanceof BatonError ? 'failed' : result, nowMs);
   if (next !== cut) await records.machines.writeCut(config.id, node, next, signal);
   if (result === 'started' && cut.startedMs !== undefined) {

@@ -14,6 +14,7 @@ import type { SentCommands } from './fence-command.ts';
 
 export type FenceDeps =
   | 'clock'
+  | 'randomHex'
   | 'records'
   | 'lease'
   | 'approvals'

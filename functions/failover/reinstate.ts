@@ -10,6 +10,7 @@ import { findOwnWatermark } from '../../core/safety/resumption.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { getLastCoveredHeight, type Watermark } from '../../core/safety/watermark.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
+import { requireNoPendingOrder } from '../queries/power-orders.ts';
 import { logVotes, readValidReport } from '../queries/recorded-votes.ts';
 import { getWakeTimeoutMs, readReports, waitForNewReports } from '../queries/reports.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
@@ -176,6 +177,7 @@ export const reinstate: Task<
   const sealedWithHandover = lower
     ? withLowering(sealed, lease, lower)
     : await withHandover(deps, lease, sealed, signal);
+  await requireNoPendingOrder(deps, { config, lease, node: node.id }, 'CandidateNotReady', signal);
   const next = await deps.lease.mustWrite(
     reinstateWrite(input, {
       holder: lease.holder,

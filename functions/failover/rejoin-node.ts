@@ -24,7 +24,7 @@ import { runDocument } from './run-document.ts';
  * starts its units, and then its own reports must show that it works.
  */
 
-export type RejoinNeed = PowerOnDeps | 'randomHex' | 'rejoinCommand';
+export type RejoinNeed = PowerOnDeps | 'rejoinCommand';
 type RejoinDeps = Pick<Deps, RejoinNeed>;
 
 export interface RejoinAttempt {
@@ -98,7 +98,7 @@ export const startUnits = async (
       .digest('hex')
       .slice(0, 32);
   const extraParameters = getWatermarkBounds(lease, node);
-  return runDocument({
+  const result = await runDocument({
     clock: deps.clock,
     send: (attempt) =>
       deps.rejoinCommand.sendOnce(
@@ -111,6 +111,13 @@ export const startUnits = async (
     limitMs: Math.min(commandLimitMs, remainingMs()),
     signal,
   }).catch((error: Error): CommandResult => ({ outcome: 'failed', reason: error.message }));
+  if (result.outcome === 'done') {
+    // The node now refuses every fence command up to this term.
+    await deps.records.orders
+      .updateCommand({ validator, node }, { term, isClosed: true }, signal)
+      .catch(logAndReturn('Closing the last fence command', undefined));
+  }
+  return result;
 };
 
 /** Its height is compared with the other nodes', so that Rejoin needs no vantage. */

@@ -1,6 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
 import type { Quarantine } from '../../core/failover/fencing/quarantine.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
@@ -10,6 +10,8 @@ import type { rejoinSweep as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import { readFreeze } from '../queries/breaker.ts';
+import { followPowerOrder } from './follow-power-order.ts';
+import { noteGuardStart } from './guard-start.ts';
 import { restorePower } from './power-on.ts';
 import {
   rejoinPrincipal,
@@ -17,8 +19,12 @@ import {
   tryEndQuarantine,
   type RejoinNeed,
 } from './rejoin-node.ts';
+import { undoLateFence } from './undo-late-fence.ts';
 
-/** Retries Rejoin for every quarantined node of the fleet. A schedule runs it every minute. */
+/**
+ * Retries Rejoin for every quarantined node of the fleet, and follows the orders that fences have left
+ * under way. A schedule runs it every minute.
+ */
 
 const maxConcurrent = 50;
 /** Leaves the first attempt to the execution that fenced the node. */
@@ -71,13 +77,28 @@ const retryNode = async (
   return (await tryEndQuarantine(deps, attempt, signal)) === null;
 };
 
+const followOrders = async (
+  { deps, signal, remainingMs }: Sweep,
+  config: ValidatorConfig,
+  node: NodeConfig,
+): Promise<void> => {
+  const id = `late/${Math.floor(deps.clock.epochMs() / resendMs)}`;
+  const log = (action: string) => logAndReturn(`${action} ${node.name} of ${config.id}`, undefined);
+  await noteGuardStart(deps, config.id, node, signal).catch(log('Noting the guard on'));
+  await followPowerOrder(deps, config, node, signal).catch(log('Following the power order to'));
+  await undoLateFence(deps, { config, node: node.id, id, remainingMs }, signal).catch(
+    log('Undoing a late fence on'),
+  );
+};
+
 const retryValidator = async (sweep: Sweep, validator: ValidatorId): Promise<string[]> => {
   const config = (await sweep.deps.records.readConfig(validator, sweep.signal))?.config;
   if (config?.custody !== 'release') return [];
   const rejoined = await Promise.all(
-    config.nodes.map(async ({ id, name }) => {
-      const what = `${name} of ${validator}`;
-      const isBack = await retryNode(sweep, config, id).catch(
+    config.nodes.map(async (node) => {
+      await followOrders(sweep, config, node);
+      const what = `${node.name} of ${validator}`;
+      const isBack = await retryNode(sweep, config, node.id).catch(
         logAndReturn(`Rejoining ${what}`, false),
       );
       return isBack ? [what] : [];

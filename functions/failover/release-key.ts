@@ -9,6 +9,7 @@ import { release, type Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { formatDuty } from '../../core/safety/watermark.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
+import { requireNoPendingOrder } from '../queries/power-orders.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
@@ -125,6 +126,12 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   await requireClosedBreaker(deps, {}, signal);
   const sealedWithHandover =
     kind === 'relinquished' ? await withHandover(deps, lease, sealed, signal) : sealed;
+  await requireNoPendingOrder(
+    deps,
+    { config, lease, node: candidate.id },
+    'CandidateNotReady',
+    signal,
+  );
   const attempt = attemptId.parse(`${input.claim}/Release/${input.term}`);
   const write = release(input, {
     candidate: input.candidate,

@@ -6,13 +6,15 @@ import { hasOverride, type Plan } from '../../core/failover/plan.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createLoadReader, readExcludedFor } from '../queries/placement.ts';
+import { requireNoPendingOrder } from '../queries/power-orders.ts';
 
 /** A try fails only if other moves have reserved every free place since it counted them. */
 const maxTries = 5;
 
 /**
- * TakeTerm's last step before its write: checks that the candidate's machine is not drained, and
- * reserves a place on it. A drain's "safe to reboot" relies on this read of the exclusions.
+ * TakeTerm's last step before its write: checks that the candidate's machine is neither drained nor
+ * about to lose its power, and reserves a place on it. A drain's "safe to reboot" relies on this read
+ * of the exclusions.
  * @throws BatonError MachineUnavailable, after which the workflow assesses the request again.
  */
 export const reservePlace = async (
@@ -23,7 +25,14 @@ export const reservePlace = async (
   const { config, plan, lease } = move;
   const { candidate, validator } = plan;
   // The conditional write reports what has happened to a lease that no longer matches the plan.
-  if (lease.term !== plan.term || candidate === lease.holder) return;
+  if (lease.term !== plan.term) return;
+  await requireNoPendingOrder(
+    deps,
+    { config, lease, node: candidate },
+    'MachineUnavailable',
+    signal,
+  );
+  if (candidate === lease.holder) return;
   const { records, clock } = deps;
   const name = nodeName(config, candidate);
   const needsPlace = lease.phase === plan.phase && !hasPlace(lease, candidate);

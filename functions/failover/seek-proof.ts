@@ -50,7 +50,8 @@ const waitsForGuard = (search: ProofSearch): boolean => {
 const seekStop = async (search: ProofSearch): Promise<Proof> => {
   if (waitsForGuard(search)) return noProof('the guard gets the first chance to stop it');
   search.pass.commands ??= await readSentCommands(search);
-  return stopByCommand(search, search.pass.commands);
+  const { isEnding } = search.pass.progress;
+  return stopByCommand({ ...search, isEnding }, search.pass.commands);
 };
 
 /**

@@ -1,12 +1,14 @@
 import { getChain } from '../../chains/registry.ts';
 import { getServerId, type ProviderPower } from '../../core/config/power.ts';
+import { orderTimesMs } from '../../core/failover/fencing/power-order.ts';
 import type { ServerRecord } from '../../core/failover/fencing/server-record.ts';
 import type { PowerRequest } from '../../core/safety/power-proof.ts';
 import type { Proof } from '../../core/safety/proofs.ts';
-import { getHeartbeat, proveServerOff } from '../../core/safety/provider-proof.ts';
+import { getHeartbeat, guardSilenceMs, proveServerOff } from '../../core/safety/provider-proof.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { readVerdict } from '../queries/reading.ts';
+import { readGuardAgeMs } from './guard-start.ts';
 import { noProof, type ProofSearch } from './proof-search.ts';
 
 /** Compares a provider's "off" with the guard's report and the chain. */
@@ -61,15 +63,23 @@ export const readServerProof = async (
     deps.records.readReport(lease.validator, lease.holder, signal),
     readIsSigning(search),
   ]);
+  // A provider is assumed to show every change within the time that it may need for an order.
+  const guardAgeMs = report ? await readGuardAgeMs(deps, report, signal) : 0;
+  const staleForMs = orderTimesMs[request.power.kind] - guardAgeMs;
+  const sincePollMs = elapsedMs(pollStartedMs, deps.clock.monotonicMs());
   if (report) {
     const heartbeat = getHeartbeat(report);
     progress.firstOff ??= {
       readId: reading.id,
       heartbeat,
-      waitedMs: waitedMs + elapsedMs(pollStartedMs, deps.clock.monotonicMs()),
+      waitedMs: waitedMs + sincePollMs,
     };
     const settledMs = progress.firstOff.waitedMs + getSignatureLagMs(search);
-    progress.switchDueMs = Math.max(progress.switchDueMs ?? 0, settledMs);
+    progress.switchDueMs = Math.max(
+      progress.switchDueMs ?? 0,
+      settledMs,
+      waitedMs + staleForMs + guardSilenceMs,
+    );
     if (progress.firstOff.heartbeat !== heartbeat || (isSigning && waitedMs > settledMs)) {
       await deps.records.servers.update(request.power, overrule, signal);
       delete progress.switchDueMs;
@@ -80,6 +90,8 @@ export const readServerProof = async (
     reading,
     firstOff: progress.firstOff,
     report,
+    // The reading is older than the age, by as long as this poll has taken.
+    mayPredateGuard: staleForMs + sincePollMs > 0,
     maySign: isSigning,
     waitedMs,
     atMs: deps.clock.epochMs(),

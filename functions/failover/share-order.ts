@@ -11,6 +11,7 @@ import {
 } from '../../core/failover/fencing/shared-power.ts';
 import type { PowerRequest } from '../../core/safety/power-proof.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
+import { announceCut } from './announce-cut.ts';
 import type { ProofSearch } from './proof-search.ts';
 
 /**
@@ -78,10 +79,11 @@ export const sendSharedOrder = async (
   if (isClaimed === false && !isOverdue(dueForMs)) return 'another validator sends the order';
   signal.throwIfAborted();
   let { terms } = claim;
-  const isAccepted = await powerSwitch.off(request, signal, (wasOn) => {
+  const onOrder = (wasOn: boolean): void => {
     const fenced = [{ node: lease.holder, lease }, ...neighbours];
     terms = listOrderedTerms(claim.terms, { neighbours: fenced, wasOn });
-  });
+  };
+  const isAccepted = await powerSwitch.off(request, signal, onOrder, announceCut(search, request));
   if (!isAccepted) return 'the switch has not accepted the order';
   if (isClaimed) await write({ ...claim, version: claim.version + 1, isAccepted, terms });
   return null;

@@ -70,13 +70,17 @@ export const readFleetConfigs = async (
 
 const readDetails = async (
   sources: Pick<Sources, 'records' | 'lease' | 'clock'>,
-  { config }: Tenant,
+  { config, lease }: Tenant,
   signal: AbortSignal,
-): Promise<Pick<Tenant, 'paused' | 'reports' | 'silent' | 'quarantined'>> => {
+): Promise<Pick<Tenant, 'paused' | 'reports' | 'silent' | 'quarantined' | 'pendingOrders'>> => {
   const nodes = config.nodes.map(({ id }) => id);
   const { records, clock } = sources;
-  const [{ paused, reports, quarantined }, notes] = await Promise.all([
-    requireValidatorState(sources, { config, only: ['paused', 'reports', 'quarantined'] }, signal),
+  const [{ paused, reports, quarantined, pendingOrders }, notes] = await Promise.all([
+    requireValidatorState(
+      sources,
+      { config, only: ['paused', 'reports', 'quarantined', 'pendingOrders'], known: { lease } },
+      signal,
+    ),
     records.journal
       .readSurvey([config.id], signal)
       .catch(logAndReturn("Reading the survey's notes", undefined)),
@@ -87,7 +91,7 @@ const readDetails = async (
     const age = reports[node] && note && estimateReportAge(reports[node], [note], nowMs);
     return age !== undefined && getGuardLiveness(age, false) === 'silent';
   });
-  return { paused, reports, silent, quarantined };
+  return { paused, reports, silent, quarantined, pendingOrders };
 };
 
 const readFailoverTarget = async (

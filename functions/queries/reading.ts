@@ -1,6 +1,7 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { PendingOrders } from '../../core/failover/fencing/power-order.ts';
 import { getActivePause, type Pause } from '../../core/failover/limits/pause.ts';
 import type { PlacementFacts } from '../../core/failover/placement/placement.ts';
 import type { ReportMarks, ReportSnapshot } from '../../core/fleet/survey.ts';
@@ -40,6 +41,7 @@ export interface Reading extends Pick<PlacementFacts, 'loads'> {
   readonly polls: ReportSnapshot[];
   /** Nodes that were fenced and have not rejoined. */
   readonly quarantined: readonly NodeId[];
+  readonly pendingOrders?: PendingOrders | undefined;
   readonly readErrors: ReadErrors;
 }
 

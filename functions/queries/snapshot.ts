@@ -14,6 +14,7 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { readFreeze } from './breaker.ts';
 import { readCompanions } from './companions.ts';
 import { createLoadReader, listStandbyIds } from './placement.ts';
+import { readPendingOrders } from './power-orders.ts';
 import { type Reading, readValidator, tryRead } from './reading.ts';
 import { readRejoins } from './quarantine.ts';
 import type { Sources } from './sources.ts';
@@ -194,7 +195,9 @@ export const readSnapshots = async (
     const { config, lease, readErrors } = own;
     const loads =
       config && (await tryRead(readErrors, readLoads(config, listStandbyIds(config, lease))));
-    const reading = { ...own, loads: loads ?? null };
+    const pendingOrders =
+      config && (await tryRead(readErrors, readPendingOrders(sources, { config, lease }, signal)));
+    const reading = { ...own, loads: loads ?? null, pendingOrders };
     return buildSnapshot(sources, { reading, facts, withHistory: validators.length === 1 }, signal);
   });
   return { ...facts, all };

@@ -14,6 +14,7 @@ export interface TestCut {
   readonly node: NodeConfig;
   readonly power: ProviderPower;
   /** Every validator that has a node on the machine. */
+  readonly users: readonly Neighbour[];
   readonly validators: readonly ValidatorId[];
 }
 
@@ -76,6 +77,7 @@ export const requireTestCut = async (
     lease,
     node,
     power,
+    users,
     validators: [...new Set(users.map((user) => user.config.id))],
   };
 };

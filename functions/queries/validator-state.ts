@@ -12,6 +12,7 @@ import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { readFreeze } from './breaker.ts';
 import { createLoadReader, listStandbyIds, type LoadReader } from './placement.ts';
+import { readPendingOrders } from './power-orders.ts';
 import { findQuarantined } from './quarantine.ts';
 import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
@@ -64,6 +65,8 @@ const createReaders = (
     lease: readLease,
     reports: () => readReports(sources, config.id, nodes, signal),
     quarantined: () => findQuarantined(sources, config.id, nodes, signal),
+    pendingOrders: async () =>
+      readPendingOrders(sources, { config, lease: await readLease() }, signal),
     paused: async () =>
       getActivePause(await records.readPause(config.id, signal), clock.epochMs()) ?? null,
     frozen: () => readFreeze(sources, signal),
@@ -98,6 +101,7 @@ const getPlaceholders = ({ nodes }: ValidatorConfig): StoredFacts => ({
   lease: undefined,
   reports: {},
   quarantined: nodes.map(({ id }) => id),
+  pendingOrders: undefined,
   paused: null,
   frozen: null,
   history: [],

@@ -29,6 +29,7 @@ export type Stored = Pick<
   | 'reports'
   | 'silent'
   | 'quarantined'
+  | 'pendingOrders'
   | 'drains'
   | 'loads'
 >;
@@ -77,15 +78,26 @@ export const readStored = async (
     (lease && isMidMove(lease)) ||
     last?.move?.askedFor !== undefined ||
     (last && getEndReason(last) === 'CandidateNotReady');
-  const { drains, loads } = awaitsCandidate
+  const { drains, loads, pendingOrders } = awaitsCandidate
     ? await readValidatorState(
         deps,
-        { config, only: ['drains', 'loads'], known: { lease } },
+        { config, only: ['drains', 'loads', 'pendingOrders'], known: { lease } },
         signal,
       )
-    : unknownPlacement;
+    : nothingStored;
   const paused = state.paused !== null;
-  return { lease, paused, attempts, history, reports, silent, quarantined, drains, loads };
+  return {
+    lease,
+    paused,
+    attempts,
+    history,
+    reports,
+    silent,
+    quarantined,
+    pendingOrders,
+    drains,
+    loads,
+  };
 };
 
 /** Each status with the time of its lookup. */

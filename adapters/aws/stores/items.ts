@@ -81,6 +81,11 @@ export const itemKeys = {
     `fence#${validator}#${term}${attempt === 0 ? '' : `#${attempt}`}`,
   fenceProgress: (validator: string, term: number) => `fence#${validator}#${term}#progress`,
   powerCut: (validator: string, node: string) => `fence#${validator}#cut#${node}`,
+  /** Under `cut#`, so that both Fence and Rejoin may write it. */
+  guardStart: (validator: string, node: string) => `fence#${validator}#cut#${node}#guard`,
+  /** Under `config#`, which every role that predicts a move may read. */
+  powerOrder: (node: string) => `config##order#${node}`,
+  lastFenceCommand: (validator: string, node: string) => `config##order#${node}#${validator}`,
   /** A rented server's orders and reads, under a key that both Fence and Rejoin may write. */
   server: (server: string) => `fence##cut#server#${server}`,
   /** Under `config#`, which every role that predicts a move may read. */

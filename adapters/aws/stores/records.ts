@@ -12,6 +12,7 @@ import { ServerRecords } from './server-records.ts';
 import { MonitoredRecords } from './monitored-records.ts';
 import { MoveBatches } from './move-batches.ts';
 import { nodeRecords } from './node-records.ts';
+import { OrderRecords } from './order-records.ts';
 import { PastConfigs } from './past-configs.ts';
 import { Reservations } from './reservations.ts';
 import { Vaults, type Vault } from './vault.ts';
@@ -32,6 +33,7 @@ export const createRecords = (table: Table) => {
     journal: new Journal(table),
     machines: new MachineRecords(table),
     servers: new ServerRecords(table),
+    orders: new OrderRecords(table),
     incidents: new Incidents(table),
     batches: new MoveBatches(table),
     drains: new DrainRecords(table),

@@ -2,12 +2,15 @@ import * as z from 'zod';
 import { hashJson } from '../../../core/canonical.ts';
 import { getServerId, type ProviderPower } from '../../../core/config/power.ts';
 import { serverRecord, type ServerRecord } from '../../../core/failover/fencing/server-record.ts';
-import type { NodeId } from '../../../core/safety/ids.ts';
+import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { itemKeys, putItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const storedRecord = serverRecord.extend({ version: z.number() });
 const confirmation = z.object({ settings: z.string(), isConfirmed: z.boolean() });
+/** `sinceMs` is when this guard process was first seen, or 0 if no restart has been seen. */
+const guardStart = z.object({ writer: z.string(), sinceMs: z.number() });
+type GuardStart = z.infer<typeof guardStart>;
 
 const serverKey = (power: ProviderPower): string => itemKeys.server(getServerId(power));
 
@@ -44,6 +47,23 @@ export class ServerRecords {
     };
     await readModifyWrite(this.#table, pk, prepare, { signal });
     return latest;
+  }
+
+  readGuardStart(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<GuardStart | undefined> {
+    return readParsed(this.#table, itemKeys.guardStart(validator, node), guardStart, signal);
+  }
+
+  async writeGuardStart(
+    validator: ValidatorId,
+    node: NodeId,
+    start: GuardStart,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(this.#table, itemKeys.guardStart(validator, node), start, null, signal);
   }
 
   /** Whether the latest real cut of this node passed, with exactly these settings. */

@@ -2,22 +2,26 @@ import type { z } from 'zod';
 import type { PowerState } from '../../../core/failover/fencing/server-record.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import { call, type PowerCall, type Reply } from '../call.ts';
-import { parseJson, PowerError } from '../errors.ts';
+import { isRefusalStatus, parseJson, PowerError } from '../errors.ts';
 import type { ReadSecret } from '../switch.ts';
 
 /** What differs between hosting providers. Every method throws unless it succeeds. */
 export interface ProviderApi<P> {
   readonly name: string;
   readonly readIntervalMs: number;
+  /** An order to start the server interrupts its power if it runs by then. */
+  readonly startInterrupts: boolean;
   /** The least pause after a refusal with this status. */
   getPauseMs(status: number): number;
   /** Also throws if the server's state cannot be relied on. */
   read(power: P, signal: AbortSignal): Promise<PowerState>;
-  /** What must precede an order. It switches nothing, and preparing for `on` undoes `off`. */
+  /** What must precede an order. It switches nothing. */
   prepare?(power: P, target: PowerState, signal: AbortSignal): Promise<void>;
+  /** Undoes the preparation for `off`, if that is still in place. */
+  restore?(power: P, signal: AbortSignal): Promise<void>;
   order(power: P, target: PowerState, signal: AbortSignal): Promise<void>;
-  /** Checks what an order needs beyond a read. */
-  check?(power: P, signal: AbortSignal): Promise<void>;
+  /** Checks what an order needs beyond a read. @returns a warning, or null. */
+  check?(power: P, signal: AbortSignal): Promise<string | null>;
 }
 
 export type Transport = (request: PowerCall, signal: AbortSignal) => Promise<Reply>;
@@ -45,7 +49,7 @@ const refusals: Readonly<Record<number, readonly [PowerError['code'], string]>> 
   429: ['PowerUnreachable', 'its rate limit is reached'],
 };
 
-/** A status of 4xx. Unlike any other failure, it shows that the request had no effect. */
+/** A status of 4xx. */
 export class RefusedError extends PowerError {
   readonly status: number;
   readonly retryAfterMs: number;
@@ -63,7 +67,7 @@ export class RefusedError extends PowerError {
 export const requireSuccess = (reply: Reply): string => {
   const { status } = reply;
   if (status >= 200 && status < 300) return reply.body;
-  if (status >= 400 && status < 500) throw new RefusedError(reply);
+  if (isRefusalStatus(status)) throw new RefusedError(reply);
   throw new PowerError('PowerUnreachable', `it responded with status ${status}`);
 };
 

@@ -51,6 +51,7 @@ export const createHetznerRobotApi = (options: ApiOptions): ProviderApi<HetznerR
   return {
     name: 'Hetzner Robot',
     readIntervalMs: 10_000,
+    startInterrupts: true,
     getPauseMs: (status) => (status === 401 ? 310_000 : 75_000),
     read: async (power, signal) => {
       const { reset } = parseBody(await send(power, { method: 'GET' }, signal), resetResponse);

@@ -46,6 +46,7 @@ export const createLatitudeApi = (options: ApiOptions): ProviderApi<LatitudePowe
   return {
     name: 'Latitude.sh',
     readIntervalMs: 4_000,
+    startInterrupts: false,
     getPauseMs: () => 15_000,
     read: async (power, signal) => {
       const body = await send(power, { method: 'GET', url: getUrl(power) }, signal);

@@ -34,7 +34,12 @@ const serverResponse = z.object({
   name: z.string(),
   powerState: z.string().nullish(),
   bootId: z.number().nullish(),
+  monitoring: z.boolean().nullish(),
+  noIntervention: z.boolean().nullish(),
 });
+
+const interventionWarning =
+  "OVH sends a technician when the server stops answering pings, who may start it or leave it in rescue mode. In OVH's panel, choose monitoring without proactive intervention.";
 
 export const createOvhApi = (options: ApiOptions): ProviderApi<OvhPower> => {
   const { clock } = options;
@@ -108,17 +113,29 @@ export const createOvhApi = (options: ApiOptions): ProviderApi<OvhPower> => {
     );
   };
 
+  const prepare = async (
+    power: OvhPower,
+    target: PowerState,
+    signal: AbortSignal,
+  ): Promise<void> => {
+    const bootId = await fetchBootId(power, target, signal);
+    await send(power, { method: 'PUT', body: JSON.stringify({ bootId }) }, signal);
+  };
+
   return {
     name: 'OVH',
     readIntervalMs: 5_000,
+    startInterrupts: true,
     getPauseMs: () => 15_000,
     read: async (power, signal) => {
       const { powerState } = await fetchServer(power, signal);
       return toPowerState(powerState, { on: 'poweron', off: 'poweroff' });
     },
-    prepare: async (power, target, signal) => {
-      const bootId = await fetchBootId(power, target, signal);
-      await send(power, { method: 'PUT', body: JSON.stringify({ bootId }) }, signal);
+    prepare,
+    restore: async (power, signal) => {
+      const { bootId } = await fetchServer(power, signal);
+      // Any other entry, such as the rescue system, is an operator's choice.
+      if (bootId === (await fetchBootId(power, 'off', signal))) await prepare(power, 'on', signal);
     },
     order: async (power, _, signal) => {
       await send(power, { method: 'POST', path: '/reboot', body: '' }, signal);
@@ -126,7 +143,9 @@ export const createOvhApi = (options: ApiOptions): ProviderApi<OvhPower> => {
     check: async (power, signal) => {
       await fetchBootId(power, 'off', signal);
       const disk = await fetchBootId(power, 'on', signal);
-      if ((await fetchServer(power, signal)).bootId === disk) return;
+      const { bootId, monitoring, noIntervention } = await fetchServer(power, signal);
+      const sendsTechnician = monitoring === true && noIntervention !== true;
+      if (bootId === disk) return sendsTechnician ? interventionWarning : null;
       throw new PowerError(
         'PowerUnusable',
         `the server would not boot from its disk: set its boot entry to ${disk}`,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { orderTimesMs } from '../../../core/failover/fencing/server-record.ts';
+import { orderTimesMs } from '../../../core/failover/fencing/power-order.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { amber, t, v } from '../../../test/support/core.ts';
 import { FakeWorld, never } from '../../../test/support/deps.ts';

@@ -1,9 +1,9 @@
 import { getServerId, type ProviderPower } from '../../../core/config/power.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { orderTimesMs, type ShownPower } from '../../../core/failover/fencing/power-order.ts';
 import {
   listCutGuards,
   mayOrder,
-  orderTimesMs,
   updateOrder,
   type PowerState,
   type ServerRecord,
@@ -15,7 +15,13 @@ import { durationMs, formatUtc } from '../../../core/safety/time.ts';
 import type { ServerRecords } from '../../aws/stores/server-records.ts';
 import { logAndReturn, logFailure } from '../../os/failure-log.ts';
 import { toPowerError } from '../errors.ts';
-import { requestTimeoutMs, type OnOrder, type PowerOnResult, type PowerSwitch } from '../switch.ts';
+import {
+  requestTimeoutMs,
+  type Announce,
+  type OnOrder,
+  type PowerOnResult,
+  type PowerSwitch,
+} from '../switch.ts';
 import { RefusedError, type ApiOptions, type ProviderApi } from './api.ts';
 import { createHetznerRobotApi } from './hetzner-robot.ts';
 import { createLatitudeApi } from './latitude.ts';
@@ -113,11 +119,18 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     }
   }
 
-  /** It has its own timeout, because another proof may have cancelled the caller. */
-  async #undoPreparation(power: ProviderPower): Promise<void> {
-    await this.#apis[power.kind]
-      .prepare?.(power, 'on', this.#options.clock.timeout(requestTimeoutMs))
-      .catch(logAndReturn(`Restoring the boot entry of ${getServerId(power)}`, undefined));
+  /**
+   * It has its own timeout, because another proof may have cancelled the caller.
+   * @returns false if it failed.
+   */
+  async #undoPreparation(power: ProviderPower): Promise<boolean> {
+    try {
+      await this.#apis[power.kind].restore?.(power, this.#options.clock.timeout(requestTimeoutMs));
+      return true;
+    } catch (error) {
+      logFailure(`Restoring the boot entry of ${getServerId(power)}`, error);
+      return false;
+    }
   }
 
   /**
@@ -128,19 +141,26 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
   async #order(
     request: Request,
     target: PowerState,
-    readId: string,
+    seen: ServerRecord,
     signal: AbortSignal,
+    announce: Announce | undefined,
   ): Promise<boolean> {
     const { clock, records, randomHex } = this.#options;
     const { power, guards = [] } = request;
     const api = this.#apis[power.kind];
+    if (!mayOrder(seen, target)) return false;
+    const mayInterrupt = target === 'off' || api.startInterrupts;
+    const withdraw = mayInterrupt ? await announce?.(true) : undefined;
     const id = randomHex(idBytes);
     const dueMs = clock.epochMs() + orderTimesMs[power.kind];
     const claim = (record: ServerRecord): ServerRecord | null =>
-      record.read.id === readId && mayOrder(record, target)
+      record.read.id === seen.read.id && mayOrder(record, target)
         ? { ...record, order: { id, target, dueMs, guards: [...guards], status: 'sent' } }
         : null;
-    if ((await records.update(power, claim, signal)).order?.id !== id) return false;
+    if ((await records.update(power, claim, signal)).order?.id !== id) {
+      await withdraw?.();
+      return false;
+    }
     try {
       await api.prepare?.(power, target, this.#withTimeout(signal));
       signal.throwIfAborted();
@@ -150,17 +170,23 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
       });
       return true;
     } catch (cause) {
-      if (target === 'off') await this.#undoPreparation(power);
+      // While the boot entry may be wrong, the order stays announced, and `follow` restores it.
+      if (target === 'on' || (await this.#undoPreparation(power))) await withdraw?.();
       const failure = this.#toFailure(power, id, cause);
-      const withdraw = ({ order }: ServerRecord): ServerRecord | null =>
+      const forget = ({ order }: ServerRecord): ServerRecord | null =>
         order?.id === id ? failure : null;
-      await records.update(power, withdraw, clock.timeout(requestTimeoutMs));
+      await records.update(power, forget, clock.timeout(requestTimeoutMs));
       throw failed(request, toPowerError(cause, 'it').message);
     }
   }
 
   /** @returns false while it waits for its turn to see the server on. */
-  async off(request: Request, signal: AbortSignal, onOrder?: OnOrder): Promise<boolean> {
+  async off(
+    request: Request,
+    signal: AbortSignal,
+    onOrder?: OnOrder,
+    announce?: Announce,
+  ): Promise<boolean> {
     const { power, guards = [] } = request;
     const id = this.#options.randomHex(idBytes);
     const record = await this.#refresh(power, signal, id);
@@ -173,7 +199,7 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
       throw failed(request, 'it is shown as off already, and only a change from on to off counts');
     }
     if (record.read.id !== id) return false;
-    if (await this.#order(request, 'off', id, signal)) {
+    if (await this.#order(request, 'off', record, signal, announce)) {
       onOrder?.(true);
       return true;
     }
@@ -192,8 +218,9 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     return coversGuard(listCutGuards(record), getOwnGuard(request));
   }
 
-  async on(request: Request, signal: AbortSignal): Promise<PowerOnResult> {
-    const { read, order } = await this.#awaitRead(request.power, signal);
+  async on(request: Request, signal: AbortSignal, announce?: Announce): Promise<PowerOnResult> {
+    const record = await this.#awaitRead(request.power, signal);
+    const { read, order } = record;
     if (read.error) throw failed(request, read.error.message);
     if (read.state === 'on') {
       // A power-off that never took effect would otherwise do so at the next reboot.
@@ -202,7 +229,15 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     }
     // The order would stop a server that is in fact running.
     if (order?.status === 'overruled') throw failed(request, overruled);
-    return (await this.#order(request, 'on', read.id, signal)) ? 'started' : 'starting';
+    return (await this.#order(request, 'on', record, signal, announce)) ? 'started' : 'starting';
+  }
+
+  async follow({ power }: Request, signal: AbortSignal): Promise<ShownPower> {
+    const { read, order } = await this.#awaitRead(power, signal);
+    if (read.state === 'on' && order === undefined && !(await this.#undoPreparation(power))) {
+      return 'unknown';
+    }
+    return read.state ?? 'unknown';
   }
 
   async state({ power }: Request, signal: AbortSignal): Promise<PowerReading> {
@@ -233,12 +268,12 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     }
     if (read.error) return { works: false, code: read.error.code, how: `${read.error.message}.` };
     try {
-      await api.check?.(power, this.#withTimeout(signal));
+      const warning = await api.check?.(power, this.#withTimeout(signal));
+      const shown = `${api.name} (preview) shows server ${power.server} as ${read.state}.`;
+      return { works: true, code: 'works', how: warning ? `${shown} ${warning}` : shown };
     } catch (error) {
       const { code, message } = toPowerError(error, 'it');
       return { works: false, code, how: `${api.name}: ${message}.` };
     }
-    const how = `${api.name} (preview) shows server ${power.server} as ${read.state}.`;
-    return { works: true, code: 'works', how };
   }
 }

@@ -19,6 +19,7 @@ import { forEachLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import type { Change } from '../plan/changes.ts';
 import { checkFarWatermark, checkLowWatermark } from '../plan/watermarks.ts';
+import { requireNoPendingOrder } from '../../../functions/queries/power-orders.ts';
 
 /** The writes of `apply` and `undo`. A key reaches a lease or an arbiter only with an admission. */
 
@@ -135,6 +136,11 @@ const prepareLease = async (
       fix: `baton seal ${config.id} --key-file FILE`,
     });
   }
+  await requireNoPendingOrder(
+    context,
+    { config, lease: undefined, node: holder.id },
+    'MachineUnavailable',
+  );
   const by = await context.whoAmI();
   const sealed = await context.keys.releaseTo({
     vault,

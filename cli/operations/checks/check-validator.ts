@@ -377,7 +377,7 @@ const checkNode = (
     ];
   }
   const ready = checkObserved(
-    observeFact(state, 'quarantined'),
+    observeFact(state, state.unknown.pendingOrders ? 'pendingOrders' : 'quarantined'),
     `baton status ${reading.validator}`,
     () => checkReady(state, node, report, reading),
   );

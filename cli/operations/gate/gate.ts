@@ -16,6 +16,7 @@ import { nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { checkFarWatermark } from '../plan/watermarks.ts';
 import type { gateJson } from './json.ts';
+import { requireNoPendingOrder } from '../../../functions/queries/power-orders.ts';
 
 /**
  * `baton gate`: shows, adds and removes the members of an active-active validator, and closes its
@@ -140,6 +141,11 @@ const prepareMemberKey = async (
 ): Promise<Pick<Member, 'sealed' | 'kmsKey'>> => {
   const { id, kmsKey } = config;
   await requireNoKeyOnNodes(context, config, { holder: node.id });
+  await requireNoPendingOrder(
+    context,
+    { config, lease: undefined, node: node.id },
+    'MachineUnavailable',
+  );
   const maySignHere = await explainsSignatures(context, config);
   const admission = await checkExistingKeys(context, { config, purpose: 'use', maySignHere });
   await requireSilentKeys(context, [admission]);

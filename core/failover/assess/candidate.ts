@@ -1,4 +1,5 @@
 import { nodeName } from '../../config/config.ts';
+import { explainPendingOrder } from '../fencing/power-order.ts';
 import { findReleaseObstacle } from '../readiness/own-key.ts';
 import { findWayBack } from '../../safety/approved-term.ts';
 import type { NodeId } from '../../safety/ids.ts';
@@ -174,7 +175,9 @@ const chooseAvailable = (input: AssessInput, lease: Lease): Choice => {
     (mayGoBack &&
       input.reports[lease.holder] !== undefined &&
       !input.silent.includes(lease.holder));
-  const best = ready ?? allowed.find(({ node }) => isGuardRunning && node === lease.holder);
+  const isLastResort =
+    isGuardRunning && explainPendingOrder(input.pendingOrders, lease.holder) === null;
+  const best = ready ?? allowed.find(({ node }) => isLastResort && node === lease.holder);
   const reasons = standbys
     .map(({ node, reason }) => `${nodeName(config, node)}: ${reason}`)
     .join('; ');
@@ -257,6 +260,8 @@ export const checkLowering = (input: AssessInput, lease: Lease): Choice => {
   if (request.cause.kind !== 'operator') return refuseLowering('only an operator may request this');
   const ownKey = checkOwnKeys(input, lease);
   if (ownKey) return ownKey;
+  const order = explainPendingOrder(input.pendingOrders, lease.holder);
+  if (order !== null) return refuseLowering(order);
   // The previous holder's last vote is known only after a release.
   if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') {
     return refuseLowering(`term ${lease.term} is ${lease.phase}; fail over first`);

@@ -24,6 +24,8 @@ export const powerCut = z.object({
   isClosed: z.boolean(),
   /** The fence command ran and failed, so no other validator may start the machine either. */
   hasStopFailed: z.boolean().optional(),
+  /** It was a test, or hit a holder that it was not meant for. Baton undoes it under any policy. */
+  isUnwanted: z.boolean().optional(),
 });
 export type PowerCut = z.infer<typeof powerCut>;
 
@@ -53,8 +55,8 @@ export interface PowerOnInput {
   readonly hasUncontrolledSigner: boolean;
   /** The prepared validators that have their key there, and are not known to be down. */
   readonly signingElsewhere: readonly string[];
-  /** For this long after the cut, a slow switch may still stop a machine that has rebooted. */
-  readonly orderTimeMs: number;
+  /** The validators whose fence would get no proof from the machine's being off. */
+  readonly cannotUseOff: readonly string[];
   /** The validator is paused, or the fleet is frozen. */
   readonly isSuspended: boolean;
   /** An operator has drained the machine, and may want it to stay off. */
@@ -71,15 +73,11 @@ const isBeingFenced = ({ node, lease }: Pick<Neighbour, 'node' | 'lease'>): bool
 export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   const { node, cut, lease, report } = input;
   if (isEnded(lease)) return { action: 'close', reason: 'the lease has ended' };
-  const mayStillStop =
-    input.orderTimeMs > 0 &&
-    cut.startedMs === undefined &&
-    input.nowMs < cut.atMs + input.orderTimeMs;
-  if (report !== undefined && report.writer !== cut.writer && !mayStillStop) {
+  if (report !== undefined && report.writer !== cut.writer) {
     return { action: 'close', reason: 'it has been started since' };
   }
   const start = input.shared?.start;
-  if (start?.isDone && start.validator !== lease.validator) {
+  if (start?.isDone && start.validator !== lease.validator && start.atMs >= cut.atMs) {
     return { action: 'close', reason: `${start.validator} has started it` };
   }
   if (cut.startedMs !== undefined && input.nowMs - cut.startedMs < startMs) {
@@ -109,11 +107,14 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   if (cut.failures > 0 && input.nowMs < cut.atMs + retryMs * (2 ** cut.failures - 1)) {
     return { action: 'wait', reason: 'the last order to power it on failed' };
   }
-  const fenced = [{ node, lease }, ...input.neighbours].find(isBeingFenced);
+  const canUseOff = (validator = ''): boolean => !input.cannotUseOff.includes(validator);
+  const fenced = [{ node, lease }, ...input.neighbours].find(
+    (user) => isBeingFenced(user) && canUseOff(user.lease?.validator),
+  );
   if (fenced) {
     return { action: 'wait', reason: `the fence of ${fenced.lease?.validator} needs it to be off` };
   }
-  const next = input.fencedNext;
+  const next = input.fencedNext.filter(canUseOff);
   if (next.length > 0 && input.nowMs - cut.atMs < neighbourGraceMs) {
     return { action: 'wait', reason: `the failover of ${next.join(', ')} is about to need it off` };
   }

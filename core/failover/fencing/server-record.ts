@@ -1,23 +1,14 @@
 import * as z from 'zod';
-import type { ProviderPower } from '../../config/power.ts';
 import { nodeId, term, validatorId } from '../../safety/ids.ts';
 import type { CutGuard } from '../../safety/power-proof.ts';
 import { powerErrorCodes } from './power-errors.ts';
+import { maxEffectMs } from './power-order.ts';
 
 /**
  * The one item through which every function and validator uses a rented server's switch. A second
  * order may start the server again, and providers limit their requests, so each order and each read
  * is claimed here before it is sent. Wall clocks only decide when that happens.
  */
-
-/** How long an order may take. One published trial at OVH took 143 s to stop, and 207 s to start. */
-export const orderTimesMs: Readonly<Record<ProviderPower['kind'], number>> = {
-  ovh: 300_000,
-  latitude: 180_000,
-  'hetzner-robot': 180_000,
-};
-/** An "off" that first appears later than this is not the order's doing. */
-const maxEffectMs = 3_600_000;
 
 const powerState = z.enum(['on', 'off']);
 export type PowerState = z.infer<typeof powerState>;
@@ -60,7 +51,11 @@ export const updateOrder = (
   nowMs: number,
 ): ServerOrder | undefined => {
   if (current === undefined || state === undefined) return current;
-  if (state !== current.target) return nowMs < current.dueMs ? current : undefined;
+  if (state !== current.target) {
+    if (nowMs >= current.dueMs) return undefined;
+    // The provider has caught up. A later "off" still proves nothing, but allows a power-on.
+    return current.status === 'overruled' ? { ...current, status: 'done', guards: [] } : current;
+  }
   if (current.status !== 'sent') return current;
   return nowMs < current.dueMs + maxEffectMs ? { ...current, status: 'done' } : undefined;
 };

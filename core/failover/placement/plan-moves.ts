@@ -14,6 +14,7 @@ import {
   listPreferredNodes,
   type PlacementFacts,
 } from './placement.ts';
+import type { PendingOrders } from '../fencing/power-order.ts';
 import { getReadiness, moveKinds } from '../readiness/standby.ts';
 import { endWithPeriod } from '../../format.ts';
 
@@ -31,6 +32,7 @@ export interface MoveSubject {
   readonly reports?: Readonly<Record<string, NodeReport | undefined>>;
   readonly silent?: readonly string[];
   readonly quarantined?: readonly NodeId[];
+  readonly pendingOrders?: PendingOrders | undefined;
   readonly head?: number | null;
 }
 
@@ -162,7 +164,7 @@ const listTargets = (
   const move = goal.kind === 'lost-machine' ? moveKinds.outage : moveKinds.planned;
   const facts = { config, lease, reports, silent, quarantined, head, obstacle: null };
   // The plan shares out the free places itself.
-  const state = { ...facts, drains, loads: {} };
+  const state = { ...facts, pendingOrders: subject.pendingOrders, drains, loads: {} };
   const compare = compareNodes(config, { leaving: [lease.holder], reports });
   const isDraining = (node: NodeId): number => Number(drains?.[node] !== undefined);
   const standbys = listConsidered(planner, config, lease.holder)

@@ -4,6 +4,7 @@ import { reportsDistress, reportsNodeFault } from '../../compat/legacy-text.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import type { Outage } from '../../watch/outage.ts';
+import { explainPendingOrder } from '../fencing/power-order.ts';
 import {
   findUnavailability,
   type PlacementFacts,
@@ -19,7 +20,7 @@ import type { ValidatorState } from './validator-state.ts';
 
 export interface NodeFacts extends Pick<
   ValidatorState,
-  'config' | 'reports' | 'silent' | 'quarantined' | 'head' | 'obstacle'
+  'config' | 'reports' | 'silent' | 'quarantined' | 'pendingOrders' | 'head' | 'obstacle'
 > {
   readonly lease: Pick<Lease, 'holder'> | undefined;
 }
@@ -98,8 +99,12 @@ const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPreco
       ? `its guard gets no height from it: check the node, and its address in /etc/baton/${config.id}.json`
       : 'it is not synced';
   const diskFull = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
+  const order = explainPendingOrder(facts.pendingOrders, node);
   return [
     { gate: 'reported', seen: `report ${report.sequence}`, required: 'a report', why: null },
+    ...(order === null
+      ? []
+      : [{ gate: 'order', seen: 'an order is under way', required: 'no order', why: order }]),
     {
       gate: 'quarantine',
       seen: quarantined ? 'fenced, and not readmitted' : 'none',

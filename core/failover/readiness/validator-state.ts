@@ -5,6 +5,7 @@ import type { NodeReport } from '../../safety/report.ts';
 import type { TableCheck } from '../../safety/table-identity.ts';
 import type { Outage } from '../../watch/outage.ts';
 import type { Attempt } from '../attempts.ts';
+import type { PendingOrders } from '../fencing/power-order.ts';
 import type { Frozen } from '../limits/breaker.ts';
 import type { Pause } from '../limits/pause.ts';
 import type { PlacementFacts } from '../placement/placement.ts';
@@ -16,6 +17,8 @@ export interface StoredFacts extends PlacementFacts {
   readonly reports: Readonly<Record<string, NodeReport | undefined>>;
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
+  /** Absent if they were not read. Every step that gives a node the key reads them itself. */
+  readonly pendingOrders?: PendingOrders | undefined;
   /** The pause that is in effect. */
   readonly paused: Pause | null;
   /** Set while the circuit breaker freezes the fleet. */

@@ -62,6 +62,8 @@ const readPowerSecrets = allow('ReadPowerSecrets', 'ssm:GetParameter', parameter
 
 /** The orders and reads of rented servers' switches. */
 const serverRecords = 'fence##cut#server#*';
+/** The power orders and fence commands that keep keys off a node. */
+const orderRecords = 'config##order#*';
 
 export const fencing = {
   FenceDocument: ssmDocument('fence'),
@@ -85,7 +87,7 @@ export const fencing = {
         'history#*#attempts',
       ]),
       // Records each command before sending it, and its own progress.
-      putItems('StoreIntent', ['fence#*']),
+      putItems('StoreIntent', ['fence#*', orderRecords]),
       // Neither `holder` nor `sealed`: evidence alone does not move the right to sign.
       writeLease(['evidence']),
       ...runDocument('FenceDocument'),
@@ -136,7 +138,7 @@ export const fencing = {
           StringEquals: { 'kms:ViaService': sub('ec2.${AWS::Region}.${AWS::URLSuffix}') },
         },
       ),
-      putItems('NotePowerOn', ['fence#*#cut#*']),
+      putItems('NotePowerOn', ['fence#*#cut#*', orderRecords]),
       describeInstances,
       readPowerSecrets,
       assumeReachRole('rejoin'),
@@ -171,7 +173,7 @@ export const fencing = {
         'watch#*#home',
         serverRecords,
       ]),
-      putItems('NoteFenceTest', ['fence-test#*', 'config##switch#*', serverRecords]),
+      putItems('NoteFenceTest', ['fence-test#*', 'config##switch#*', serverRecords, orderRecords]),
       wakeGuards,
       ...runDocument('InspectDocument'),
       // For the dry run. IAM cannot distinguish it from a real call, so this role may stop the same

@@ -113,6 +113,7 @@ const isProven = (world: World, broken: ProviderBreak | null): boolean => {
     reading: { kind: 'provider', server, id: 'later', state: world.shown, guards },
     firstOff: { readId: 'first', heartbeat, waitedMs: 0 },
     report: makeReport({ writer: String(world.writer), sequence: shows('report') ? 2 : 1 }),
+    mayPredateGuard: false,
     maySign: shows('signature'),
     waitedMs: guardSilenceMs,
     atMs: 0,

@@ -6,6 +6,7 @@ import type { Deps } from '../../../functions/middleware/deps.ts';
 export const noRemotePower = (): Deps['remotePower'] => {
   const none = {
     off: async () => false,
+    follow: async () => 'unknown' as const,
     wasOn: async () => false,
     on: async () => 'gone' as const,
     state: async () => ({ kind: 'unknown' as const, reason: 'nothing is there' }),
