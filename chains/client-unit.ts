@@ -11,6 +11,11 @@ export interface UnitObservation {
 
 type ClientUnitOptions = Pick<NodeDeps, 'unit' | 'units' | 'clock' | 'stopMs'>;
 
+export const stoppedByOperator = (unit: string): Distress => ({
+  code: 'ValidatorDown',
+  message: `${unit} was stopped. Next: systemctl start ${unit}`,
+});
+
 /** Starts and stops a client that runs on standbys too, and explains why it does not respond. */
 export class ClientUnit {
   readonly #options: ClientUnitOptions;
@@ -67,7 +72,7 @@ export class ClientUnit {
     const failure = validatorDown(rpc, error);
     if (seen.phase === 'starting') return starting(unit, failure.message);
     if (!isDown(seen) || !seen.isHeldDown) return failure;
-    return { ...failure, message: `${unit} was stopped. Next: systemctl start ${unit}` };
+    return stoppedByOperator(unit);
   }
 
   /** @throws Error if systemd refuses. */

@@ -1,11 +1,10 @@
 import type { Distress } from '../core/guard/distress.ts';
+import { stableMs } from '../core/guard/outage-rule.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 
 const firstDelayMs = 1_000;
 /** Short, because the validator may miss duties for this long after the cause has gone. */
 const maxDelayMs = 8_000;
-/** A daemon that has run for this long has recovered, and its next crash counts as the first. */
-const stableMs = 60_000;
 
 /**
  * When to restart a crashed daemon, and what to report meanwhile. The first restart is immediate.

@@ -62,13 +62,22 @@ export interface Declaration {
 
 /** How the previous guard of this boot left a client that signs by itself. */
 export type InheritedClient =
-  | { readonly kind: 'keyless' }
+  | { readonly kind: 'keyless'; readonly usedRun?: Driver['usedRun'] }
   | { readonly kind: 'signing'; readonly term: Term; readonly run: string | null };
 
 /** How the guard starts and stops signing for one kind of validator. */
 export interface Driver {
   /** Default: `remote`. */
   readonly keyMode?: KeyMode;
+  /** Each run of the client needs its own activation. Default: true in key mode `cold`. */
+  readonly runsOnce?: boolean;
+  /** Each node has keys of its own, with which no other can sign. */
+  readonly hasDistinctKeys?: boolean;
+  /**
+   * After a demotion: the run that may have had the key, and must not get it again. Null if there is
+   * none, and undefined if that is unknown.
+   */
+  readonly usedRun?: string | null | undefined;
   /** systemd's id of the run that was activated, if a later run must not sign. */
   readonly keyRun?: string | null;
   /** Continues as if this driver had done the last activation or demotion. Called before either. */

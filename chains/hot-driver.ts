@@ -86,7 +86,7 @@ export abstract class HotDriver<Node extends { readonly rpc: string }> implement
   }
 
   protected async beforeKey(): Promise<void> {
-    if (this.rules.onRestart === 'forgets') this.#keyRun = await this.unit.readRun();
+    if (this.runsOnce) this.#keyRun = await this.unit.readRun();
     this.requireOpening();
     this.#key = 'given';
   }
@@ -94,6 +94,10 @@ export abstract class HotDriver<Node extends { readonly rpc: string }> implement
   /** Keeps the client down once it has stopped. */
   protected onForeignKey(): void {
     this.#hadForeignKey = true;
+  }
+
+  get runsOnce(): boolean {
+    return this.rules.onRestart === 'forgets';
   }
 
   get keyRun(): string | null {
@@ -163,7 +167,7 @@ export abstract class HotDriver<Node extends { readonly rpc: string }> implement
   }
 
   async #mayHaveForgotten(): Promise<boolean> {
-    if (this.rules.onRestart !== 'forgets') return false;
+    if (!this.runsOnce) return false;
     const run = await this.unit.readRun();
     return run !== null && run !== this.#keyRun;
   }

@@ -1,5 +1,6 @@
 import type { Systemctl } from '../adapters/os/commands.ts';
 import type { Distress } from '../core/guard/distress.ts';
+import type { RunState } from '../core/guard/outage-rule.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 
 const windowMs = 15_000;
@@ -8,6 +9,8 @@ const minCrashes = 2;
 const standbyReadMs = 2_000;
 /** How a JVM or a shell exits after SIGTERM. */
 const terminatedStatus = '143';
+/** Also after SIGINT. */
+const orderlyStatuses = ['0', '130', terminatedStatus];
 const statusProperties = [
   'ActiveState',
   'SubState',
@@ -21,24 +24,39 @@ const statusProperties = [
   'ActiveExitTimestampMonotonic',
   'InactiveExitTimestampMonotonic',
   'RemainAfterExit',
+  'ConditionResult',
+  'ConditionTimestampMonotonic',
 ];
 
-interface UnitStatus {
+/** What has happened to the unit's container during one run of the unit. */
+export interface ContainerRun {
+  readonly restarts: number;
+  readonly hasEnded: boolean;
+}
+
+interface MonitoredUnits extends Pick<Systemctl, 'properties'> {
+  followContainer?(invocation: string | null, isActive: boolean): ContainerRun;
+}
+
+export interface UnitStatus {
   readonly state: string;
   readonly loadState: string;
   /** NaN if systemd did not respond. */
   readonly restarts: number;
   readonly isRestartPending: boolean;
-  /** Changes with each start. Null if it is unknown. */
+  /** Changes with each start of the unit. Null if it is unknown. */
+  readonly invocation: string | null;
+  /** Also changes when only the unit's container restarts. */
   readonly run: string | null;
-  /** It ended by itself: nobody stopped it, and no fence has masked it. */
+  /** Null if systemd did not respond. */
+  readonly runState: RunState | null;
+  /** It is down, although nobody wants that: it ended by itself, or its restart was skipped. */
   readonly hasCrashed: boolean;
   /** Its process has ended through its own shutdown code. */
   readonly hasExitedCleanly: boolean;
 }
 
-export interface UnitCheck {
-  readonly isStopping: boolean;
+export interface UnitCheck extends Pick<UnitStatus, 'run'> {
   /** Null while it runs. */
   readonly phase: 'failed' | 'stopped' | 'unknown' | null;
   /** Why the unit is not running, or null. */
@@ -62,9 +80,26 @@ const hasExitedFirst = (properties: ReadonlyMap<string, string>): boolean | null
   return isKnown && isSameRun ? exited <= deactivated : null;
 };
 
+/** A condition has failed since the last start, as the guard's start lock makes it do. */
+const isStartSkipped = (properties: ReadonlyMap<string, string>): boolean => {
+  const started = Number(properties.get('InactiveExitTimestampMonotonic'));
+  const checked = Number(properties.get('ConditionTimestampMonotonic'));
+  return properties.get('ConditionResult') === 'no' && started > 0 && checked > started;
+};
+
+/** For a unit whose process has ended. systemd counts death by SIGTERM or SIGINT as a success. */
+const classifyEnd = (properties: ReadonlyMap<string, string>, endedByItself: boolean): RunState => {
+  if (properties.get('LoadState') === 'masked') return 'stopped';
+  if (isStartSkipped(properties)) return 'start-requested';
+  if (!endedByItself) return 'stopped';
+  const result = properties.get('Result');
+  const isOrderly = orderlyStatuses.includes(properties.get('ExecMainStatus') ?? '');
+  return result === 'success' || (result === 'exit-code' && isOrderly) ? 'exited' : 'crashed';
+};
+
 /** Follows the state and the restart count of the validator's systemd unit. */
 export class UnitMonitor {
-  readonly #systemctl: Pick<Systemctl, 'properties'>;
+  readonly #systemctl: MonitoredUnits;
   readonly #unit: string;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   #samples: readonly { readonly atMs: MonotonicMs; readonly restarts: number }[] = [];
@@ -73,11 +108,7 @@ export class UnitMonitor {
   #wasStopRequested = false;
   #standby: { readonly atMs: MonotonicMs; readonly distress: Distress | null } | null = null;
 
-  constructor(
-    systemctl: Pick<Systemctl, 'properties'>,
-    unit: string,
-    clock: Pick<Clock, 'monotonicMs'>,
-  ) {
+  constructor(systemctl: MonitoredUnits, unit: string, clock: Pick<Clock, 'monotonicMs'>) {
     this.#systemctl = systemctl;
     this.#unit = unit;
     this.#clock = clock;
@@ -99,33 +130,45 @@ export class UnitMonitor {
     const isBetweenRuns = properties.get('SubState') === 'dead-before-auto-restart';
     const hasEnded = state === 'failed' || (state === 'inactive' && !isBetweenRuns);
     const endedByItself = hasExitedFirst(properties) ?? (state === 'failed' && !wasStopped);
+    const isRestartPending = properties.get('SubState')?.startsWith('auto-restart') === true;
+    const invocation = properties.get('InvocationID') || null;
+    const container = this.#systemctl.followContainer?.(invocation, state === 'active');
+    let runState: RunState | null = state === 'unknown' ? null : 'running';
+    if (hasEnded) runState = classifyEnd(properties, endedByItself);
+    else if (isRestartPending || isBetweenRuns) runState = classifyEnd(properties, true);
+    else if (runState !== null && container?.hasEnded === true) runState = 'exited';
     return {
-      run: properties.get('InvocationID') || null,
+      invocation,
+      run: invocation && container?.restarts ? `${invocation}+${container.restarts}` : invocation,
+      runState,
       state,
       loadState,
-      hasCrashed: hasEnded && endedByItself && loadState !== 'masked',
+      hasCrashed: hasEnded && runState !== 'stopped',
       hasExitedCleanly:
         hasEnded &&
         properties.get('Result') !== 'timeout' &&
         Number(properties.get('ExecMainExitTimestampMonotonic')) > 0 &&
         ['0', terminatedStatus].includes(properties.get('ExecMainStatus') ?? ''),
       restarts: Number.parseInt(properties.get('NRestarts') ?? '', 10),
-      isRestartPending: properties.get('SubState')?.startsWith('auto-restart') === true,
+      isRestartPending,
     };
   }
 
   /**
    * Checks a unit that should be running. A unit in a crash loop is `active` most of the time, so
    * recent restarts count as distress too.
+   * @param keyRun the only run that may sign. Any other has got past the start lock, and counts as
+   * failed.
    */
-  async check(): Promise<UnitCheck> {
+  async check(keyRun: string | null = null): Promise<UnitCheck> {
     const status = await this.read();
-    const { hasCrashed, loadState, state } = status;
+    const { hasCrashed, loadState, state, run } = status;
     let phase: UnitCheck['phase'] = state === 'active' ? null : 'unknown';
     if (state === 'inactive' || state === 'failed') phase = hasCrashed ? 'failed' : 'stopped';
+    if (phase === null && keyRun !== null && run !== null && run !== keyRun) phase = 'failed';
     return {
+      run,
       phase,
-      isStopping: state === 'deactivating',
       distress: this.#evaluate(status),
       hasCrashed,
       isMasked: loadState === 'masked',

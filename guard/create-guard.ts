@@ -25,6 +25,7 @@ import type { Succession } from './options.ts';
 import type { ServiceNotify } from './machine/systemd-notify.ts';
 import { persistTerm } from './state/term-file.ts';
 import { stopUnguarded } from './machine/unit-host.ts';
+import { setStartLock } from '../adapters/os/start-lock.ts';
 import { openSuccession } from './machine/succession.ts';
 import { getGuardUnit } from './hand-over/machine.ts';
 import { createSharedParts, log, openUnit, type Lifecycle, type Runnable } from './shared-parts.ts';
@@ -54,6 +55,10 @@ const createLeaseGuard = (
     publishLastDuty: parts.publishLastDuty,
     log,
     unit: signingUnit,
+    client: unit,
+    setStartLock: (isLocked) => {
+      setStartLock(process.env['BATON_SUCCESSION'] ?? config.paths.stateDir, isLocked);
+    },
     succession: lifecycle.succession,
     requireNoOwnKey: lifecycle.ownKey.requireNone,
     driver: (maySign) =>
@@ -206,6 +211,7 @@ const inheritClient = async (
     stopClient: () => stopUnguarded(config),
   });
   if (canAdopt) return succession;
+  setStartLock(folder, false);
   succession.record(observes ? null : { kind: 'keyless' });
   return undefined;
 };

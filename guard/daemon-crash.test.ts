@@ -41,6 +41,7 @@ class Daemon {
     properties: async (): Promise<Map<string, string>> =>
       new Map([
         ['ActiveState', this.state],
+        ['InvocationID', String(this.starts)],
         ['LoadState', this.isMasked ? 'masked' : 'loaded'],
       ]),
   };
@@ -104,14 +105,11 @@ test('a crashed daemon is restarted in the same term, above all that it may have
   });
 });
 
-test('with restMs, a daemon that systemd may have killed in a restart returns like a crashed one', async () => {
+test('a run that gets past the start lock is stopped, and returns like a crashed one', async () => {
   await withHolder({ restMs: 4_000 }, async (harness, daemon) => {
-    daemon.state = 'deactivating';
-    await harness.during(2_000);
-    expect(readdirSync(daemon.keyDir)).toEqual([]);
-    daemon.state = 'active';
+    await daemon.systemctl.start();
     await harness.during(3_000);
-    expect(daemon.state).toBe('inactive');
+    expect([daemon.state, readdirSync(daemon.keyDir)]).toEqual(['inactive', []]);
     await harness.during(5_000);
     expect([daemon.state, daemon.watermark]).toEqual(['active', { kind: 'slot', slot: 90 }]);
   });

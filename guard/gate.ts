@@ -7,13 +7,15 @@ import type { GuardOptions } from './options.ts';
 /** `closing` lasts until a demotion has been verified. */
 type GatePhase = 'closed' | 'opening' | 'open' | 'closing';
 
-type GateOptions = Pick<GuardOptions, 'config' | 'clock' | 'log' | 'succession'>;
+type GateOptions = Pick<GuardOptions, 'config' | 'clock' | 'log' | 'succession' | 'setStartLock'>;
 
 /** Gives the driver the key and takes it away, and records for the next guard which was last. */
 export class Gate {
   readonly #driver: Driver;
   readonly #options: GateOptions;
   #phase: GatePhase = 'closed';
+  #isActivated = false;
+  #isStartReserved = false;
 
   constructor(driver: Driver, options: GateOptions) {
     this.#driver = driver;
@@ -26,7 +28,37 @@ export class Gate {
 
   #enter(phase: Exclude<GatePhase, 'open'>): void {
     this.#phase = phase;
-    this.#options.succession?.record(phase === 'closed' ? { kind: 'keyless' } : null);
+    const { usedRun } = this.#driver;
+    this.#options.succession?.record(phase === 'closed' ? { kind: 'keyless', usedRun } : null);
+    if (phase !== 'closing') this.#lockStart(phase === 'opening');
+  }
+
+  /** From an activation to its demotion, a new run would find the old key and watermark. */
+  #lockStart(isActivated: boolean): void {
+    this.#isActivated = isActivated;
+    this.#options.setStartLock?.(this.#isStartLocked);
+  }
+
+  get #isStartLocked(): boolean {
+    const { keyMode, runsOnce = keyMode === 'cold' } = this.#driver;
+    return runsOnce && (this.#isActivated || this.#isStartReserved);
+  }
+
+  /** Keeps the start lock between two activations too. */
+  reserveStart(isReserved: boolean): void {
+    const wasLocked = this.#isStartLocked;
+    this.#isStartReserved = isReserved;
+    if (wasLocked !== this.#isStartLocked) this.#options.setStartLock?.(!wasLocked);
+  }
+
+  /** Lifts the start lock for a start that the driver has ordered. */
+  async startClient(start: () => Promise<boolean>): Promise<boolean> {
+    this.#options.setStartLock?.(false);
+    try {
+      return await start();
+    } finally {
+      this.#options.setStartLock?.(this.#isStartLocked);
+    }
   }
 
   /** @returns the term in which the previous guard left the client signing, or null. */
@@ -36,6 +68,7 @@ export class Gate {
     this.#driver.inherit(client);
     if (client.kind === 'keyless') return null;
     this.#phase = 'opening';
+    this.#lockStart(true);
     return client.term;
   }
 

@@ -1,5 +1,6 @@
 import { NotReadyError, type Distress } from '../core/guard/distress.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
+import { stoppedByOperator } from '../chains/client-unit.ts';
 import { untilAborted, type Activation, type Driver } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
@@ -23,6 +24,7 @@ import type { GuardStatus } from './reporting/metrics.ts';
 import { describeOpenFailure, type OpenFailure } from './open-failure.ts';
 import { checkOpening } from './open-checks.ts';
 import { readHandover, type GuardOptions } from './options.ts';
+import { OutageWatch } from './outage-watch.ts';
 import { Reconciler, type TermAction } from './reconciler.ts';
 import { Pacer } from './reporting/pacer.ts';
 import type { GuardView } from './peers/peers.ts';
@@ -48,6 +50,7 @@ export class Guard {
   readonly #keptKey = new KeptKey();
   readonly #gate: Gate;
   readonly #reconciler: Reconciler;
+  readonly #outage: OutageWatch;
   #hold: HoldState;
   #openFailure: OpenFailure | null = null;
   #readMs: number | null = null;
@@ -55,6 +58,7 @@ export class Guard {
   #lastMessage = '';
   #lastReason = '';
   #readFailed = false;
+  #backgroundReport: Promise<unknown> | null = null;
   /** The last term that this guard process declared, unless the client may have lost its record. */
   #declaredTerm: Term | null = null;
 
@@ -65,6 +69,7 @@ export class Guard {
     this.#pacer = new Pacer(options);
     const log = (message: string): void => this.#log(message);
     this.#gate = new Gate(this.#driver, { ...options, log });
+    this.#outage = this.#watchClient();
     this.#reconciler = new Reconciler({
       ...options,
       log,
@@ -74,7 +79,25 @@ export class Guard {
         holdsTerm: (this.#hold.term ?? 0) > this.#hold.relinquished,
         mustRelinquish: (this.#termToRelinquish ?? 0) > this.#hold.relinquished,
       }),
+      awaitsOperator: () => this.#outage.awaitsOperator,
       perform: (action, signal) => this.#perform(action, signal),
+    });
+  }
+
+  #watchClient(): OutageWatch {
+    const { client, clock, config } = this.#options;
+    return new OutageWatch({
+      client,
+      clock,
+      unit: config.unit,
+      gate: this.#gate,
+      hasDistinctKeys: this.#driver.hasDistinctKeys === true,
+      giveUp: (message) => {
+        this.#log(message);
+        this.#keptKey.wipe();
+        this.#hold = { ...this.#hold, term: null, deadlineMs: null };
+        this.#gate.close();
+      },
     });
   }
 
@@ -155,6 +178,7 @@ export class Guard {
         this.#readLoop(loopSignal),
         this.#deadlineLoop(loopSignal),
         this.#reportLoop(loopSignal),
+        this.#outage.run(loopSignal),
         this.#options.peers?.run(this.#view(), loopSignal),
       ]);
       leavesClient = await this.#mayLeaveClient();
@@ -162,6 +186,7 @@ export class Guard {
       // If one loop throws, the deadline may no longer be enforced, so all loops stop and the gate
       // closes.
       stopLoops.abort();
+      this.#outage.onRead(null);
       if (!leavesClient) this.#gate.close();
       this.#hold = { ...this.#hold, term: null, deadlineMs: null };
       this.#keptKey.wipe();
@@ -214,6 +239,7 @@ export class Guard {
     reporter.health = await this.#driver.health(true, timeout());
     await reporter.write({ floor: state.highestTermSeen, signing: true });
     this.#hold = state;
+    this.#outage.onRead(term);
     this.#gate.confirmOpen(term, { mayOutliveGuard: true });
     this.#log(`The gate is open in term ${term}, and the client has kept its key.`);
     // Only a restart of the client during an outage needs it.
@@ -267,20 +293,30 @@ export class Guard {
         this.#options.reporter.lease = lease;
         this.#pacer.onLeaseRead(lease);
         this.#driver.expectKey?.(lease?.candidate === config.node ? lease.version : null);
+        this.#outage.onRead(this.#hasDeadline(step.state.term) ? null : step.state.term);
       }
       this.#applyStep(step, signal);
+      if (step.action === 'ignore') this.#outage.onReadFailed();
     } catch (error) {
       if (signal.aborted) return;
       this.#readFailed = true;
       this.#pacer.onFailure();
       this.#log(`The lease cannot be read (${(error as Error).name}).`);
       this.#enforceDeadline(signal);
-      // Under policy `hold` the last read stays valid, so a restarted validator gets its key back.
+      this.#outage.onReadFailed();
+      // While the key is kept, the last read stays valid, so a restarted validator gets it back.
       if (this.#keptKey.term !== null && this.#hold.term === null) {
         const lastRead = { sentMs, lease: this.#pacer.lease };
         this.#applyStep(onRead(this.#hold, lastRead, config.timing), signal);
       }
     }
+  }
+
+  /** Whether an outage ends this term anyway. Nothing may then delay the client's stop. */
+  #hasDeadline(term: Term | null): boolean {
+    const { config, reporter } = this.#options;
+    if (config.onControlPlaneLoss !== 'hold') return config.onControlPlaneLoss === 'stop';
+    return reporter.lastReport?.armedTerm === term && reporter.lastReport.armed;
   }
 
   async #deadlineLoop(signal: AbortSignal): Promise<void> {
@@ -431,6 +467,7 @@ export class Guard {
     const { lease } = this.#pacer;
     const isReplaced = lease !== undefined && lease.holder !== this.#options.config.node;
     if (isReplaced && this.#openFailure?.isTemporary === true) this.#openFailure = null;
+    if (this.#outage.isHeldDown) return stoppedByOperator(this.#options.config.unit);
     return this.#openFailure?.distress ?? null;
   }
 
@@ -485,10 +522,13 @@ export class Guard {
   }
 
   /** @returns whether the table acknowledged the report. */
-  #tryReport(signal?: AbortSignal): Promise<boolean> {
-    return isAcknowledged(this.#report({}, signal), (reason) => {
-      this.#logReason(reason);
-    });
+  async #tryReport(signal?: AbortSignal): Promise<boolean> {
+    const send = (): Promise<boolean> =>
+      isAcknowledged(this.#report({}, signal), (reason) => this.#logReason(reason));
+    if (!this.#readFailed || this.#keptKey.term === null) return send();
+    // A restart during an outage must be quick, and cannot wait for the table's timeouts.
+    this.#backgroundReport ??= send().finally(() => (this.#backgroundReport = null));
+    return false;
   }
 
   #reportLoop(signal: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
 import type { Driver, InheritedClient } from '../chains/driver.ts';
+import type { UnitStatus } from '../chains/unit-monitor.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
@@ -19,6 +20,8 @@ export interface Succession {
   /** Whether systemd is about to start another guard with the same settings. */
   readonly hasSuccessor: () => Promise<boolean>;
 }
+
+export type RunStatus = Pick<UnitStatus, 'state' | 'runState' | 'run' | 'isRestartPending'>;
 
 export interface GuardOptions {
   readonly config: GuardConfig;
@@ -41,6 +44,11 @@ export interface GuardOptions {
   readonly driver: (maySign: () => boolean) => Driver;
   /** Absent if the guard is the signer. */
   readonly unit?: Pick<ValidatorUnit, 'audit' | 'confirmStop'> | undefined;
+  /** The unit that the driver starts and stops, also if the guard is the signer. */
+  readonly client?:
+    (Pick<ValidatorUnit, 'supervise'> & { readStatus(): Promise<RunStatus> }) | undefined;
+  /** Makes systemd skip each start of the client, or allows them again. */
+  readonly setStartLock?: ((isLocked: boolean) => void) | undefined;
   /** Rejects if the validator can sign without this guard. */
   readonly requireNoOwnKey?: () => Promise<void>;
   /** Under policy `ask`: the validator's other guards. */

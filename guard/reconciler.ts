@@ -18,6 +18,8 @@ interface ReconcilerOptions extends Pick<GuardOptions, 'config' | 'clock' | 'log
   readonly driver: Driver;
   readonly gate: Pick<Gate, 'phase'>;
   readonly getRights: () => Pick<GuardSituation, 'holdsTerm' | 'mustRelinquish'>;
+  /** Only an operator may start the client now. */
+  readonly awaitsOperator: () => boolean;
   readonly perform: (action: TermAction, signal: AbortSignal) => Promise<void>;
 }
 
@@ -63,7 +65,7 @@ export class Reconciler {
       gate: gate.phase,
       client: this.#observed?.client ?? null,
       isStalled: this.#observed?.stalled === true,
-      isBackingOff: this.#backoff.isWaiting,
+      isBackingOff: this.#backoff.isWaiting || this.#options.awaitsOperator(),
     });
     if (action === 'wait' || action === failed) return;
     const end = (hasFailed: boolean): void => {

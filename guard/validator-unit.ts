@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { ensureStopped } from '../chains/node.ts';
+import { UnitMonitor, type ContainerRun, type UnitStatus } from '../chains/unit-monitor.ts';
 import { formatObstacle, type StopObstacle } from '../core/guard/client.ts';
 import { noProofPrefix } from '../core/compat/legacy-text.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
@@ -19,6 +20,7 @@ import {
   type ReadHead,
   type Workload,
 } from '../adapters/os/workload.ts';
+import { ContainerRuns } from './container-runs.ts';
 
 class StopUnproven extends Error {
   override readonly name = 'StopUnproven';
@@ -29,6 +31,13 @@ export interface UnitHost extends ContainerHost {
   readonly readHead: ReadHead;
   /** One line that outlives the guard and that the fence shares: see `#observe`. */
   readonly observation: { read(): string; write(line: string): void };
+}
+
+/** Takes part in each start and stop that a driver orders. */
+export interface UnitSupervisor {
+  /** @returns the result of `start`, or false if the client must stay down. */
+  start(start: () => Promise<boolean>): Promise<boolean>;
+  beforeStop(): Promise<void>;
 }
 
 export type ValidatorUnitOptions = ConstructorParameters<typeof Systemctl>[0] & {
@@ -46,6 +55,9 @@ export type ValidatorUnitOptions = ConstructorParameters<typeof Systemctl>[0] & 
  */
 export class ValidatorUnit extends Systemctl {
   readonly #options: ValidatorUnitOptions;
+  readonly #monitor: UnitMonitor;
+  readonly #containerRuns: ContainerRuns;
+  #supervisor: UnitSupervisor | null = null;
   #workload: Workload | null = null;
   /** Why the last true result of `isDown` is not a proof. */
   #unconfirmed: StopObstacle | null = null;
@@ -53,6 +65,24 @@ export class ValidatorUnit extends Systemctl {
   constructor(options: ValidatorUnitOptions) {
     super(options);
     this.#options = options;
+    this.#monitor = new UnitMonitor(this, options.unit, options.clock);
+    this.#containerRuns = new ContainerRuns({
+      clock: options.clock,
+      list: async () => (await this.#containers())?.list() ?? null,
+      hasProcess: options.host.hasProcess,
+    });
+  }
+
+  supervise(supervisor: UnitSupervisor): void {
+    this.#supervisor = supervisor;
+  }
+
+  readStatus(): Promise<UnitStatus> {
+    return this.#monitor.read();
+  }
+
+  followContainer(invocation: string | null, isActive: boolean): ContainerRun {
+    return this.#containerRuns.follow(invocation, isActive);
   }
 
   /** Reads the unit's definition again. A masked unit has none, and keeps the last one. */
@@ -80,12 +110,19 @@ export class ValidatorUnit extends Systemctl {
 
   override async start(unit: string): Promise<boolean> {
     await this.resolve();
-    const started = await super.start(unit);
+    const start = (): Promise<boolean> => super.start(unit);
+    const started = await (this.#supervisor?.start(start) ?? start());
     await (await this.#containers())?.settle();
     return started;
   }
 
+  override async restart(unit: string): Promise<boolean> {
+    await this.#supervisor?.beforeStop();
+    return super.restart(unit);
+  }
+
   override async stop(unit: string): Promise<void> {
+    await this.#supervisor?.beforeStop();
     const runtime = await this.#containers();
     if (runtime === null) return super.stop(unit);
     if (this.#options.host.observation.read() !== `right ${runtime.selector}`) await this.audit();

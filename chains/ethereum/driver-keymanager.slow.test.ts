@@ -16,6 +16,7 @@ import {
 } from '../../test/support/chains/ethereum.ts';
 import { TestClient, token } from '../../test/support/chains/keymanager.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import type { InheritedClient } from '../driver.ts';
 import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
@@ -112,6 +113,51 @@ describe('proposer settings', () => {
     client.faults[fault] = true;
     expect(await distressAfterImport()).toEqual(wording('ProposerNotSet', ...data));
     expect(client.signsWith).toEqual([...publicKeys]);
+  });
+});
+
+describe('keys that return to a client which deleted them without a restart', () => {
+  const options = { restartProves: false };
+  const floor = { ...startingWatermark, source: 5, target: 6 };
+  const nextGuard = async (left: InheritedClient | null): Promise<KeymanagerDriver> => {
+    const driver = createDriver(options);
+    if (left) driver.inherit(left);
+    await driver.demote();
+    return driver;
+  };
+
+  test.each<[string, (driver: KeymanagerDriver) => Promise<KeymanagerDriver>]>([
+    ['under the same guard', async (driver) => driver],
+    ['under the next guard', ({ usedRun }) => nextGuard({ kind: 'keyless', usedRun })],
+    ['after an upgrade from 0.4.0', () => nextGuard({ kind: 'keyless' })],
+    ['under a guard that inherits nothing', () => nextGuard(null)],
+    [
+      'after a failed import',
+      async (driver) => {
+        client.faults.status = 'error';
+        const failed = driver.activate({ key: keyFile(), floor: startingWatermark }, signal);
+        await expect(failed).rejects.toThrow();
+        client.faults.status = null;
+        await driver.demote();
+        return driver;
+      },
+    ],
+  ])('obey the new watermark %s', async (_, getDriver) => {
+    const earlier = await activatedDriver(options);
+    await earlier.demote();
+    await (await getDriver(earlier)).activate({ key: keyFile(), floor }, signal);
+    expect([client.wouldVote(first, 5, 6), client.wouldVote(first, 6, 7)]).toEqual([false, true]);
+  });
+
+  test('need no restart if an operator has restarted it meanwhile', async () => {
+    const earlier = await activatedDriver(options);
+    await earlier.demote();
+    await client.unit.stop();
+    await client.unit.start();
+    client.log.length = 0;
+    const driver = await nextGuard({ kind: 'keyless', usedRun: earlier.usedRun });
+    await driver.activate({ key: keyFile(), floor }, signal);
+    expect(client.log).toEqual(['DELETE', 'POST']);
   });
 });
 

@@ -65,6 +65,8 @@ const wipeShownMs = 120_000;
 
 export class KeymanagerDriver implements Driver {
   readonly keyMode = 'cold';
+  keyRun: string | null = null;
+  usedRun: Driver['usedRun'];
   readonly #options: KeymanagerDriverOptions;
   readonly #keymanager: Keymanager;
   readonly #settings: NonNullable<EthereumNode['keymanager']>;
@@ -107,9 +109,14 @@ export class KeymanagerDriver implements Driver {
     mkdirSync(paths.stateDir, { recursive: true, mode: 0o700 });
   }
 
-  inherit({ kind }: InheritedClient): void {
-    this.#open = kind === 'signing';
-    if (this.#open) void this.#setProposers();
+  inherit(client: InheritedClient): void {
+    if (client.kind === 'keyless') {
+      this.usedRun = client.usedRun;
+      return;
+    }
+    this.#open = true;
+    this.keyRun = client.run;
+    void this.#setProposers();
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -172,9 +179,11 @@ export class KeymanagerDriver implements Driver {
       const lowest = raiseToCarried(floor, config.paths.stateDir);
       const startingWatermark =
         isResumed === true ? await this.#resume.resolve(lowest, histories, signal) : lowest;
+      this.keyRun = (await this.#monitor.read()).run;
       if (this.#isClosing()) throw new Error('the gate closed before the keys were imported');
       const filesBefore = this.#folders.list();
       this.#resume.forget();
+      this.usedRun = undefined;
       recordImport(config.paths.stateDir, startingWatermark);
       await this.#keymanager.importKeys({
         ...request,
@@ -202,7 +211,13 @@ export class KeymanagerDriver implements Driver {
    */
   async #startWithoutKeys(signal: AbortSignal): Promise<string[]> {
     const { config, systemctl } = this.#options;
+    if ((await this.#mayHaveHadKeys()) && !(await systemctl.isDown(config.unit))) {
+      const listed = this.#keymanager.listLoaded(config.chain.publicKeys);
+      this.#requireNoForeignKey(await listed.catch(logAndReturn('Listing the keys', [])));
+      await this.#stopUnit();
+    }
     if (await systemctl.isDown(config.unit)) {
+      this.usedRun = null;
       // The client would sign at once with a key that has been put there since it stopped.
       await this.#folders.removeKeysAsync();
       this.#isStarting = await systemctl.start(config.unit);
@@ -218,6 +233,16 @@ export class KeymanagerDriver implements Driver {
       const { code, message } = starting(config.unit, (error as Error).message.slice(0, 300));
       throw new NotReadyError(code, message);
     }
+  }
+
+  /**
+   * Teku reads a key's record once in the life of its process, and would sign below the watermark of
+   * a second import.
+   */
+  async #mayHaveHadKeys(): Promise<boolean> {
+    if (this.usedRun === null) return false;
+    const { invocation } = await this.#monitor.read();
+    return this.usedRun === undefined || invocation === null || invocation === this.usedRun;
   }
 
   /** Comes before each DELETE, which makes the client erase a key whoever put it there. */
@@ -287,6 +312,9 @@ export class KeymanagerDriver implements Driver {
     if (result.watermark !== null)
       this.#options.state.save({ watermark: result.watermark, detail: null });
     clearImportRecord(paths.stateDir);
+    if (this.usedRun === undefined) {
+      this.usedRun = (await this.#monitor.read()).invocation ?? undefined;
+    }
   }
 
   /** @throws unless the running client is verified to have none of the keys. */
@@ -323,9 +351,10 @@ export class KeymanagerDriver implements Driver {
   }
 
   /** @throws if the unit does not stop. */
-  #stopUnit(): Promise<void> {
+  async #stopUnit(): Promise<void> {
     const { systemctl: units, config, clock } = this.#options;
-    return ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
+    await ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
+    this.usedRun = null;
   }
 
   /**
@@ -410,7 +439,8 @@ export class KeymanagerDriver implements Driver {
         },
       };
     }
-    const unitCheck = isHolder ? await this.#monitor.check() : null;
+    const unitCheck = isHolder ? await this.#monitor.check(this.keyRun) : null;
+    this.keyRun ??= unitCheck?.run ?? null;
     if (unitCheck?.phase) {
       const client = { phase: unitCheck.phase, mayHaveKey: true, mayStart: false };
       return { synced, height, distress: unitCheck.distress, client };

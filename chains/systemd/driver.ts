@@ -47,6 +47,7 @@ export const parseSlot = (stdout: string): Watermark | null =>
 
 export class SystemdDriver implements Driver {
   readonly keyMode = 'cold';
+  keyRun: string | null = null;
   readonly #options: SystemdOptions;
   readonly #keyFolder: KeyFolder;
   readonly #run: typeof runCommand;
@@ -73,8 +74,10 @@ export class SystemdDriver implements Driver {
     return new StartupDelay(this.#options.clock, durationMs(this.#options.config.chain.restMs));
   }
 
-  inherit({ kind }: InheritedClient): void {
-    if (kind === 'signing') this.#isStarting = this.#needsDelay = true;
+  inherit(client: InheritedClient): void {
+    if (client.kind !== 'signing') return;
+    this.#isStarting = this.#needsDelay = true;
+    this.keyRun = client.run;
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -112,6 +115,8 @@ export class SystemdDriver implements Driver {
     if (this.#isRestarting && (await this.#monitor.check()).isMasked) {
       throw new Error(`${unit} is masked`);
     }
+    // One that an operator has started meanwhile would not read the new watermark.
+    await this.#stopUnit();
     this.#keyFolder.write(
       'watermark.json',
       JSON.stringify(isResumed === true ? await this.#getResumeWatermark(floor) : floor),
@@ -120,6 +125,7 @@ export class SystemdDriver implements Driver {
     this.#keyFolder.write('key', key);
     if (this.#isClosing()) throw new Error('the gate closed before the activation finished');
     if (!(await systemctl.start(unit))) throw new Error(`${unit} did not start`);
+    this.keyRun = (await this.#monitor.read()).run;
     this.#isStarting = true;
     let polls = 0;
     await pollUntil({ clock, timeoutMs: maxStartWaitMs, signal }, async () => {
@@ -159,21 +165,14 @@ export class SystemdDriver implements Driver {
 
   /** Checks a unit that should be running. One that the guard is stopping has not crashed. */
   async #checkUnit(): Promise<UnitCheck> {
-    const check = await this.#monitor.check();
+    const check = await this.#monitor.check(this.keyRun);
     if (check.hasCrashed && !this.#closing) this.#isRestarting = true;
     return check;
   }
 
   async #checkHolder(): Promise<Pick<Health, 'distress' | 'client'>> {
     const check = await this.#checkUnit();
-    // systemd kills a daemon that stops slowly. One that can lose its last signatures must then
-    // return through an activation, and not with this key and watermark.
-    const mustRest = this.#options.config.chain.restMs > 0;
-    if (check.isStopping && mustRest) this.#keyFolder.empty();
-    if (check.phase === null && mustRest && this.#keyFolder.isEmpty()) {
-      this.#isRestarting = true;
-      return { distress: null, client: { phase: 'failed', mayHaveKey: true, mayStart: false } };
-    }
+    this.keyRun ??= check.run;
     const phase = check.phase ?? ((await this.#isReady()) ? 'signing' : 'starting');
     const notReady = starting(this.#options.config.unit, 'chain.readinessCommand has not passed.');
     return {
@@ -203,9 +202,13 @@ export class SystemdDriver implements Driver {
       void this.#options.systemctl.kill(this.#options.config.unit);
   }
 
-  async demote(): Promise<void> {
+  #stopUnit(): Promise<void> {
     const { config, systemctl: units, clock } = this.#options;
-    await ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
+    return ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
+  }
+
+  async demote(): Promise<void> {
+    await this.#stopUnit();
     this.#keyFolder.empty();
     if (this.#needsDelay) this.#startupDelay = this.#createDelay();
     this.#needsDelay = false;

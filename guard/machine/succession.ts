@@ -19,7 +19,7 @@ const kinds = ['keyless', 'signing'] as const;
 const storedClient = z.object({
   settings: z.string(),
   client: z.discriminatedUnion('kind', [
-    z.object({ kind: z.literal('keyless') }),
+    z.object({ kind: z.literal('keyless'), usedRun: z.string().nullish() }),
     z.object({ kind: z.literal('signing'), term, run: z.string().nullable() }),
   ]),
 });

@@ -27,6 +27,8 @@ export interface UnitSpec {
   readonly env?: Readonly<Record<string, string>>;
   readonly restart?: 'no' | 'always';
   readonly bindsTo?: string;
+  /** Like `ConditionPathExists=!FILE`. */
+  readonly skippedIfExists?: string;
   readonly stopMs?: number;
   /** As in systemd's `Nice=`. */
   readonly nice?: number | undefined;
@@ -59,7 +61,8 @@ show_published() {
   for name in $1; do
     case $name in
       ActiveState | SubState | NRestarts | LoadState) eval "value=\\$$name" ;;
-      Job | Result | ExecMainStatus) value= ;;
+      InvocationID | Condition* | InactiveExitTimestampMonotonic) eval "value=\\$$name" ;;
+      Job | Result | ExecMain* | ActiveExitTimestampMonotonic | RemainAfterExit) value= ;;
       *) return 1 ;;
     esac
     lines="$lines$name=$value,"

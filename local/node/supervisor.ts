@@ -27,6 +27,7 @@ const unitSchema = z.strictObject({
   env: z.record(z.string(), z.string()).prefault({}),
   restart: z.enum(['no', 'always']).prefault('no'),
   bindsTo: z.string().optional(),
+  skippedIfExists: z.string().optional(),
   stopMs: z.number().int().min(1).prefault(2_000),
   nice: z.number().int().min(1).max(19).optional(),
 });
@@ -37,6 +38,8 @@ interface Unit {
   child: ChildProcess | null;
   active: 'active' | 'activating' | 'inactive' | 'failed';
   restarts: number;
+  startedUs: number;
+  condition: { readonly isMet: boolean; readonly atUs: number };
   wanted: boolean;
   pgid: number | null;
 }
@@ -55,6 +58,8 @@ const getUnit = (name: string): Unit => {
     child: null,
     active: 'inactive' as const,
     restarts: 0,
+    startedUs: 0,
+    condition: { isMet: false, atUs: 0 },
     wanted: false,
     pgid: null,
   };
@@ -94,14 +99,22 @@ const savePids = (): void => {
   renameSync(`${pidFile}.new`, pidFile);
 };
 
+const getStateProperties = (unit: Unit): Record<string, string> => ({
+  ActiveState: unit.active,
+  SubState: subStates[unit.active],
+  NRestarts: String(unit.restarts),
+  InvocationID: unit.startedUs === 0 ? '' : String(unit.startedUs).padStart(32, '0'),
+  InactiveExitTimestampMonotonic: String(unit.startedUs),
+  ConditionResult: unit.condition.isMet ? 'yes' : 'no',
+  ConditionTimestampMonotonic: String(unit.condition.atUs),
+});
+
 /** Also publishes the state as shell variables, for the sandbox's `systemctl`. */
 const setState = (unit: Unit, state: Unit['active']): void => {
   unit.active = state;
   const file = join(root, 'run', 'units', unit.name);
-  writeFileSync(
-    `${file}.new`,
-    `ActiveState=${state} SubState=${subStates[state]} NRestarts=${unit.restarts}\n`,
-  );
+  const assignments = Object.entries(getStateProperties(unit)).map((pair) => pair.join('='));
+  writeFileSync(`${file}.new`, `${assignments.join(' ')}\n`);
   renameSync(`${file}.new`, file);
 };
 
@@ -123,6 +136,14 @@ const onExit = async (unit: Unit, code: number | null): Promise<void> => {
 const launch = (unit: Unit): boolean => {
   const file = readUnitFile(unit.name);
   if (!file || isMasked(unit.name)) return false;
+  const isMet = file.skippedIfExists === undefined || !existsSync(file.skippedIfExists);
+  unit.condition = { isMet, atUs: Math.ceil(systemClock.monotonicMs() * 1_000) };
+  if (!isMet) {
+    setState(unit, unit.active === 'failed' ? 'failed' : 'inactive');
+    // A skipped start counts as a success.
+    return true;
+  }
+  unit.startedUs = unit.condition.atUs;
   const log = openSync(join(logs, `${unit.name}.log`), 'a');
   const [program = '', ...args] = file.argv;
   const child = spawn(program, args, {
@@ -202,9 +223,7 @@ const show = (
   { properties, named }: { properties: readonly string[]; named: boolean },
 ): string => {
   const values: Record<string, string> = {
-    ActiveState: unit.active,
-    SubState: subStates[unit.active],
-    NRestarts: String(unit.restarts),
+    ...getStateProperties(unit),
     LoadState: getLoadState(unit.name),
     TasksCurrent: isGroupAlive(unit.pgid) ? '1' : '0',
     MainPID: String(unit.child?.pid ?? 0),

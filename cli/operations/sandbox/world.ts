@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { getStartLock } from '../../../adapters/os/start-lock.ts';
 import { cloudContext } from './context.ts';
 import type { Context } from '../context.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
@@ -99,17 +100,18 @@ export const setUpNode = async (
   const guardUnit = guardUnitName(validator);
   await sandbox.prepare();
   const { unit, guardChain, alwaysRuns } = await chain.setUp(node, { withKey: !guarded });
+  const stateDir = `/var/lib/baton/${validator}`;
+  const skippedIfExists = getStartLock(join(sandbox.root, stateDir));
   // A unit that also runs on standbys outlives its guard. That is safe, because the guard is its
   // signer.
   sandbox.unit(chain.unitName, {
     ...unit,
     nice,
-    ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}),
+    ...(guarded && !alwaysRuns ? { bindsTo: guardUnit, skippedIfExists } : {}),
   });
   if (sandbox.state() !== 'running') await sandbox.powerOn();
   if (!guarded) return [];
   const keyDir = `/run/baton/${validator}`;
-  const stateDir = `/var/lib/baton/${validator}`;
   for (const folder of [keyDir, stateDir]) {
     mkdirSync(join(sandbox.root, folder), { recursive: true, mode: 0o700 });
   }

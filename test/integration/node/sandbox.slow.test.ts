@@ -82,6 +82,13 @@ describe('units', () => {
     expect(await show('a.service')).toBe('inactive loaded 0');
     expect(await code('systemctl is-active a.service')).toBe(3);
   });
+  test('a start is skipped while a file exists, and succeeds', async () => {
+    node.unit('c.service', { argv: ['sleep', '1000'], skippedIfExists: join(root, 'lock') });
+    await node.systemctl('start', 'c.service');
+    expect(await code('touch "$BATON_ROOT/lock" && systemctl try-restart c.service')).toBe(0);
+    expect(await show('c.service')).toBe('inactive loaded 0');
+    expect(await code('systemctl show -p ConditionResult c.service | grep -q =no')).toBe(0);
+  });
   test('a masked unit does not start until it is unmasked', async () => {
     expect(await code('systemctl mask a.service')).toBe(0);
     expect(await code('systemctl start a.service')).toBe(1);

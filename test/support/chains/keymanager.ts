@@ -16,7 +16,8 @@ import { chainRoot } from './ethereum.ts';
  *
  * Slashing protection works as in Prysm: a message is checked against the whole history and its
  * lowest entry. A key whose import conflicts with the history never gets duties again, although the
- * response says `imported`.
+ * response says `imported`. As in Teku, a process reads a key's record only once, so it ignores what
+ * a second import adds.
  */
 
 /** test/system/ethereum/fakes.test.ts compares this fake with a recording of this client. */
@@ -125,6 +126,9 @@ export class TestClient {
   readonly #memory = new Set<string>();
   readonly #disk = new Set<string>();
   readonly #messages = new Map<string, Messages>();
+  /** The records by which this process decides, of each key that it has ever loaded. */
+  readonly #loadedRecords = new Map<string, Messages>();
+  #runs = 0;
   /** Keys that get no more duties. */
   readonly banned = new Set<string>();
   /** Fee recipient, gas limit and graffiti, by `KEY/ROUTE`. */
@@ -182,15 +186,23 @@ export class TestClient {
     key: string,
     { slot, source, target }: { slot: number; source: number; target: number },
   ): void {
-    this.#add(key, {
+    const signed = {
       blocks: [{ slot, signingRoot: root }],
       votes: [{ source, target, signingRoot: root }],
-    });
+    };
+    this.#add(key, signed);
+    if (this.#loadedRecords.has(key)) this.#add(key, signed, this.#loadedRecords);
   }
 
-  #add(key: string, more: Messages): void {
-    const { blocks, votes } = this.#messages.get(key) ?? noMessages;
-    this.#messages.set(key, {
+  #load(key: string): void {
+    this.#memory.add(key);
+    if (this.#loadedRecords.has(key)) return;
+    this.#loadedRecords.set(key, this.#messages.get(key) ?? noMessages);
+  }
+
+  #add(key: string, more: Messages, records = this.#messages): void {
+    const { blocks, votes } = records.get(key) ?? noMessages;
+    records.set(key, {
       blocks: [...blocks, ...more.blocks],
       votes: [...votes, ...more.votes],
     });
@@ -206,7 +218,7 @@ export class TestClient {
    * nothing.
    */
   wouldPropose(key: string, slot: number): boolean {
-    const { blocks } = this.#messages.get(key) ?? noMessages;
+    const { blocks } = this.#loadedRecords.get(key) ?? noMessages;
     return (
       this.#hasDuties(key) &&
       !blocks.some((block) => block.slot === slot) &&
@@ -215,7 +227,7 @@ export class TestClient {
   }
 
   wouldVote(key: string, source: number, target: number): boolean {
-    const { votes } = this.#messages.get(key) ?? noMessages;
+    const { votes } = this.#loadedRecords.get(key) ?? noMessages;
     const isAboveLowest =
       source >= lowest(votes.map((vote) => vote.source)) &&
       target > lowest(votes.map((vote) => vote.target));
@@ -239,7 +251,10 @@ export class TestClient {
     start: async (): Promise<boolean> => {
       this.log.push('start');
       if (this.faults.doesNotStart) return false;
-      if (!this.up) for (const key of this.#kept()) this.#memory.add(key);
+      if (!this.up) {
+        this.#runs += 1;
+        for (const key of this.#kept()) this.#load(key);
+      }
       this.up = true;
       this.#hasCrashed = false;
       return true;
@@ -255,7 +270,10 @@ export class TestClient {
     isDown: async (): Promise<boolean> => !this.up,
     properties: async () => {
       const downState = this.#hasCrashed ? 'failed' : 'inactive';
-      return new Map([['ActiveState', this.up ? 'active' : downState]]);
+      return new Map([
+        ['ActiveState', this.up ? 'active' : downState],
+        ['InvocationID', String(this.#runs)],
+      ]);
     },
   };
 
@@ -267,13 +285,14 @@ export class TestClient {
   #down(): void {
     this.up = false;
     this.#memory.clear();
+    this.#loadedRecords.clear();
   }
 
   #keep(key: string, keystore: string): void {
     mkdirSync(this.#folder, { recursive: true });
     writeFileSync(join(this.#folder, key), keystore);
     this.#disk.add(key);
-    this.#memory.add(key);
+    this.#load(key);
   }
 
   #kept(): string[] {

@@ -226,6 +226,7 @@ export const withGuard = async (
     peers?: GuardOptions['peers'];
     succession?: GuardOptions['succession'];
     unit?: GuardOptions['unit'];
+    client?: GuardOptions['client'];
     requireNoOwnKey?: () => Promise<void>;
     publishLastDuty?: GuardOptions['publishLastDuty'];
     lease?: Lease;
@@ -325,6 +326,7 @@ export const withGuard = async (
     config,
     peers: options.peers,
     unit: options.unit,
+    client: options.client,
     succession: options.succession,
     publishLastDuty: options.publishLastDuty,
     ...(options.requireNoOwnKey && { requireNoOwnKey: options.requireNoOwnKey }),

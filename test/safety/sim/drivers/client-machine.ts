@@ -182,6 +182,10 @@ export class ClientMachine extends Machine implements Daemon {
     this.#forgetGuard();
   }
 
+  setStartLock(isLocked: boolean): void {
+    this.systemd.isStartLocked = isLocked;
+  }
+
   openSuccession(): Succession {
     return this.#afterGuard.open();
   }

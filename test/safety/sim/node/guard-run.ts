@@ -17,7 +17,7 @@ import type { ConnectionOptions } from '../../../../chains/cometbft/privval/conn
 import type { CometbftMemberOptions } from '../../../../chains/cometbft/member-driver.ts';
 import type { Member } from '../../../../core/guard/member.ts';
 import { Guard } from '../../../../guard/guard.ts';
-import type { Succession } from '../../../../guard/options.ts';
+import type { GuardOptions, Succession } from '../../../../guard/options.ts';
 import { Observer } from '../../../../guard/hand-over/observer.ts';
 import { identifyHomeTable } from '../../../../guard/state/table-file.ts';
 import { WriterFile } from '../../../../guard/state/writer-file.ts';
@@ -86,6 +86,7 @@ export interface Daemon {
   readonly guardFile: Readonly<Record<string, unknown>>;
   readonly createDriver?: CreateDriver | undefined;
   openSuccession(): Succession;
+  setStartLock(isLocked: boolean): void;
   /** The key in the memory of its process. */
   readonly publicKey: string | null;
   /** The guard's view of the unit, which each guard process builds for itself. */
@@ -115,6 +116,7 @@ interface GuardHost {
   readonly stalePublicKey: string | null;
   readonly credentials: CredentialSource | null;
   readonly nodeUp: boolean;
+  readonly nodeDisabled: boolean;
   readonly synced: boolean;
   readonly upgrade: NodeAtUpgrade | null;
   killNode(downMs: number): void;
@@ -367,12 +369,28 @@ export class GuardRun {
       driver: (maySign) => this.#driver(config, maySign, clientUnit),
       onReady: () => this.#machine.daemon?.onGuardReady?.(),
       unit,
+      client: clientUnit ?? this.#openNodeUnit(),
+      setStartLock: (isLocked) => this.#machine.daemon?.setStartLock(isLocked),
       succession: unit && this.#machine.daemon?.openSuccession(),
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
       openKey: ({ sealed, term }, signal) =>
         openKey({ sealed: sealed?.term === term ? sealed : null }, signal),
     });
+  }
+
+  /** The unit of a CometBFT node, which only systemd and operators start. */
+  #openNodeUnit(): GuardOptions['client'] {
+    return {
+      supervise: () => undefined,
+      readStatus: async () => {
+        const { nodeUp, nodeDisabled } = this.#machine;
+        const status = { run: null, isRestartPending: false };
+        if (nodeUp) return { ...status, state: 'active', runState: 'running' };
+        if (nodeDisabled) return { ...status, state: 'inactive', runState: 'stopped' };
+        return { ...status, state: 'activating', runState: 'crashed', isRestartPending: true };
+      },
+    };
   }
 
   #auditUnit(unit: ValidatorUnit, config: GuardConfig, records: Records): void {

@@ -163,6 +163,10 @@ export class SystemdDaemon implements Daemon {
     rmSync(this.#keyDir, { recursive: true, force: true });
   }
 
+  setStartLock(isLocked: boolean): void {
+    this.#systemd.isStartLocked = isLocked;
+  }
+
   openSuccession(): Succession {
     return this.#afterGuard.open();
   }

@@ -55,6 +55,8 @@ const getResult = (status: ExitStatus): string => {
 };
 
 export class Systemd {
+  /** The file of adapters/os/start-lock.ts exists. */
+  isStartLocked = false;
   readonly #options: SystemdOptions;
   #state: keyof typeof activeStates = 'dead';
   #result = 'success';
@@ -66,6 +68,7 @@ export class Systemd {
   #mainExitUs = 0;
   #activeExitUs = 0;
   #inactiveExitUs = 0;
+  #condition = { isMet: false, atUs: 0 };
   #lastUs = 0;
   #job: { readonly kind: 'start' | 'stop'; readonly replies: Reply[] } | null = null;
 
@@ -134,6 +137,12 @@ export class Systemd {
 
   #runStart(): void {
     const { main, settings, after, isMasked } = this.#options;
+    if (!this.isRunning) {
+      const isMet = !(settings.obeysStartLock && this.isStartLocked);
+      this.#condition = { isMet, atUs: this.#stamp() };
+      // A skipped start counts as a success.
+      if (!isMet) return this.#endJob(printed());
+    }
     if (!this.isRunning && this.#recentStarts >= startLimitBurst) {
       this.#state = 'failed';
       this.#result = 'start-limit-hit';
@@ -204,6 +213,8 @@ export class Systemd {
       ExecMainExitTimestampMonotonic: this.#mainExitUs,
       ActiveExitTimestampMonotonic: this.#activeExitUs,
       InactiveExitTimestampMonotonic: this.#inactiveExitUs,
+      ConditionResult: this.#condition.isMet ? 'yes' : 'no',
+      ConditionTimestampMonotonic: this.#condition.atUs,
       InvocationID: this.#starts === 0 ? '' : invocation,
       Job: this.#job ? this.#jobs : '',
       ...(this.isRunning

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 export interface UnitSettings {
   /** It starts after the guard is ready, and stops before the guard if both are to stop. */
   readonly isAfterGuard: boolean;
+  readonly obeysStartLock: boolean;
   readonly restart: string;
   readonly restartMs: number;
   readonly stopTimeoutMs: number;
@@ -22,6 +23,7 @@ export const parseUnit = (text: string): UnitSettings => {
   };
   return {
     isAfterGuard: /^After=baton-guard@/m.test(text),
+    obeysStartLock: /^ConditionPathExists=!.*\/start-locked$/m.test(text),
     restart: get('Restart') ?? 'no',
     restartMs: getMs('RestartSec', 0.1),
     stopTimeoutMs: getMs('TimeoutStopSec', 90),

@@ -53,7 +53,10 @@ export const daemon: readonly RigScenario[] = [
         world,
         '[Service]\nTimeoutStopSec=90\nExecStart=\nExecStart=/bin/sh -c "trap \\"\\" TERM; exec /usr/bin/node /usr/local/lib/tickd.mjs"\n',
       );
-      await world.amber.must(`systemctl restart ${world.view.unitName}`);
+      await world.amber.must(
+        `systemctl restart ${world.view.unitName}
+        until systemctl is-active ${world.view.unitName}; do sleep 0.2; done`,
+      );
       await tickerSignsOn(world);
     },
     after: operatorStarts,
@@ -71,7 +74,7 @@ export const daemon: readonly RigScenario[] = [
       fault: async (world) => {
         await overrideDaemonUnit(
           world,
-          '[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=always\nRestartSec=100ms\n',
+          '[Unit]\nStartLimitIntervalSec=0\nConditionPathExists=\n[Service]\nRestart=always\nRestartSec=100ms\n',
         );
         await tickerSignsOn(world);
         await world.amber.must(`systemctl kill --signal=SIGKILL ${world.view.unitName}`);
