@@ -123,6 +123,19 @@ describe('stopped', () => {
       'proof',
     );
   });
+  test.each([
+    ['its first report', 'proof', { after: 7, sequence: 8 }],
+    ['a later report', 'none', { after: 8, sequence: 9 }],
+  ])('a guard that the disk knows only as a takeover, with %s: %s', (_, outcome, progress) => {
+    const writer = 'c'.repeat(32);
+    const takeovers = [writer, 'd'.repeat(32)].map((id) => ({ writer: id, acked: 7, sent: 8 }));
+    const command = {
+      ...input,
+      details: { takeovers },
+      report: makeReport({ writer, ...progress }),
+    };
+    expect(proveStopped(lease, command, deriveFenceNonce).outcome).toBe(outcome);
+  });
   test('the nonce is the same on each retry and differs by term and execution', () => {
     expect(deriveFenceNonce(fencing())).toBe(nonce);
     expect(nonce).toMatch(/^[a-f0-9]{32}$/);

@@ -12,6 +12,7 @@ import type { NodeReport } from './report.ts';
 import { durationMs } from './time.ts';
 import { lapseMs, type Timing } from './timing.ts';
 import { watermark } from './watermark.ts';
+import { isWritersDisk } from './writer-record.ts';
 
 /**
  * The result of checking whether the holder is fenced.
@@ -95,6 +96,11 @@ export const fenceOutput = z.strictObject({
   ok: z.literal(true),
 });
 
+/** The line before it, which documents before 0.5.0 do not print. */
+const fenceDetails = z.object({
+  takeovers: z.array(z.object({ writer: z.string(), acked: z.number(), sent: z.number() })),
+});
+
 /**
  * Evidence `stopped`: a fence command ran on the holder, for this term and nonce, and passed every
  * check.
@@ -111,6 +117,7 @@ export const proveStopped = (
     attempt?: number;
     commandId: string;
     output: unknown;
+    details?: unknown;
     report: NodeReport | undefined;
     atMs: number;
   },
@@ -138,10 +145,11 @@ export const proveStopped = (
   ) {
     return noProof('the output is about another validator, term or nonce');
   }
-  const writer = command.report?.writer;
-  if (writer !== undefined && writer !== data.writer) {
+  const { report } = command;
+  const takeovers = fenceDetails.safeParse(command.details).data?.takeovers ?? [];
+  if (report?.writer !== undefined && !isWritersDisk(report, { writer: data.writer, takeovers })) {
     return noProof(
-      `the stopped machine's disk records guard ${data.writer ?? 'none'}, but guard ${writer} reports as ${lease.holder}, so one machine may be a copy of the other`,
+      `the stopped machine's disk records guard ${data.writer ?? 'none'}, but guard ${report.writer} reports as ${lease.holder}, so one machine may be a copy of the other`,
     );
   }
   return {

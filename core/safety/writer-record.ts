@@ -31,6 +31,8 @@ export interface WriterRecord {
   readonly closed?: boolean;
 }
 
+export type WriterProgress = Pick<WriterRecord, 'writer' | 'acked' | 'sent'>;
+
 export interface WriterRecords {
   /** The last guard that had a report acknowledged. */
   readonly last: WriterRecord | null;
@@ -68,11 +70,21 @@ export const withClosed = (records: WriterRecords, writer: string): WriterRecord
  * True if the report is the last one acknowledged on this disk, or one that was sent to replace it.
  * Any later report comes from a machine that went on after this disk was copied from it.
  */
-export const isFromThisDisk = (report: NodeReport, record: WriterRecord | null): boolean =>
+export const isFromThisDisk = (report: NodeReport, record: WriterProgress | null): boolean =>
   record !== null &&
   record.writer === report.writer &&
   (report.sequence === record.acked ||
     (report.after === record.acked && report.sequence <= record.sent));
+
+/**
+ * True if a disk belongs to the report's writer, so that a fence command counts there. A guard that
+ * died before its first reply is only among the takeovers, and can have written no later report.
+ */
+export const isWritersDisk = (
+  report: NodeReport,
+  disk: { readonly writer: string | null; readonly takeovers: readonly WriterProgress[] },
+): boolean =>
+  report.writer === disk.writer || disk.takeovers.some((record) => isFromThisDisk(report, record));
 
 /** A machine runs one boot at a time. */
 const hasRebooted = ({ boot: before }: WriterRecord, { boot: now }: Location): boolean =>

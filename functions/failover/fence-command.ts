@@ -163,6 +163,7 @@ const checkCommand = async (
             attempt,
             commandId,
             output: result.output,
+            details: result.details,
             report,
             atMs: deps.clock.epochMs(),
           },

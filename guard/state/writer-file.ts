@@ -8,6 +8,7 @@ import {
   withTakeover,
   type Boot,
   type Location,
+  type WriterProgress,
   type WriterRecord,
   type WriterRecords,
 } from '../../core/safety/writer-record.ts';
@@ -36,15 +37,13 @@ const takeoverRecords = z.array(
   }),
 );
 
-type Progress = Pick<WriterRecord, 'writer' | 'acked' | 'sent'>;
-
 export interface WriterStore extends Location {
   /** The writer that an operator has stated, on this machine, to have exited. */
   readonly statedEnded: string | null;
   find(writer: string | undefined): WriterRecord | null;
   /** For a guard that has not taken over yet. It keeps the previous guard's record. */
-  saveTakeover(progress: Progress): void;
-  save(progress: Progress): void;
+  saveTakeover(progress: WriterProgress): void;
+  save(progress: WriterProgress): void;
   saveClosed(writer: string): void;
 }
 
@@ -131,13 +130,14 @@ export class WriterFile implements WriterStore {
     return findWriterRecord(this.#records, writer);
   }
 
-  saveTakeover(progress: Progress): void {
-    const record = { ...progress, place: this.place ?? '', boot: this.boot, closed: false };
+  saveTakeover({ writer, acked, sent }: WriterProgress): void {
+    // infra/scripts/fence.sh expects the first three fields in this order.
+    const record = { writer, acked, sent, place: this.place ?? '', boot: this.boot, closed: false };
     this.#records = withTakeover(this.#records, record);
     this.#write('takeovers.json', this.#records.takeovers);
   }
 
-  save(progress: Progress): void {
+  save(progress: WriterProgress): void {
     this.#records = { ...this.#records, last: { ...progress, place: this.place ?? '' } };
     this.#write('writer.json', this.#records.last);
   }

@@ -360,5 +360,9 @@ if [ "$watermark" != null ]; then
 fi
 # Which guard reported from this disk last: a copied machine that answers in this node's name is told apart by it.
 writer=$(head -c 1000 "$state/writer.json" 2>/dev/null | sed -n 's/.*"writer":"\([0-9a-f]\{32\}\)".*/"\1"/p' | head -n 1)
+# A guard that died before the reply to its first report is only among the takeovers. They have their own line, because earlier releases
+# reject another field in the last one.
+takeovers=$(grep -aEo '"writer":"[0-9a-f]{32}","acked":[0-9]{1,16},"sent":[0-9]{1,16},' "$state/takeovers.json" 2>/dev/null | tail -n 20 | sed 's/\(.*\),$/{\1}/' | paste -sd , -)
+[ -z "$takeovers" ] || printf '{"baton":"details","takeovers":[%s]}\n' "$takeovers"
 printf '{"baton":"fence","validator":"%s","term":%s,"nonce":"%s","unit":"%s","unitActive":"%s","unitMasked":true,"guardActive":"%s","tasks":0,"keyFiles":0,"watermark":%s,"writer":%s,"ok":true}\n' \
   "$SSM_Validator" "$SSM_Term" "$SSM_Nonce" "$unit" "$unit_active" "$guard_active" "$watermark" "${writer:-null}"

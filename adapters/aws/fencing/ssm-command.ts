@@ -19,7 +19,8 @@ import { withSignal } from '../signal.ts';
  * nothing.
  */
 export type CommandResult =
-  | { readonly outcome: 'done'; readonly output: unknown }
+  /** `output` is the document's last line, and `details` an optional line before it. */
+  | { readonly outcome: 'done'; readonly output: unknown; readonly details?: unknown }
   /**
    * `isQueued` is set if SSM reports that the agent has not received it. `failure` names the error of
    * a poll that got no status, and therefore shows nothing about the agent.
@@ -70,6 +71,13 @@ const parseSuccess = (text: string): CommandResult => {
   } catch {
     return { outcome: 'unknown', reason: 'the last line of its output is not JSON' };
   }
+};
+
+const withDetails = (result: CommandResult, text: string): CommandResult => {
+  const details = parseSuccess(/^\{"baton":"details",.*/m.exec(text)?.[0] ?? '');
+  return result.outcome === 'done' && details.outcome === 'done'
+    ? { ...result, details: details.output }
+    : result;
 };
 
 const refusal = z.looseObject({
@@ -216,7 +224,7 @@ export class Command {
         );
       }
       if (status !== 'Success') return { outcome: 'unknown', reason: `SSM reports ${details}` };
-      return parseSuccess(outputLine);
+      return withDetails(parseSuccess(outputLine), invocation.StandardOutputContent ?? '');
     } catch (cause) {
       const { name, code } = cause as NodeJS.ErrnoException;
       return isRefusal(cause)

@@ -28,11 +28,11 @@ const runFence = async (admin: Admin, node: NodeConfig, lease: Lease): Promise<P
   );
   if (result.outcome !== 'done') return { outcome: 'none', reason: explainCommand(result) };
   const report = await withRetries(admin, () => admin.records.readReport(validator, holder));
-  const { output } = result;
+  const { output, details } = result;
   const atMs = admin.clock.epochMs();
   return proveStopped(
     lease,
-    { instance: holder, nonce, attempt, commandId, output, report, atMs },
+    { instance: holder, nonce, attempt, commandId, output, details, report, atMs },
     deriveFenceNonce,
   );
 };

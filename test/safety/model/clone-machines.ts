@@ -1,6 +1,6 @@
 import type { Lease } from '../../../core/safety/lease.ts';
 import { createWriterState, onReportRead } from '../../../core/safety/sole-writer.ts';
-import { withClosed } from '../../../core/safety/writer-record.ts';
+import { isWritersDisk, withClosed } from '../../../core/safety/writer-record.ts';
 import { amber, fencing, t } from '../../support/core.ts';
 import {
   canSign,
@@ -115,7 +115,8 @@ const endSteps = (world: CloneWorld, scope: CloneScope, index: number, guard: Gu
 /** The fence command counts only on a machine whose disk names the report's writer. */
 const fenceSteps = (world: CloneWorld, scope: CloneScope, index: number): Steps => {
   const { records } = world.machines[index] as Machine;
-  if (!scope.fences || world.fenced || records.last?.writer !== world.item.writer) return [];
+  const disk = { writer: records.last?.writer ?? null, takeovers: records.takeovers };
+  if (!scope.fences || world.fenced || !isWritersDisk(world.item, disk)) return [];
   const other = world.machines[1 - index] as Machine;
   const runsElsewhere = other.isUnguarded === true || other.guard?.state.me === world.item.writer;
   if (runsElsewhere && scope.broken !== 'fence') return [];

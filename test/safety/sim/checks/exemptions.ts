@@ -108,13 +108,9 @@ const canPowerOff = ({ config, ec2 }: Deployment, { id, options }: Machine): boo
 const readReport = (deployment: Deployment, { id }: Machine): NodeReport | undefined =>
   readItem<NodeReport>(deployment, itemKeys.node(deployment.config.id, id));
 
-/**
- * A copy of the machine, or a rogue program, wrote the node's last report. It looks the same if the
- * power went between a guard's first report and its `writer.json`, and no later guard has taken over.
- */
+/** A copy of the machine, or a rogue program, wrote the node's last report. */
 const isImpersonated = (deployment: Deployment, machine: Machine): boolean =>
-  (machine.sharedIdentity || (machine.disk.hasTorn && Boolean(machine.guard?.unproven))) &&
-  readWriterId(machine) !== readReport(deployment, machine)?.writer;
+  machine.sharedIdentity && readWriterId(machine) !== readReport(deployment, machine)?.writer;
 
 /**
  * Its guard must stay closed, because another program really had the node's identity: it displaced

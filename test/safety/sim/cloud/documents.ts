@@ -1,6 +1,7 @@
 import { makeInspectOutput } from '../../../support/power/remote-power.ts';
 import type { Machine } from '../node/machine.ts';
 import { StateFile } from '../../../../chains/watermark-file.ts';
+import type { WriterProgress } from '../../../../core/safety/writer-record.ts';
 import { watermarkFile, termFile } from '../node/guard-run.ts';
 
 /**
@@ -19,6 +20,13 @@ export const readWriterId = (machine: Machine): string | null =>
     machine.disk.read(watermarkFile.replace(/[^/]+$/, 'writer.json')) ?? '',
   )?.[1] ?? null;
 
+const readTakeovers = (machine: Machine): WriterProgress[] => {
+  const text = machine.disk.read(watermarkFile.replace(/[^/]+$/, 'takeovers.json')) ?? '';
+  return [...text.matchAll(/"writer":"([0-9a-f]{32})","acked":(\d+),"sent":(\d+),/g)].map(
+    ([, writer = '', acked, sent]) => ({ writer, acked: Number(acked), sent: Number(sent) }),
+  );
+};
+
 const toOutputLine = (value: Record<string, unknown>): string => `${JSON.stringify(value)}\n`;
 
 const fenceProof = (machine: Machine, parameters: Parameters): string => {
@@ -28,7 +36,8 @@ const fenceProof = (machine: Machine, parameters: Parameters): string => {
   );
   const [first = ''] = (machine.disk.read(watermarkFile) ?? '').split('\n');
   const line = first === last ? first : '';
-  return toOutputLine({
+  const details = toOutputLine({ baton: 'details', takeovers: readTakeovers(machine) });
+  const result = toOutputLine({
     baton: 'fence',
     validator: parameters['Validator'],
     term: Number(parameters['Term']),
@@ -43,6 +52,7 @@ const fenceProof = (machine: Machine, parameters: Parameters): string => {
     writer: readWriterId(machine),
     ok: true,
   });
+  return `${details}${result}`;
 };
 
 /** The highest term that a command or the guard has seen on this machine, and its state. */

@@ -30,7 +30,6 @@ export class SimDisk {
   full = false;
   /** Counts down with each call. The power is lost at 0. */
   tearAfter: number | null = null;
-  hasTorn = false;
   readonly #visible = new Map<string, string>();
   readonly #durable = new Map<string, string>();
   readonly #unsynced = new Map<string, Pending>();
@@ -107,7 +106,6 @@ export class SimDisk {
     this.tearAfter -= 1;
     if (this.tearAfter > 0) return;
     this.tearAfter = null;
-    this.hasTorn = true;
     this.#onTear();
     throw errnoError('EIO');
   }
