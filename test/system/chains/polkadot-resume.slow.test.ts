@@ -71,8 +71,7 @@ const boot = (
   const keys = mode === 'insert-key' ? harness.keys : createSessionKeys(name);
   const stand = options.stand ?? harness.chain.node({ name, keystore });
   if (mode === 'distinct-keys') {
-    stand.keep('gran', keys.grandpa);
-    stand.keep('babe', keys.babe);
+    stand.keepAll(keys);
   }
   const node = {
     kind: 'polkadot' as const,

@@ -145,7 +145,7 @@ describe('insert-key', () => {
     await harness.activate(driver, { floor });
     await harness.more('amber', 1);
     expect(harness.chain.bitfields.at(0)?.height).toBeGreaterThan(floor.slot);
-    expect(readdirSync(keyDir)).toHaveLength(2);
+    expect(readdirSync(keyDir)).toHaveLength(6);
     expect(await driver.health(true, harness.never)).toMatchObject({
       synced: true,
       distress: null,
@@ -205,7 +205,7 @@ describe('insert-key', () => {
     await restarted.demote(harness.never);
     await restarted.start?.(harness.never);
     await harness.activate(restarted, { isResumed: true });
-    expect(side.stand.keys.size).toBe(2);
+    expect(side.stand.keys.size).toBe(6);
   });
   test('a node is refused if its keystore is elsewhere, or if it writes the keys elsewhere', async () => {
     const amber = await harness.side('amber', { mode, execStart: 'polkadot --validator' });
@@ -229,13 +229,11 @@ describe('insert-key', () => {
   });
   test('unexpected keys are removed with the process and reported, and so are lost keys', async () => {
     const { driver, stand } = await harness.side('amber', { mode });
-    stand.keep('gran', harness.keys.grandpa);
-    stand.keep('babe', harness.keys.babe);
+    stand.keepAll(harness.keys);
     await expect(harness.activate(driver)).rejects.toThrow('the guard has not inserted them');
     await driver.demote(harness.never);
     await driver.start?.(harness.never);
-    stand.keep('gran', harness.keys.grandpa);
-    stand.keep('babe', harness.keys.babe);
+    stand.keepAll(harness.keys);
     expect((await driver.health(false, harness.never)).distress?.code).toBe('KeysUnasked');
     await driver.demote(harness.never);
     await driver.start?.(harness.never);

@@ -5,6 +5,7 @@ import {
   FakePolkadot,
   createSessionKeys,
   fakedClient,
+  listKeys,
   type FakePolkadotNode,
   type SessionKeys,
 } from './fakes/polkadot/server.ts';
@@ -40,15 +41,8 @@ export class PolkadotHarness extends ChainHarness {
     super('dot-');
   }
 
-  key({ grandpa, babe } = this.keys): Buffer {
-    return Buffer.from(
-      JSON.stringify({
-        keys: [
-          { type: 'gran', suri: '//one', public: grandpa },
-          { type: 'babe', suri: '//two', public: babe },
-        ],
-      }),
-    );
+  key(keys = this.keys): Buffer {
+    return Buffer.from(JSON.stringify({ keys: listKeys(keys) }));
   }
 
   async side(
@@ -68,8 +62,7 @@ export class PolkadotHarness extends ChainHarness {
     const stand = this.chain.node({ name, keystore });
     const keys = options.keys ?? (mode === 'insert-key' ? this.keys : createSessionKeys(name));
     if (mode === 'distinct-keys') {
-      stand.keep('gran', keys.grandpa);
-      stand.keep('babe', keys.babe);
+      stand.keepAll(keys);
     }
     await stand.start();
     const node: { -readonly [K in keyof PolkadotNode]: PolkadotNode[K] } = {
@@ -137,8 +130,7 @@ const toPair = (harness: PolkadotHarness, amber: PolkadotSide, birch: PolkadotSi
     };
   },
   startWithKey: () => {
-    amber.stand.keep('gran', harness.keys.grandpa);
-    amber.stand.keep('babe', harness.keys.babe);
+    amber.stand.keepAll(harness.keys);
     return amber.stand.start();
   },
 });

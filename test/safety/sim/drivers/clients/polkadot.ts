@@ -4,6 +4,7 @@ import { countRepeats } from '../../../../system/chains/fakes/node-head.ts';
 import {
   createSessionKeys,
   FakePolkadot,
+  listKeys,
   sessionBlocks,
   type FakePolkadotNode,
 } from '../../../../system/chains/fakes/polkadot/server.ts';
@@ -23,15 +24,10 @@ const serve = (node: FakePolkadotNode, { body }: Request): Response =>
 
 class Relay implements Network {
   readonly chain;
-  readonly key = Buffer.from(
-    JSON.stringify({
-      keys: [
-        { type: 'gran', suri: '//one', public: firstKeys.grandpa },
-        { type: 'babe', suri: '//two', public: firstKeys.babe },
-      ],
-    }),
-  );
-  readonly publicKey = `${firstKeys.grandpa} ${firstKeys.babe}`;
+  readonly key = Buffer.from(JSON.stringify({ keys: listKeys(firstKeys) }));
+  readonly publicKey = listKeys(firstKeys)
+    .map((key) => key.public)
+    .join(' ');
   readonly watermark = { kind: 'slot', slot: 1 } as const;
   readonly #fake = new FakePolkadot(firstKeys);
   readonly #mode: PolkadotNode['mode'];
@@ -51,7 +47,7 @@ class Relay implements Network {
 
   #hasKey(node: FakePolkadotNode): boolean {
     node.readKeystore();
-    return node.keys.has(this.#fake.current.slice(2, 66));
+    return node.has('gran', this.#fake.votingKey);
   }
 
   createClient(site: Site): Client {
@@ -62,8 +58,7 @@ class Relay implements Network {
     const node = fake.node({ name, keystore: hasOwnKey ? join(home, 'keystore') : keyDir });
     this.#sites.set(name, site);
     if (hasOwnKey) {
-      node.keep('gran', keys.grandpa);
-      node.keep('babe', keys.babe);
+      node.keepAll(keys);
     }
     const serveWithKeys = (request: Request): Response => {
       node.readKeystore();
@@ -110,10 +105,10 @@ class Relay implements Network {
 
   /** A voter that does not know of a vote in a round that is still open votes in it again. */
   #vote({ name, head }: FakePolkadotNode): void {
-    const { current, finalized, height } = this.#fake;
-    const last = this.#lastVotes.get(current);
+    const { votingKey, finalized, height } = this.#fake;
+    const last = this.#lastVotes.get(votingKey);
     if (last && last.knownTo !== name && last.height > finalized) this.#equivocations += 1;
-    this.#lastVotes.set(current, { height: head.at(height), knownTo: name });
+    this.#lastVotes.set(votingKey, { height: head.at(height), knownTo: name });
   }
 
   tick(): void {
@@ -138,9 +133,11 @@ class Relay implements Network {
     this.#fake.finalityLimit = isStalled ? this.#fake.finalized : Infinity;
   }
 
-  setKeys(node: string): number {
-    this.#fake.setKeys(createSessionKeys(node));
-    return (2 * sessionBlocks + 1) * blockMs;
+  /** Polkadot's own procedure makes fresh keys each time. */
+  setKeys(name: string): number {
+    const node = this.#fake.nodes.find((candidate) => candidate.name === name);
+    if (node) this.#fake.setKeys(node.rotate());
+    return (2 * sessionBlocks + 3) * blockMs;
   }
 }
 

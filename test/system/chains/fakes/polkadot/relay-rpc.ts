@@ -18,7 +18,7 @@ export const encodeNumber = (value: number): string => toHex(u32.enc(value));
 const encodeLength = (value: number): string => toHex(compact.enc(value));
 export const encodeList = (items: readonly string[]): string =>
   `${encodeLength(items.length)}${items.join('')}`;
-const encodeBytes = (hex: string): string => `${encodeLength(hex.length / 2)}${hex}`;
+export const encodeBytes = (hex: string): string => `${encodeLength(hex.length / 2)}${hex}`;
 
 /** A different order for each seed. */
 export const shuffle = (length: number, seed: number): number[] =>

@@ -1,17 +1,36 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { babeAuthorities, babeKeyOwner, nextKeys } from '../../../../../chains/polkadot/storage.ts';
+import {
+  babeAuthorities,
+  babeKeyOwner,
+  nextKeys,
+  storageKey,
+} from '../../../../../chains/polkadot/storage.ts';
 import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
 import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import {
   digest as hex,
   encodeList,
+  encodeNumber,
   genesisHash,
   RelayRpc,
   shuffle,
   type RelaySession,
 } from './relay-rpc.ts';
+import {
+  areWellFormed,
+  createProof,
+  createSessionKeys,
+  decodeSessionKeys,
+  getKey,
+  listKeys,
+  stash,
+  type KeyType,
+  type SessionKeys,
+} from './session-keys.ts';
+
+export { createSessionKeys, listKeys, type SessionKeys };
 
 /**
  * A fake relay chain that follows the protocol wherever a driver can observe it: finalized blocks
@@ -25,7 +44,6 @@ import {
  */
 export const fakedClient = { client: 'polkadot', version: '1.25.1' } as const;
 
-const stash = `0x${hex('stash')}`;
 export const sessionBlocks = 20;
 /** As on Polkadot. */
 const authorities = 600;
@@ -38,22 +56,9 @@ export interface SignedDuty {
   readonly key: string;
 }
 
-/** Two keys: GRANDPA, and BABE, which here also stands for the key that signs bitfields. */
-export interface SessionKeys {
-  readonly all: string;
-  readonly grandpa: string;
-  readonly babe: string;
-  /** Valid only for these keys and one account. */
-  readonly proof: string;
-}
-/** A real proof is a signature of the owner's account by each key. */
-const createProof = (keys: string, owner: string): string => `0x${hex(`${keys} of ${owner}`)}`;
-export const createSessionKeys = (name: string, owner: string = stash): SessionKeys => {
-  const grandpa = hex(`${name} gran`);
-  const babe = hex(`${name} babe`);
-  const all = `0x${grandpa}${babe}`;
-  return { all, grandpa: `0x${grandpa}`, babe: `0x${babe}`, proof: createProof(all, owner) };
-};
+/** A file is named by the type of the key, four bytes, and the public key. */
+const toFileName = (type: string, publicKey: string): string =>
+  Buffer.from(type).toString('hex') + publicKey.replace('0x', '');
 
 /** The real node opens its keystore without reading it, and finds no key in one that it may not read. */
 const listKeystore = (folder: string): string[] => {
@@ -77,6 +82,9 @@ export class FakePolkadotNode {
   authority = true;
   /** `author_insertKey` succeeds but stores nothing. */
   deaf = false;
+  /** As with `--rpc-methods safe`. */
+  refusesUnsafe = false;
+  /** The names of the keystore's files. */
   keys = new Set<string>();
   #endpoint: Endpoint | null = null;
   url = '';
@@ -90,8 +98,11 @@ export class FakePolkadotNode {
 
   /** The real node does this at each use of a key. */
   readKeystore(): void {
-    // A file is named by the type of the key, four bytes, and the public key.
-    this.keys = new Set(listKeystore(this.keystore).map((name) => name.slice(8)));
+    this.keys = new Set(listKeystore(this.keystore));
+  }
+
+  has(type: string, publicKey: string): boolean {
+    return this.keys.has(toFileName(type, publicKey));
   }
 
   async start(port = 0): Promise<void> {
@@ -115,29 +126,36 @@ export class FakePolkadotNode {
 
   /** Stores a key as `author_rotateKeysWithOwner` does. */
   keep(type: string, publicKey: string): void {
-    writeFileSync(
-      join(this.keystore, `${Buffer.from(type).toString('hex')}${publicKey.slice(2)}`),
-      '"//secret"',
-      { mode: 0o600 },
-    );
-    this.keys.add(publicKey.slice(2));
+    const name = toFileName(type, publicKey);
+    writeFileSync(join(this.keystore, name), '"//secret"', { mode: 0o600 });
+    this.keys.add(name);
+  }
+
+  keepAll(keys: Pick<SessionKeys, 'all'>): void {
+    for (const key of listKeys(keys)) this.keep(key.type, key.public);
+  }
+
+  /** Adds a fresh set of keys, and removes none. */
+  rotate(owner: string = stash): SessionKeys {
+    this.readKeystore();
+    const keys = createSessionKeys(`${this.name} ${this.keys.size}`, owner);
+    this.keepAll(keys);
+    return keys;
   }
 
   #rotateKeys(owner: unknown): { keys: string; proof: string } {
     if (typeof owner !== 'string' || !/^0x([0-9a-f]{2})*$/.test(owner)) {
       throw new RpcError(-32602, 'Invalid params');
     }
-    const { all, grandpa, babe, proof } = createSessionKeys(
-      `${this.name} ${this.keys.size}`,
-      owner,
-    );
-    this.keep('gran', grandpa);
-    this.keep('babe', babe);
+    const { all, proof } = this.rotate(owner);
     return { keys: all, proof };
   }
 
   answer(method: string, params: readonly unknown[]): unknown {
     const [first, second, third] = params;
+    if (this.refusesUnsafe && method.startsWith('author_')) {
+      throw new RpcError(-32601, 'RPC call is unsafe to be called externally');
+    }
     if (method === 'system_health') {
       return { peers: this.peers, isSyncing: this.syncing, shouldHavePeers: true };
     }
@@ -154,10 +172,19 @@ export class FakePolkadotNode {
       return null;
     }
     if (method === 'author_hasSessionKeys') {
-      if (typeof first !== 'string' || !/^0x([0-9a-f]{64})+$/.test(first)) {
+      if (!areWellFormed(first)) {
         throw new RpcError(-32602, 'Session keys are not encoded correctly');
       }
-      return (first.slice(2).match(/.{64}/g) ?? []).every((key) => this.keys.has(key));
+      return listKeys({ all: first }).every((key) => this.has(key.type, key.public));
+    }
+    if (method === 'author_hasKey') {
+      if (!/^0x([0-9a-f]{2})+$/.test(String(first)) || String(second).length !== 4) {
+        throw new RpcError(-32602, 'Invalid params');
+      }
+      return this.has(String(second), String(first));
+    }
+    if (method === 'state_call' && first === 'SessionKeys_decode_session_keys') {
+      return decodeSessionKeys(String(second));
     }
     return this.#chain.answer(method, params, this.head.at(this.#chain.height));
   }
@@ -167,7 +194,19 @@ const others = Array.from({ length: authorities - 1 }, (_, index) => ({
   stash: `0x${hex(`other ${index}`)}`,
   keys: createSessionKeys(`other ${index}`),
 }));
-const validators = [stash, ...others.map((other) => other.stash)];
+
+const grandpaAuthorities = storageKey('Grandpa', 'Authorities');
+const paraValidatorKeys = storageKey('ParasShared', 'ActiveValidatorKeys');
+const epochStart = storageKey('Babe', 'EpochStart');
+const ownNextKeys = nextKeys(stash);
+
+const toSession = (height: number): number => Math.floor(height / sessionBlocks);
+
+/** The set of a session in which the stash has these keys. The stash is last, if it is elected. */
+const listMembers = (own: string | null): { stash: string; keys: string }[] => [
+  ...others.map((other) => ({ stash: other.stash, keys: other.keys.all })),
+  ...(own === null ? [] : [{ stash, keys: own }]),
+];
 
 export class FakePolkadot {
   readonly genesisHash = genesisHash;
@@ -179,31 +218,49 @@ export class FakePolkadot {
   readonly bitfields: SignedDuty[] = [];
   /** GRANDPA votes, one per block. */
   readonly voted: SignedDuty[] = [];
-  /** Each block by height from 0: its author's index, and whether it has the stash's bitfield. */
-  readonly #blocks = [{ author: 0, hasBitfield: false }];
+  /** Each block by height from 0. `next` is the stash's entry in `Session.NextKeys` after it. */
+  readonly #blocks: { author: string; hasBitfield: boolean; next: string | null }[];
   readonly #sessions: RelaySession[] = [];
-  /** The stash's queued keys in each session. */
-  readonly #queuedKeys: string[] = [];
+  /** The stash's keys in each session, up to the next. Null where it is not in the set. */
+  readonly #sessionKeys: (string | null)[];
   readonly #rpc = new RelayRpc({
-    getSession: (height) => this.#getSession(Math.floor(height / sessionBlocks)),
-    getAuthor: (height) => validators[this.#blocks[height]?.author ?? 0] ?? stash,
+    getSession: (height) => this.#getSession(toSession(height)),
+    getAuthor: (height) => this.#blocks[height]?.author ?? stash,
     hasBitfield: (height, account) =>
       account === stash
         ? this.#blocks[height]?.hasBitfield === true
         : (Number(account.slice(0, 6)) + height) % absentOneIn !== 0,
-    getStorage: (key) => this.#getStorage(key),
+    getStorage: (key, height) => this.#getStorage(key, height),
   });
   next: string | null;
-  queued: string;
-  current: string;
+  /** Like new keys, a change takes effect in the session after next. */
+  isElected = true;
   /** Finality stalls at this height. */
   finalityLimit = Infinity;
   #ending = new AbortController();
   #running: Promise<void> | null = null;
 
   constructor(keys: SessionKeys) {
-    this.next = this.queued = this.current = keys.all;
-    this.#queuedKeys.push(keys.all);
+    this.next = keys.all;
+    this.#sessionKeys = [keys.all, keys.all];
+    this.#blocks = [{ author: stash, hasBitfield: false, next: keys.all }];
+  }
+
+  #getKeysAt(height: number): string | null {
+    return this.#sessionKeys[toSession(height)] ?? null;
+  }
+
+  get current(): string | null {
+    return this.#getKeysAt(this.height);
+  }
+
+  get queued(): string | null {
+    return this.#getKeysAt(this.height + sessionBlocks);
+  }
+
+  /** GRANDPA changes its set only when the first block of the session is final. */
+  get votingKey(): string {
+    return getKey(this.#getKeysAt(Math.max(0, this.finalized)) ?? '', 'gran');
   }
 
   node(options: { name: string; keystore: string }): FakePolkadotNode {
@@ -239,37 +296,32 @@ export class FakePolkadot {
   tick(): void {
     const height = this.#blocks.length;
     // Bitfields are signed for the parent, with the keys of its session.
-    const bitfields = this.#sign(height - 1);
+    const bitfields = this.#sign(height - 1, 'para');
     this.bitfields.push(...bitfields);
-    if (height % sessionBlocks === 0) {
-      this.current = this.queued;
-      this.queued = this.next ?? this.queued;
-      this.#queuedKeys.push(this.queued);
-    }
+    if (height % sessionBlocks === 0) this.#sessionKeys.push(this.isElected ? this.next : null);
     this.#vote(height);
-    const blocks = height % authorities === 0 ? this.#sign(height) : [];
+    const blocks = height % authorities === 0 ? this.#sign(height, 'babe') : [];
     this.authored.push(...blocks);
     // If the stash has no author, another validator takes the slot as a secondary.
-    const author = blocks.length > 0 ? 0 : 1 + (height % (authorities - 1));
-    this.#blocks.push({ author, hasBitfield: bitfields.length > 0 });
+    const author = blocks.length > 0 ? stash : (others[height % others.length]?.stash ?? '');
+    this.#blocks.push({ author, hasBitfield: bitfields.length > 0, next: this.next });
   }
 
-  /** One signature from each node that follows the chain with the stash's current keys. */
-  #sign(height: number): SignedDuty[] {
-    const key = this.current.slice(66);
+  /** One signature from each node that follows the chain with the stash's key of this type. */
+  #sign(height: number, type: KeyType): SignedDuty[] {
+    const key = getKey(this.#getKeysAt(height) ?? '', type);
     return this.nodes
-      .filter(
-        ({ up, syncing, authority, keys, head }) =>
-          up && !syncing && authority && keys.has(key) && head.at(height) === height,
-      )
+      .filter(({ up, syncing, authority }) => up && !syncing && authority)
+      .filter((node) => node.has(type, key) && node.head.at(height) === height)
       .map(({ name }) => ({ height, node: name, key }));
   }
 
   #vote(newest: number): void {
-    const key = this.current.slice(2, 66);
-    for (const { name, head, syncing, authority, keys } of this.nodes.filter(({ up }) => up)) {
+    const key = this.votingKey;
+    for (const node of this.nodes.filter(({ up }) => up)) {
+      const { name, head, syncing, authority } = node;
       const heights = head.advance(newest);
-      if (syncing || !authority || !keys.has(key)) continue;
+      if (syncing || !authority || !node.has('gran', key)) continue;
       for (const height of heights) this.voted.push({ height, node: name, key });
     }
   }
@@ -293,31 +345,43 @@ export class FakePolkadot {
   }
 
   #getSession(index: number): RelaySession {
-    this.#sessions[index] ??= {
-      index,
-      validators,
-      paraIndices: shuffle(authorities, index),
-      queued: this.#listKeys(this.#queuedKeys[index] ?? this.queued),
-    };
+    this.#sessions[index] ??= this.#createSession(index);
     return this.#sessions[index];
   }
 
-  #listKeys(own: string): { stash: string; keys: string }[] {
-    return [
-      { stash, keys: own },
-      ...others.map((other) => ({ stash: other.stash, keys: other.keys.all })),
-    ];
+  #createSession(index: number): RelaySession {
+    const members = listMembers(this.#sessionKeys[index] ?? null);
+    return {
+      index,
+      validators: members.map((member) => member.stash),
+      paraIndices: shuffle(members.length, index),
+      queued: listMembers(this.#sessionKeys[index + 1] ?? null),
+    };
   }
 
-  #getStorage(key: string): string | null {
-    if (key === babeAuthorities) {
+  /** The session pallet does not store the active keys. Each pallet that uses one has its own list. */
+  #getStorage(key: string, height: number): string | null {
+    const next = height === this.height ? this.next : (this.#blocks[height]?.next ?? null);
+    const session = toSession(height);
+    const listActive = (type: KeyType): string[] =>
+      listMembers(this.#getKeysAt(height)).map(({ keys }) => getKey(keys, type));
+    if (key === ownNextKeys) return next;
+    if (key === babeAuthorities || key === grandpaAuthorities) {
       const weight = '0100000000000000';
-      return `0x${encodeList(this.#listKeys(this.current).map(({ keys }) => `${keys.slice(66)}${weight}`))}`;
+      const keys = listActive(key === babeAuthorities ? 'babe' : 'gran');
+      return `0x${encodeList(keys.map((active) => active + weight))}`;
     }
-    if (key === nextKeys(this.stash)) return this.next;
-    const registered = this.next === null ? this.#listKeys('').slice(1) : this.#listKeys(this.next);
-    const owner = registered.find(({ keys }) => key.endsWith(keys.slice(66)));
-    return owner && key === babeKeyOwner(`0x${owner.keys.slice(66)}`) ? owner.stash : null;
+    if (key === paraValidatorKeys) {
+      const keys = listActive('para');
+      const indices = this.#getSession(session).paraIndices ?? [];
+      return `0x${encodeList(indices.map((index) => keys[index] ?? ''))}`;
+    }
+    if (key === epochStart && session > 0) {
+      const start = session * sessionBlocks;
+      return `0x${encodeNumber(start - sessionBlocks)}${encodeNumber(start)}`;
+    }
+    const owner = listMembers(next).find(({ keys }) => key.endsWith(getKey(keys, 'babe')));
+    return owner && key === babeKeyOwner(`0x${getKey(owner.keys, 'babe')}`) ? owner.stash : null;
   }
 
   async close(): Promise<void> {

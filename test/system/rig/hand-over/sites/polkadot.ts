@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { FakePolkadot, type SessionKeys } from '../../../chains/fakes/polkadot/server.ts';
+import { FakePolkadot, listKeys } from '../../../chains/fakes/polkadot/server.ts';
 import { catchUp, sessionKeys } from '../clients/polkadot.ts';
 import { blockMs, getHead } from '../clients/timeline.ts';
 import {
@@ -24,11 +24,6 @@ const formatNodeUnit = (flags = ''): string =>
     'User=polkadot',
     `ExecStart=${program} --validator --base-path ${basePath} --rpc-methods unsafe ${flags}`,
   );
-
-const listKeys = ({ grandpa, babe }: SessionKeys) => [
-  { type: 'gran', suri: '//grandpa', public: grandpa },
-  { type: 'babe', suri: '//babe', public: babe },
-];
 
 const toFile = (key: { type: string; public: string }): string =>
   `${basePath}/chains/polkadot/keystore/${Buffer.from(key.type).toString('hex')}${key.public.slice(2)}`;

@@ -1,0 +1,57 @@
+import { Bytes } from '@polkadot-api/substrate-bindings';
+import { digest, encodeBytes, encodeList } from './relay-rpc.ts';
+
+/** The session keys of Polkadot's runtime, in its order. The last is an ECDSA key of 33 bytes. */
+
+export const stash = `0x${digest('stash')}`;
+
+const keyTypes = ['gran', 'babe', 'para', 'asgn', 'audi', 'beef'] as const;
+export type KeyType = (typeof keyTypes)[number];
+
+export interface SessionKeys {
+  readonly all: string;
+  readonly grandpa: string;
+  readonly babe: string;
+  /** Valid only for these keys and one account. */
+  readonly proof: string;
+}
+
+/** One of the concatenated keys, without `0x`. */
+export const getKey = (all: string, type: KeyType): string => {
+  const start = 2 + 64 * keyTypes.indexOf(type);
+  return all.slice(start, start + (type === 'beef' ? 66 : 64));
+};
+
+export const areWellFormed = (all: unknown): all is string =>
+  typeof all === 'string' && /^0x[0-9a-f]{386}$/.test(all);
+
+/** In the format of a sealed key. */
+export const listKeys = ({
+  all,
+}: Pick<SessionKeys, 'all'>): { type: KeyType; suri: string; public: string }[] =>
+  keyTypes.map((type) => ({ type, suri: `//${type}`, public: `0x${getKey(all, type)}` }));
+
+/** A real proof is a signature of the owner's account by each key. */
+export const createProof = (keys: string, owner: string): string =>
+  `0x${digest(`${keys} of ${owner}`)}`;
+
+export const createSessionKeys = (name: string, owner: string = stash): SessionKeys => {
+  const keys = keyTypes.map((type) => (type === 'beef' ? '02' : '') + digest(`${name} ${type}`));
+  const all = `0x${keys.join('')}`;
+  return {
+    all,
+    grandpa: `0x${getKey(all, 'gran')}`,
+    babe: `0x${getKey(all, 'babe')}`,
+    proof: createProof(all, owner),
+  };
+};
+
+/** The runtime's `decode_session_keys`: from `Vec<u8>` to `Option<Vec<(Vec<u8>, KeyTypeId)>>`. */
+export const decodeSessionKeys = (argument: string): string => {
+  const all = `0x${Buffer.from(Bytes().dec(argument)).toString('hex')}`;
+  if (!areWellFormed(all)) return '0x00';
+  const entries = keyTypes.map(
+    (type) => encodeBytes(getKey(all, type)) + Buffer.from(type).toString('hex'),
+  );
+  return `0x01${encodeList(entries)}`;
+};
