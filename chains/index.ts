@@ -69,6 +69,8 @@ export interface Chains {
   ): Promise<number | null>;
   /** What a planned move may miss, for operators. Null on chains whose plans do not say. */
   describeMissedDuties?(config: MonitoredConfig, signal: AbortSignal): Promise<string | null>;
+  /** The key that now authors the validator's blocks. Null unless all vantages that show one agree. */
+  getActiveKey?(config: MonitoredConfig, signal: AbortSignal): Promise<string | null>;
   /** Whether any vantage shows that the chain has scheduled an upgrade for this height. */
   isUpgradeHeight?(config: MonitoredConfig, height: number, signal: AbortSignal): Promise<boolean>;
   /** For duty health. Absent if the vantages are not real endpoints. */
@@ -196,6 +198,13 @@ export const createChains = (
         first !== undefined &&
         duties.every((duty) => encodeWatermark(duty) === encodeWatermark(first));
       return agree && duties.length >= config.policy.verdict.vantages ? first : null;
+    },
+    getActiveKey: async (config, signal) => {
+      const results = await queryAll(config, signal, async (probe, endpoint) =>
+        probe.getActiveKey?.(config, endpoint),
+      );
+      const [key = null, ...others] = new Set(results.filter(Boolean));
+      return others.length === 0 ? key : null;
     },
     isUpgradeHeight: async (config, height, signal) => {
       const results = await queryAll(config, signal, async (probe, endpoint) =>

@@ -92,6 +92,8 @@ export interface ChainProbe<Config = MonitoredConfig> {
    * or if this vantage does not know.
    */
   findAwaitedDuty?(config: Config, endpoint: Endpoint): Promise<Watermark | null>;
+  /** Where each node has its own keys: the one that now authors the validator's blocks, or null. */
+  getActiveKey?(config: Config, endpoint: Endpoint): Promise<string | null>;
   /** Whether the chain has scheduled an upgrade for this height. */
   isUpgradeHeight?(endpoint: Endpoint, height: number): Promise<boolean>;
   /**
@@ -107,7 +109,10 @@ export interface ChainProbe<Config = MonitoredConfig> {
 export const withParsedConfig = <Config>(
   parse: (config: MonitoredConfig) => Config,
   probe: Required<
-    Omit<ChainProbe<Config>, 'findAwaitedDuty' | 'isUpgradeHeight' | 'describeMissedDuties'>
+    Omit<
+      ChainProbe<Config>,
+      'findAwaitedDuty' | 'getActiveKey' | 'isUpgradeHeight' | 'describeMissedDuties'
+    >
   >,
 ): ChainProbe => ({
   observe: (config, ...args) => probe.observe(parse(config), ...args),

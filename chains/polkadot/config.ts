@@ -37,23 +37,33 @@ export const config = z.strictObject({
 export type PolkadotConfig = z.infer<typeof config>;
 
 /** `chain` in the guard's configuration. */
-export const node = z.strictObject({
-  kind: z.literal('polkadot'),
-  mode,
-  stash: hash,
-  /** This node's keys with distinct-keys, or the validator's with insert-key. */
-  sessionKeys: keysText,
-  /** The BABE key among them. */
-  babeKey: hash,
-  /** The node's own RPC on loopback, with `--rpc-methods unsafe`. */
-  rpc: z.url({ protocol: /^http$/ }),
-  /** With distinct-keys: the RPC of another node on the chain, queried while this node is down. */
-  witness: z.url({ protocol: /^https?$/ }).optional(),
-});
+export const node = z
+  .strictObject({
+    kind: z.literal('polkadot'),
+    mode,
+    stash: hash,
+    /** With insert-key: the sealed keys. Mode distinct-keys accepts and ignores both fields. */
+    sessionKeys: keysText.optional(),
+    /** The BABE key among them. */
+    babeKey: hash.optional(),
+    /** The node's own RPC on loopback, with `--rpc-methods unsafe`. */
+    rpc: z.url({ protocol: /^http$/ }),
+    /** With distinct-keys: the RPC of another node on the chain, queried while this node is down. */
+    witness: z.url({ protocol: /^https?$/ }).optional(),
+  })
+  .superRefine((chain, context) => {
+    for (const field of ['sessionKeys', 'babeKey'] as const) {
+      if (chain.mode !== 'insert-key' || chain[field] !== undefined) continue;
+      context.addIssue({ code: 'custom', path: [field], message: 'mode insert-key requires it' });
+    }
+  });
 export type PolkadotNode = z.infer<typeof node>;
 
 export const parseConfig = (chain: ChainConfig): PolkadotConfig => config.parse(chain);
 export const parseNode = (chain: ChainConfig): PolkadotNode => node.parse(chain);
+
+/** For mode insert-key, in which the schema requires them. */
+export const getSealedKeys = ({ sessionKeys }: PolkadotNode): string => keysText.parse(sessionKeys);
 
 /** The sealed key of mode insert-key. */
 export const keyList = z.strictObject({

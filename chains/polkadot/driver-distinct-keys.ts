@@ -1,6 +1,11 @@
 import { mkdirSync } from 'node:fs';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { DistressError, type Distress } from '../../core/guard/distress.ts';
+import {
+  DistressError,
+  NotReadyError,
+  starting,
+  type Distress,
+} from '../../core/guard/distress.ts';
 import { isDown } from '../../core/guard/next-action.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
@@ -15,11 +20,10 @@ import {
 import { KeyFolder } from '../key-folder.ts';
 import { StartupDelay } from '../node.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
-import { FinalityWait, type Resumption } from './finality-wait.ts';
-import { fetchHealth, fetchStorage, hasSessionKeys } from './node-rpc.ts';
+import { FinalityWait, slotMs, type Resumption } from './finality-wait.ts';
+import { KeyInspector, type Inspection } from './key-inspector.ts';
+import type { Standing } from './key-record.ts';
 import { checkRole, fetchProgress, type PolkadotOptions } from './node-status.ts';
-import { babeAuthorities, nextKeys, queuedKeys } from './storage.ts';
-import { UnregisteredCache } from './unregistered-cache.ts';
 
 /**
  * Used without a witness. In this time the chain finalizes what was voted for, unless finality has
@@ -27,29 +31,34 @@ import { UnregisteredCache } from './unregistered-cache.ts';
  */
 const startupDelayMs = durationMs(120_000);
 
+const needsLease = (standing: Standing): boolean =>
+  standing === 'leased' || standing === 'partly-leased';
+
 /**
  * No key moves: a node can sign only while its own keys are registered on chain, and an operator
  * uses the stash to choose which keys those are. Such a node votes as soon as it is up.
  */
 export class DistinctKeysDriver implements Driver {
   readonly keyMode = 'cold';
+  readonly hasDistinctKeys = true;
   readonly #options: PolkadotOptions;
   readonly #unit: ClientUnit;
   readonly #keyFolder: KeyFolder;
   readonly #call: RpcCall;
   readonly #finality: FinalityWait;
-  readonly #unregistered: UnregisteredCache;
-  /** When the node last stopped with registered keys, at the latest. */
-  #stoppedMs: MonotonicMs;
+  readonly #keys: KeyInspector;
+  #inspected: (Inspection & { readonly height: number; readonly atMs: MonotonicMs }) | null = null;
   /** Without a witness: the delay for this starting watermark, counted from the first activation. */
   #delay: { readonly floor: number; readonly delay: StartupDelay } | null = null;
   /** Without a witness: the starting watermark, which the node's head must have passed. */
   #floorToVerify: number | null = null;
-  /** Its keys are or may be registered on chain, so it starts only above its watermark. */
-  #keepDown = false;
+  /** The run of the unit that has lost no vote: the guard started it, or it could not vote yet. */
+  #trusted: { readonly run: string | null } | null = null;
+  /** Somebody else has started the node while the guard waits to do so. */
+  #isStartedEarly = false;
   #isClosing = false;
   /** The run of the unit that was activated. Any other may have lost votes. */
-  #active: { readonly run: string | null; isVerified: boolean } | null = null;
+  #active: { readonly run: string | null } | null = null;
 
   constructor(options: PolkadotOptions) {
     const { paths, clock } = options;
@@ -57,8 +66,7 @@ export class DistinctKeysDriver implements Driver {
     this.#unit = new ClientUnit(options);
     this.#call = options.call ?? callRpc;
     this.#finality = new FinalityWait(this.#call, clock, null);
-    this.#unregistered = new UnregisteredCache({ stateDir: paths.stateDir, clock });
-    this.#stoppedMs = clock.monotonicMs();
+    this.#keys = new KeyInspector(options);
     mkdirSync(paths.stateDir, { recursive: true, mode: 0o700 });
     this.#keyFolder = new KeyFolder(paths);
   }
@@ -68,7 +76,13 @@ export class DistinctKeysDriver implements Driver {
   }
 
   inherit(client: InheritedClient): void {
-    if (client.kind === 'signing') this.#active = { run: client.run, isVerified: false };
+    if (client.kind === 'signing') this.#onActivated(client.run);
+  }
+
+  #onActivated(run: string | null): void {
+    this.#active = this.#trusted = { run };
+    this.#inspected = null;
+    this.#keys.record.onActivated();
   }
 
   onAdopted(floor: Watermark): void {
@@ -90,43 +104,47 @@ export class DistinctKeysDriver implements Driver {
    * it starts as a holder would.
    */
   async start(signal: AbortSignal): Promise<void> {
-    if (this.#keepDown && this.#unregistered.wasUnregistered) {
-      this.#isClosing = false;
-      await this.#startAboveWatermark(
-        { floor: { kind: 'slot', slot: 0 }, isResumed: true },
-        signal,
-      );
-      this.#keepDown = false;
-    } else if (await this.#isUnregisteredWhileDown(signal)) await this.#unit.start();
-    else this.#onStoppedWithKeys();
+    const standing = await this.#keys.recall(signal);
+    if (!this.#mayStartAsStandby(standing)) return;
+    if (standing === 'absent') return this.#unit.start();
+    this.#isClosing = false;
+    await this.#startAboveWatermark({ floor: { kind: 'slot', slot: 0 }, isResumed: true }, signal);
   }
 
-  #onStoppedWithKeys(): void {
-    this.#keepDown = true;
-    this.#stoppedMs = this.#options.clock.monotonicMs();
-    this.#delay = this.#floorToVerify = null;
+  #mayStartAsStandby(standing: Standing): boolean {
+    const { role } = this.#keys.record;
+    return role === 'leased' ? standing === 'absent' || standing === 'changed' : role !== null;
+  }
+
+  async #stop(): Promise<void> {
+    await this.#unit.stop();
+    this.#keys.record.onStopped();
+    this.#onStopped();
+  }
+
+  #onStopped(): void {
+    this.#trusted = this.#inspected = this.#delay = this.#floorToVerify = null;
     this.#finality.onStopped();
   }
 
-  /**
-   * A node that is still starting counts as activated, and `health` verifies it later.
-   * @throws DistressError SetKeysNeeded, with the call that an operator must sign.
-   */
+  async #isTrustedRun(): Promise<boolean> {
+    const run = await this.#unit.readRun();
+    return this.#trusted !== null && (run === null || run === this.#trusted.run);
+  }
+
+  /** It does not depend on the node's keys, which can change at any time. `health` reports them. */
   async activate(activation: Activation, signal: AbortSignal): Promise<void> {
     this.#isClosing = false;
     const { chain, unit, units } = this.#options;
     // A standby that was running when its keys were registered has lost no vote.
-    if (this.#keepDown || (await units.isDown(unit))) {
+    if ((await units.isDown(unit)) || !(await this.#isTrustedRun())) {
       await this.#startAboveWatermark(activation, signal);
     }
-    const progress = await fetchProgress(this.#call, chain.rpc, signal).catch(
+    const obstacle = await checkRole(this.#call, chain.rpc, signal).catch(
       logAndReturn('Querying the node', null),
     );
-    const obstacle = progress?.synced === true ? await this.#checkRegistration(signal) : null;
     if (obstacle) throw new DistressError(obstacle.code, obstacle.message);
-    this.#active = { run: await this.#unit.readRun(), isVerified: false };
-    this.#unregistered.onActivated();
-    this.#keepDown = false;
+    this.#onActivated(await this.#unit.readRun());
   }
 
   async #startAboveWatermark(activation: Resumption, signal: AbortSignal): Promise<void> {
@@ -137,50 +155,28 @@ export class DistinctKeysDriver implements Driver {
     }
     const requireOpening = (): void => {
       if (this.#isClosing) throw new Error('the gate closed before the activation finished');
+      if (this.#isStartedEarly) throw new NotReadyError(null, `${unit} was started too early`);
     };
+    if (this.#trusted) this.#onStopped();
     if (floor.slot > 0 || this.#finality.mayHaveLostVotes(activation)) {
-      this.#keepDown = true;
       // systemd may have started it at boot, and it may have voted since.
-      if (!(await units.isDown(unit))) {
-        await this.#unit.stop();
-        this.#onStoppedWithKeys();
-      }
+      if (!(await units.isDown(unit))) await this.#stop();
+      this.#isStartedEarly = false;
       if (chain.witness === undefined) {
         if (this.#delay?.floor !== floor.slot) {
           this.#delay = { floor: floor.slot, delay: new StartupDelay(clock, startupDelayMs) };
         }
         this.#floorToVerify = floor.slot;
-        await this.#delay.delay.wait(() => this.#isClosing, signal);
+        await this.#delay.delay.wait(() => {
+          requireOpening();
+          return false;
+        }, signal);
       } else await this.#finality.wait(activation, { url: chain.witness, requireOpening }, signal);
     }
+    this.#isStartedEarly = false;
     requireOpening();
     await this.#unit.start();
-  }
-
-  async #checkNode(signal: AbortSignal): Promise<Distress | null> {
-    const { rpc: url, sessionKeys: keys } = this.#options.chain;
-    if (await hasSessionKeys(this.#call, { url, keys }, signal)) {
-      return checkRole(this.#call, url, signal);
-    }
-    return {
-      code: 'SessionKeysMissing',
-      message:
-        'the keystore of the node lacks the keys in chain.sessionKeys. Run author_rotateKeysWithOwner, and write the new keys to the guard’s file',
-    };
-  }
-
-  async #checkRegistration(signal: AbortSignal): Promise<Distress | null> {
-    const { rpc: url, sessionKeys, stash } = this.#options.chain;
-    const obstacle = await this.#checkNode(signal);
-    if (obstacle) return obstacle;
-    const registered = await fetchStorage(this.#call, { url, key: nextKeys(stash) }, signal);
-    if (registered === sessionKeys) return null;
-    return {
-      code: 'SetKeysNeeded',
-      message:
-        `sign stakingRcClient.setKeys(keys: ${sessionKeys}, proof: the one from author_rotateKeysWithOwner) on Asset Hub ` +
-        'with the stash or its staking proxy. The keys take effect in the session after next',
-    };
+    this.#trusted = { run: await this.#unit.readRun() };
   }
 
   // A node has no gate that closes immediately. `demote` follows.
@@ -190,82 +186,41 @@ export class DistinctKeysDriver implements Driver {
 
   /** @throws Error if it cannot be verified that nothing can be signed. */
   async demote(signal: AbortSignal): Promise<void> {
-    const { chain, unit, units, clock, stopMs } = this.#options;
-    const getDeadline = (): AbortSignal =>
-      AbortSignal.any([signal, clock.timeout(durationMs(stopMs / 2))]);
+    const { unit, units, clock, stopMs } = this.#options;
     if (await units.isDown(unit)) {
-      if (this.#active) this.#onStoppedWithKeys();
-      else this.#keepDown ||= !(await this.#isUnregisteredWhileDown(getDeadline()));
+      if (this.#trusted) this.#onStopped();
     } else {
-      const isUnregistered = await this.#isUnregistered(chain.rpc, getDeadline()).catch(
-        logAndReturn('Reading the registered keys', null),
-      );
-      if (isUnregistered !== null) this.#unregistered.record(isUnregistered);
-      // A standby that is loading or syncing cannot say. It may run if it could be started.
-      const mayRun =
-        isUnregistered ?? (!this.#active && (await this.#isUnregisteredWhileDown(getDeadline())));
-      if (!mayRun) {
-        await this.#unit.stop();
-        this.#onStoppedWithKeys();
-      }
+      const deadline = AbortSignal.any([signal, clock.timeout(durationMs(stopMs / 2))]);
+      const { standing, hasAnswered } = await this.#inspect(deadline);
+      // A standby that is loading or syncing cannot answer, so its record counts.
+      const mayRun = standing === 'absent' && (hasAnswered || !this.#active);
+      if (!mayRun) await this.#stop();
     }
-    this.#active = null;
+    this.#active = this.#inspected = null;
   }
 
-  /**
-   * True if this node's keys are not registered for the current session, the next, or the one
-   * after. Null if that node is syncing.
-   */
-  async #isUnregistered(url: string, signal: AbortSignal): Promise<boolean | null> {
-    const { stash, sessionKeys, babeKey } = this.#options.chain;
-    if ((await fetchHealth(this.#call, url, signal)).isSyncing) return null;
-    const [next, queued, authorities] = await Promise.all(
-      [nextKeys(stash), queuedKeys, babeAuthorities].map((key) =>
-        fetchStorage(this.#call, { url, key }, signal),
-      ),
-    );
-    if (typeof queued !== 'string' || typeof authorities !== 'string') return false;
-    return (
-      next !== sessionKeys &&
-      !queued.includes(sessionKeys.slice(2)) &&
-      !authorities.includes(babeKey.slice(2))
-    );
+  async #inspect(signal: AbortSignal): Promise<Inspection> {
+    const run = await this.#unit.readRun();
+    const inspection = await this.#keys.inspect(() => this.#active !== null, signal);
+    if (inspection.standing === 'absent' && run !== null) this.#trusted = { run };
+    return inspection;
   }
 
-  async #isUnregisteredWhileDown(signal: AbortSignal): Promise<boolean> {
-    const { witness } = this.#options.chain;
-    if (witness === undefined) return this.#unregistered.isValid;
-    const isUnregistered = await this.#isUnregistered(witness, signal).catch(
-      logAndReturn('Querying the witness', null),
-    );
-    return isUnregistered ?? this.#unregistered.isValid;
+  async #inspectEachBlock(height: number, signal: AbortSignal): Promise<Inspection> {
+    const atMs = this.#options.clock.monotonicMs();
+    const last = this.#inspected;
+    if (last?.hasAnswered && last.height === height && elapsedMs(last.atMs, atMs) < slotMs)
+      return last;
+    this.#inspected = { ...(await this.#inspect(signal)), height, atMs };
+    return this.#inspected;
   }
 
-  /** Queries the chain once a minute, so that this node can start automatically after a reboot. */
-  async #refreshRegistration(signal: AbortSignal): Promise<void> {
-    if (!this.#unregistered.needsRefresh) return;
-    const isUnregistered = await this.#isUnregistered(this.#options.chain.rpc, signal);
-    if (isUnregistered !== null) this.#unregistered.record(isUnregistered);
-    if (isUnregistered) this.#keepDown = false;
-  }
-
-  /**
-   * systemd at boot, or a rejoin, may start the node while it should stay down. It may have lost
-   * its last votes, so it must stop unless the startup delay has passed.
-   */
-  async #isStartedEarly(signal: AbortSignal): Promise<boolean> {
-    const { chain, clock } = this.#options;
-    const sinceStopMs = elapsedMs(this.#stoppedMs, clock.monotonicMs());
-    if (!this.#keepDown || sinceStopMs >= startupDelayMs) return false;
-    // Until it knows the head, it cannot show that the stash has set other keys.
-    const head = await this.#tryHead(signal);
-    return head !== null && !(await this.#isUnregistered(chain.rpc, signal));
-  }
-
-  #tryHead(signal: AbortSignal): Promise<number | null> {
-    return this.#finality
-      .readHead(this.#options.chain.rpc, signal)
-      .catch(logAndReturn('Reading the head', null));
+  /** For a node that runs without an activation, as after a boot, a rejoin or an operator's start. */
+  async #mustStop(standing: Standing): Promise<boolean> {
+    const mayHaveLostVotes = standing === 'chosen' && !(await this.#isTrustedRun());
+    const mustStop = this.#active === null && (needsLease(standing) || mayHaveLostVotes);
+    this.#isStartedEarly ||= mustStop;
+    return mustStop;
   }
 
   async watermark(): Promise<Watermark | null> {
@@ -279,66 +234,91 @@ export class DistinctKeysDriver implements Driver {
   async health(isOpen: boolean, signal: AbortSignal): Promise<Health> {
     this.#keyFolder.preserveForeign();
     const health = await this.#checkResponding(isOpen, signal).catch((error: unknown) =>
-      this.#checkSilent(isOpen, error),
+      this.#checkSilent(isOpen, error, signal),
     );
     const run = isOpen ? await this.#unit.readRun() : null;
     return run !== null && run !== this.#active?.run ? { ...health, stalled: true } : health;
   }
 
   async #checkResponding(isOpen: boolean, signal: AbortSignal): Promise<Health> {
-    const { synced, height } = await fetchProgress(this.#call, this.#options.chain.rpc, signal);
+    const { rpc } = this.#options.chain;
+    const { synced, height } = await fetchProgress(this.#call, rpc, signal);
     await this.#unit.onResponse();
-    if (synced && isOpen) this.#finality.lastStop.onHead(height);
-    if (!isOpen) await this.#refreshRegistration(signal);
-    const isEarly = !isOpen && (await this.#isStartedEarly(signal));
-    const distress = isEarly ? this.#explainKeptDown() : await this.#checkNode(signal);
+    if (synced) this.#finality.lastStop.onHead(height);
+    const wrongRole = await checkRole(this.#call, rpc, signal);
+    const { standing, distress } = await this.#inspectEachBlock(height, signal);
+    // A former holder may run until it can answer, but not if it refuses to.
+    const hidesKeys =
+      distress?.code === 'GuardRefused' &&
+      standing === 'unknown' &&
+      this.#keys.record.role === 'leased';
+    const mustStop = !isOpen && (hidesKeys || (await this.#mustStop(standing)));
     const phase = isOpen ? 'signing' : 'ready';
     return {
-      synced: synced && !isEarly && distress?.code !== 'SessionKeysMissing',
+      synced: synced && !mustStop,
       height,
-      distress,
+      distress: mustStop
+        ? this.#explainKeptDown(standing)
+        : (wrongRole ?? (synced ? distress : null)),
       client: {
         phase: synced ? phase : 'catching-up',
-        mayHaveKey: isOpen || isEarly,
+        mayHaveKey: isOpen || mustStop,
         mayStart: false,
       },
-      ...(isOpen && (await this.#verifyActivation(signal))),
+      ...(isOpen && (await this.#verifyFloor(signal))),
     };
   }
 
   /** Without a witness, only the node itself can confirm that the delay was long enough. */
-  async #verifyActivation(signal: AbortSignal): Promise<Partial<Health>> {
-    const active = this.#active;
-    const head = active?.isVerified === false ? await this.#tryHead(signal) : null;
-    if (active === null || head === null) return {};
-    if (this.#floorToVerify !== null && head <= this.#floorToVerify) {
-      const message = `the chain has not passed ${this.#floorToVerify}: it is at ${head}. Set chain.witness in the guard's file, so that the node starts only when it has`;
+  async #verifyFloor(signal: AbortSignal): Promise<Partial<Health>> {
+    const floor = this.#floorToVerify;
+    if (floor === null) return {};
+    const head = await this.#finality
+      .readHead(this.#options.chain.rpc, signal)
+      .catch(logAndReturn('Reading the head', null));
+    if (head === null) return {};
+    if (head <= floor) {
+      const message = `the chain has not passed ${floor}: it is at ${head}. Set chain.witness in the guard's file, so that the node starts only when it has`;
       return { stalled: true, distress: { code: null, message } };
     }
-    const distress = await this.#checkRegistration(signal);
-    active.isVerified = distress === null;
-    return { distress };
+    this.#floorToVerify = null;
+    return {};
   }
 
-  async #checkSilent(isOpen: boolean, error: unknown): Promise<Health> {
+  async #checkSilent(isOpen: boolean, error: unknown, signal: AbortSignal): Promise<Health> {
+    this.#inspected = null;
+    const standing = isOpen ? 'unknown' : await this.#keys.recall(signal);
     const seen = await this.#unit.observe();
-    const isFenced = this.#keepDown && !this.#unregistered.wasUnregistered;
-    const mayStart = !isOpen && !isFenced && !seen.isHeldDown;
+    const isLoading = seen.phase === 'starting';
+    if (isLoading && standing === 'absent') this.#trusted = { run: await this.#unit.readRun() };
+    // Once it has loaded, it votes before the guard can ask it anything.
+    const mustStop = isLoading && (await this.#mustStop(standing));
+    const mayStart = !isOpen && this.#mayStartAsStandby(standing);
     return {
       synced: false,
       height: null,
       distress:
-        isFenced && isDown(seen)
-          ? this.#explainKeptDown()
+        !isOpen && !mayStart && isDown(seen)
+          ? this.#explainKeptDown(standing)
           : this.#unit.explain(seen, this.#options.chain.rpc, error),
-      client: { phase: seen.phase, mayHaveKey: isOpen, mayStart },
+      client: {
+        phase: seen.phase,
+        mayHaveKey: isOpen || mustStop,
+        mayStart: mayStart && !seen.isHeldDown,
+      },
     };
   }
 
-  #explainKeptDown(): Distress {
+  #explainKeptDown(standing: Standing): Distress {
+    const { unit } = this.#options;
+    if (standing === 'chosen') return starting(unit, 'finality must pass its last vote first.');
+    if (!needsLease(standing)) {
+      const message = `this node may have the stash's active keys, so it could sign. If it has no copy of the holder's keys, run: systemctl start ${unit}`;
+      return { code: 'NodeKeptDown', message };
+    }
     return {
-      code: 'NodeKeptDown',
-      message: `the keys of this node are or may be registered on the chain, so it could sign. When the stash has set other keys, run: systemctl start ${this.#options.unit}`,
+      code: standing === 'leased' ? 'StoppedWithKeys' : 'NodeKeptDown',
+      message: `this node has session keys of the stash, so it starts only as the holder, once finality has passed their last vote. If you have removed them, delete ${this.#keys.record.file} and restart the guard`,
     };
   }
 }

@@ -2,16 +2,18 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { DistressError, type Distress } from '../../core/guard/distress.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import type { Activation } from '../driver.ts';
+import type { Activation, Health } from '../driver.ts';
 import { HotDriver, type ClientReply, type HotClientRules } from '../hot-driver.ts';
 import { KeyFolder } from '../key-folder.ts';
 import { chownToUser, findUnitUser } from '../node.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
-import type { PolkadotNode } from './config.ts';
-import { FinalityWait } from './finality-wait.ts';
+import { getSealedKeys, type PolkadotNode } from './config.ts';
+import { FinalityWait, slotMs } from './finality-wait.ts';
+import { explainReplaced, explainUnreadable } from './key-distress.ts';
 import { hasSessionKeys } from './node-rpc.ts';
 import { checkRole, fetchProgress, type PolkadotOptions } from './node-status.ts';
 import { parseSessionKeys, requireOwnSessionKeys } from './session-keys.ts';
+import { fetchOwned, getPublicKey, listEffective, StashKeysReader } from './stash-keys.ts';
 
 /** A node's options change only when it restarts. */
 const launchCheckMs = 10_000;
@@ -35,25 +37,54 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
   protected readonly keyFolder: KeyFolder;
   readonly #call: RpcCall;
   readonly #finality: FinalityWait;
+  readonly #sealedKeys: string;
+  readonly #reader: StashKeysReader;
+  #keysPassedMs: MonotonicMs | null = null;
   #launchPassedMs: MonotonicMs | null = null;
 
   constructor(options: PolkadotOptions) {
     super(options);
     this.#call = options.call ?? callRpc;
     this.#finality = new FinalityWait(this.#call, options.clock, options.paths.stateDir);
+    this.#sealedKeys = getSealedKeys(options.chain);
+    this.#reader = new StashKeysReader(this.#call, options.chain.stash);
     mkdirSync(options.paths.stateDir, { recursive: true, mode: 0o700 });
     this.keyFolder = new KeyFolder(options.paths);
   }
 
   protected hasKey(signal: AbortSignal): Promise<boolean> {
-    const { rpc: url, sessionKeys: keys } = this.options.chain;
-    return hasSessionKeys(this.#call, { url, keys }, signal);
+    const { rpc: url } = this.options.chain;
+    return hasSessionKeys(this.#call, { url, keys: this.#sealedKeys }, signal);
   }
 
   protected async query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply> {
     const progress = await fetchProgress(this.#call, this.options.chain.rpc, signal);
     if (progress.synced && this.key === 'given') this.#finality.lastStop.onHead(progress.height);
     return { ...progress, obstacle: hasKey ? null : await this.#findObstacle(signal) };
+  }
+
+  override async health(isOpen: boolean, signal: AbortSignal): Promise<Health> {
+    const health = await super.health(isOpen, signal);
+    if (!health.synced || health.distress !== null) return health;
+    const distress = await this.#checkRotation(isOpen, signal).catch(explainUnreadable);
+    return { ...health, distress };
+  }
+
+  /** After a rotation, a move would stop a holder that signs, and insert retired keys elsewhere. */
+  async #checkRotation(isOpen: boolean, signal: AbortSignal): Promise<Distress | null> {
+    const { rpc: url } = this.options.chain;
+    const nowMs = this.options.clock.monotonicMs();
+    if (this.#keysPassedMs !== null && elapsedMs(this.#keysPassedMs, nowMs) < slotMs) return null;
+    const active = listEffective(await this.#reader.read(url, signal));
+    const keys = active.filter((name) => !this.#sealedKeys.includes(getPublicKey(name).slice(2)));
+    if (active.length > 0 && keys.length === 0) {
+      this.#keysPassedMs = nowMs;
+      return null;
+    }
+    const isStandby = !isOpen && this.key === 'none';
+    return explainReplaced(
+      isStandby && (await fetchOwned(this.#call, { url, keys }, signal)).size > 0,
+    );
   }
 
   async #findObstacle(signal: AbortSignal): Promise<Distress | null> {
@@ -79,7 +110,7 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
     if (obstacle) throw new DistressError(obstacle.code, obstacle.message);
     const { synced } = await fetchProgress(this.#call, chain.rpc, signal);
     if (!synced) throw new Error('the node is syncing');
-    const keys = parseSessionKeys(activation.key, chain.sessionKeys);
+    const keys = parseSessionKeys(activation.key, this.#sealedKeys);
     if (await this.hasKey(signal)) {
       throw new Error(
         'the node already has the session keys, although the guard has not inserted them',

@@ -5,13 +5,14 @@ import type { Activation } from '../driver.ts';
 import { LastStop } from '../last-stop.ts';
 import { pollUntil, RestartWatermark } from '../node.ts';
 import type { RpcCall } from '../rpc.ts';
-import { fetchFinalizedHeader, fetchHeader, fetchHealth } from './node-rpc.ts';
+import { fetchFinalizedHeader, fetchHeader } from './node-rpc.ts';
+import { followsChain } from './node-status.ts';
 
 const tickMs = durationMs(100);
 const maxWaitMs = 30_000;
 /** One minute of blocks: what a node may have voted for beyond the head that it last showed. */
 const marginBlocks = 10;
-const slotMs = 6_000;
+export const slotMs = 6_000;
 
 export type Resumption = Pick<Activation, 'floor' | 'isResumed' | 'term'>;
 
@@ -45,10 +46,8 @@ export class FinalityWait {
     return isResumed === true || this.#hasStopped;
   }
 
-  /** A node without peers reports a stale head. */
   async readHead(url: string, signal: AbortSignal): Promise<number> {
-    const { peers, shouldHavePeers, isSyncing } = await fetchHealth(this.#call, url, signal);
-    if (isSyncing || (shouldHavePeers && peers === 0)) {
+    if (!(await followsChain(this.#call, url, signal))) {
       throw new NotReadyError(null, 'the node does not know the head of the chain yet');
     }
     return (await fetchHeader(this.#call, { url }, signal)).number;

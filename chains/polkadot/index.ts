@@ -15,8 +15,10 @@ export const polkadot: Chain = {
       kind: 'polkadot',
       mode: parseConfig(chain).mode,
       stash: parseConfig(chain).stash,
-      sessionKeys: '0xSESSION_KEYS',
-      babeKey: '0xBABE_KEY',
+      ...(parseConfig(chain).mode === 'insert-key' && {
+        sessionKeys: '0xSESSION_KEYS',
+        babeKey: '0xBABE_KEY',
+      }),
       rpc: 'http://127.0.0.1:9944',
     }),
     seal: 'session-keys.json',

@@ -20,6 +20,16 @@ export const fetchProgress = async (
   height: (await fetchHeader(call, { url }, signal)).number,
 });
 
+/** A node without peers does not know that it is behind. */
+export const followsChain = async (
+  call: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const { peers, shouldHavePeers, isSyncing } = await fetchHealth(call, url, signal);
+  return !isSyncing && (peers > 0 || !shouldHavePeers);
+};
+
 export const checkRole = async (
   call: RpcCall,
   url: string,

@@ -16,6 +16,7 @@ import {
 } from '../probe.ts';
 import { ChainReader, type Block, type BlockDuties } from './chain-reader.ts';
 import { parseConfig } from './config.ts';
+import { getPublicKey, readActiveKeys } from './stash-keys.ts';
 
 /**
  * Probes Polkadot: does finality advance, and do the finalized blocks contain the validator's
@@ -254,6 +255,17 @@ const searchAbove = async (
   return { signed, head: head.number, whole: signed || isAbsent };
 };
 
+const readBabeKey = async (
+  config: MonitoredConfig,
+  reader: ChainReader,
+): Promise<string | null> => {
+  const { stash, genesisHash } = parseConfig(config.chain);
+  const { hash } = await reader.readHead(genesisHash);
+  const keys = await readActiveKeys((key) => reader.readStorage(key, hash), stash);
+  const name = keys.find((key) => key.startsWith('babe'));
+  return name === undefined ? null : getPublicKey(name);
+};
+
 export const polkadotProbe: ChainProbe = {
   observe: async (config, endpoint, previous) => {
     const reader = new ChainReader(endpoint);
@@ -271,6 +283,10 @@ export const polkadotProbe: ChainProbe = {
   findSignature: (config, endpoint, above) =>
     searchAbove(config, new ChainReader(endpoint), above).catch(
       logAndReturn('Searching for a signature', { signed: false, head: null, whole: false }),
+    ),
+  getActiveKey: (config, endpoint) =>
+    readBabeKey(config, new ChainReader(endpoint)).catch(
+      logAndReturn('Reading the active keys', null),
     ),
   getHead: async (config, endpoint) =>
     new ChainReader(endpoint)

@@ -6,11 +6,11 @@ import { keyList, type PolkadotNode } from './config.ts';
 import { fetchStorage } from './node-rpc.ts';
 import {
   decodeAccounts,
-  findAuthorityIndex,
+  decodeAuthorities,
+  decodeQueuedKeys,
   babeAuthorities,
   babeKeyOwner,
   queuedKeys,
-  findQueuedOwner,
   sessionValidators,
 } from './storage.ts';
 
@@ -71,9 +71,9 @@ export const requireOwnSessionKeys = async (
   if (queued === null || authorities === null || validators === null) {
     throw new Error('the node does not report the validators of the chain');
   }
-  const index = findAuthorityIndex(authorities, babeKey);
-  const active = index === null ? null : decodeAccounts(validators)[index];
-  const other = [registered, findQueuedOwner(queued, sessionKeys), active].find(
+  const active = decodeAccounts(validators)[decodeAuthorities(authorities).indexOf(babeKey)];
+  const next = [...decodeQueuedKeys(queued)].find(([, joined]) => `0x${joined}` === sessionKeys);
+  const other = [registered, next?.[0], active].find(
     (owner) => typeof owner === 'string' && owner !== stash,
   );
   if (other) {

@@ -18,6 +18,11 @@ export const sessionValidators = storageKey('Session', 'Validators');
 export const disabledValidators = storageKey('Session', 'DisabledValidators');
 export const queuedKeys = storageKey('Session', 'QueuedKeys');
 export const babeAuthorities = storageKey('Babe', 'Authorities');
+export const grandpaAuthorities = storageKey('Grandpa', 'Authorities');
+/** The first blocks of the previous session and of this one. */
+export const epochStart = storageKey('Babe', 'EpochStart');
+/** The keys that sign bitfields, in the order of `paraValidatorIndices`. */
+export const paraValidatorKeys = storageKey('ParasShared', 'ActiveValidatorKeys');
 /** The validators that owe bitfields, as positions in `Session.Validators`. Shuffled each session. */
 export const paraValidatorIndices = storageKey('ParasShared', 'ActiveValidatorIndices');
 /** Only where staking has moved to Asset Hub. */
@@ -58,21 +63,30 @@ export const decodeNumber = (hex: string | null): number => {
 /** The index in `Staking.ActiveEra`, which precedes the era's start time. */
 export const decodeEra = (hex: string): number => decodeNumber(hex.slice(0, 10));
 
-/**
- * The index of a key in `Babe.Authorities`, where each entry has a 32-byte key and an 8-byte
- * weight.
- */
-export const findAuthorityIndex = (hex: string, babeKey: string): number | null => {
-  const bytes = fromHex(hex);
-  const offset = bytes.indexOf(fromHex(babeKey));
-  return offset === -1 ? null : (offset - readCompact(bytes).at) / 40;
+export const decodeEpochStart = (hex: string): { start: number; blocks: number } => {
+  const start = decodeNumber(`0x${hex.slice(10)}`);
+  return { start, blocks: start - decodeNumber(hex.slice(0, 10)) };
 };
 
-/** The account that precedes these keys in `Session.QueuedKeys`. */
-export const findQueuedOwner = (hex: string, sessionKeys: string): string | null => {
+/** The keys of BABE's or GRANDPA's authorities, each of which is followed by an 8-byte weight. */
+export const decodeAuthorities = (hex: string): string[] => {
   const bytes = fromHex(hex);
-  const offset = bytes.indexOf(fromHex(sessionKeys));
-  return offset === -1 ? null : `0x${bytes.toString('hex', offset - 32, offset)}`;
+  const offsets = splitList(bytes, (width) => width === accountBytes + 8);
+  return offsets.map((at) => readAccount(bytes, at));
+};
+
+/** Each stash in `Session.QueuedKeys` with its session keys, which are in hex without `0x`. */
+export const decodeQueuedKeys = (hex: string | null): ReadonlyMap<string, string> => {
+  if (hex === null) throw new Error('the chain shows no next session');
+  const bytes = fromHex(hex);
+  // The runtime decides which keys a validator has, but all have the same.
+  const offsets = splitList(bytes, (width) => width > accountBytes);
+  return new Map(
+    offsets.map((at, index) => [
+      readAccount(bytes, at),
+      bytes.toString('hex', at + accountBytes, offsets[index + 1]),
+    ]),
+  );
 };
 
 /** Severity is in parts per billion. */

@@ -20,9 +20,11 @@ export const parseDistressCode = (report: Report): string | null =>
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
   parseDistressCode(report) === code;
 
-/** Any distress but an unsupported request, which needs an operator and which no move can cure. */
+/** An unsupported request needs an operator, and no move can cure it. The others are the stash's doing. */
+const faultlessCodes: readonly DistressCode[] = ['RequestUnsupported', 'KeysActive', 'KeysPending'];
+
 export const reportsNodeFault = (report: NonNullable<Report>): boolean =>
-  report.distress !== null && !reportsDistress(report, 'RequestUnsupported');
+  report.distress !== null && !faultlessCodes.some((code) => reportsDistress(report, code));
 
 /** The nodes whose guards report that their active-active membership is void. */
 export const findVoidNodes = (

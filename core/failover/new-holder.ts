@@ -12,6 +12,7 @@ const waitCodes: readonly (string | null)[] = [
   'HealthUnknown',
   'NodeKeptDown',
   'SetKeysNeeded',
+  'StoppedWithKeys',
 ];
 
 /**

@@ -2,6 +2,7 @@ import type { Policy, ValidatorConfig } from '../config/config.ts';
 import { findOpenWindow } from '../config/daily-window.ts';
 import { drillName, isDrill } from '../failover/execution-names.ts';
 import type { PlacementFacts } from '../failover/placement/placement.ts';
+import { hasDistinctKeys } from '../failover/readiness/distinct-keys.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';
@@ -107,6 +108,7 @@ const lastMovedMs = ({ history }: DrillSubject): number =>
 
 const isDue = (candidate: DrillCandidate, nowMs: EpochMs): boolean =>
   candidate.config.nodes.length > 1 &&
+  !hasDistinctKeys(candidate.config) &&
   daysSince(lastMovedMs(candidate), nowMs) >= candidate.drill.everyDays;
 
 const noDrill = (sentence: string): DrillsDue => ({ starts: [], sentence });

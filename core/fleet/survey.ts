@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { ExcludedNodes } from '../drain/record.ts';
 import type { PlacementFacts } from '../failover/placement/placement.ts';
+import { describeActiveStandby, hasDistinctKeys } from '../failover/readiness/distinct-keys.ts';
 import { getReadiness, moveKinds } from '../failover/readiness/standby.ts';
 import { maxReportIntervalMs } from '../guard/pace.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
@@ -206,7 +207,7 @@ const hasNoReadyStandby = (surveyed: SurveyedValidator, silent: readonly NodeId[
   const standbys = config.nodes.filter(({ id }) => id !== lease.holder && !excluded[id]);
   const state = { ...surveyed, reports, silent, head, drains: excluded, obstacle: null };
   const ready = standbys.filter(
-    ({ id }) => getReadiness(state, id, moveKinds.outage).reason === null,
+    ({ id }) => getReadiness(state, id, { ...moveKinds.outage, ignoresKeys: true }).reason === null,
   );
   return standbys.length > 0 && ready.length === 0;
 };
@@ -223,12 +224,13 @@ const isUnarmed = ({ config, lease, polls }: SurveyedValidator): boolean => {
 export const getEnrolledMs = ({ term, evidence }: Lease): number | undefined =>
   term === 1 ? evidence?.atMs : undefined;
 
-// A validator with one node cannot be moved, and one without duties could not show that it was.
+// A validator with one node or distinct keys cannot be moved at will, and one without duties could
+// not show that it was.
 const drillAge = (
   { config, lease, history, verdict }: SurveyedValidator,
   nowMs: EpochMs,
 ): number => {
-  if (config.nodes.length < 2 || verdict === 'inactive') return 0;
+  if (config.nodes.length < 2 || hasDistinctKeys(config) || verdict === 'inactive') return 0;
   const [newest = getEnrolledMs(lease)] = history.map(({ atMs }) => atMs).sort((a, b) => b - a);
   return newest === undefined ? neverDays : Math.min(neverDays, daysSince(newest, nowMs));
 };
@@ -244,9 +246,17 @@ const findOperatorNeed = (surveyed: SurveyedValidator): string | null => {
   if (lease.phase !== 'HELD' && !claimRunning && !awaitsDuties) {
     return `term ${lease.term} is ${lease.phase} and ${lease.claim} has ended`;
   }
-  const distress = polls.at(-1)?.[lease.holder]?.distress ?? null;
+  const last = polls.at(-1) ?? {};
+  const active = config.nodes
+    .filter(({ id }) => id !== lease.holder && lease.phase === 'HELD')
+    .map(({ id, name }) =>
+      describeActiveStandby(config, { name, report: last[id] }, last[lease.holder]),
+    )
+    .find(Boolean);
+  if (active) return `${active.text} Next: ${active.command}`;
+  const distress = last[lease.holder]?.distress ?? null;
   if (distress !== null) return `${lease.holder} reports a fault: ${distress}`;
-  const reports = Object.values(polls.at(-1) ?? {});
+  const reports = Object.values(last);
   return findReleaseObstacle({ config, lease, reports })?.message ?? null;
 };
 

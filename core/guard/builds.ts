@@ -4,7 +4,7 @@
  * `oldest` stays at or below the previous release's `newest`, so consecutive releases always
  * overlap.
  */
-const protocols = { oldest: 1, newest: 3 } as const;
+const protocols = { oldest: 1, newest: 4 } as const;
 
 const rangePattern = / \(protocols (\d{1,3})-(\d{1,3})\)$/;
 const maxBuildLength = 80;
@@ -34,6 +34,10 @@ export const areBuildsCompatible = (builds: readonly string[]): boolean => {
   return Math.max(...bounds(1)) <= Math.min(...bounds(2));
 };
 
+const getNewestProtocol = (build: string): number => Number(rangePattern.exec(build)?.[2] ?? 1);
+
 /** From protocol 3 on, a guard reports `synced` only if its node has applied its newest block. */
-export const checksAppliedBlock = (build: string): boolean =>
-  Number(rangePattern.exec(build)?.[2] ?? 1) >= 3;
+export const checksAppliedBlock = (build: string): boolean => getNewestProtocol(build) >= 3;
+
+/** From protocol 4 on, a guard compares its Polkadot node's keys with those on the chain. */
+export const checksSessionKeys = (build: string): boolean => getNewestProtocol(build) >= 4;

@@ -27,6 +27,12 @@ export type DistressCode =
   | 'BlockNotApplied'
   /** The node asked for a signature that no guard can give. It still votes. */
   | 'RequestUnsupported'
+  /** Distinct keys: the chain has made this standby the signer. */
+  | 'KeysActive'
+  /** Distinct keys: the stash has registered this node's keys, which are not active yet. */
+  | 'KeysPending'
+  /** Distinct keys: the node has the active keys, and stays stopped until it is activated. */
+  | 'StoppedWithKeys'
   /** Active-active: the node's membership is void, because the table was restored or replaced. */
   | 'TableReplaced';
 

@@ -82,6 +82,9 @@ const differsFromAll = (build: string, setting: Setting, values: readonly unknow
   return !values.some((value) => hashValue(value) === reported);
 };
 
+export const reportsSetting = (build: string, setting: Setting, value: unknown): boolean =>
+  findReportedHash(build, setting) === hashValue(value);
+
 /** Whether the guard that reports this build has companion services. */
 export const hasCompanions = (build: string): boolean =>
   findReportedHash(build, 'companions') !== null;

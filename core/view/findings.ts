@@ -1,18 +1,21 @@
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
 import { isDrainMove } from '../failover/execution-names.ts';
 import type { Pause } from '../failover/limits/pause.ts';
+import { describeActiveStandby, reportsActiveKeys } from '../failover/readiness/distinct-keys.ts';
+import { lacksOnlyActiveKeys } from '../failover/readiness/standby.ts';
 import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
 import { getPrincipalName } from '../safety/approval.ts';
+import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { HealthSummary } from './duty-health.ts';
 import { findLockout, findUnproven } from './lockout.ts';
-import type { NodeView } from './nodes.ts';
+import { toValidatorState, type NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
 import type { PendingRequest } from './pending-request.ts';
 import { describeQuarantine } from './rejoin.ts';
@@ -245,9 +248,24 @@ const listStandbyFindings = (
       warn('short of a standby', `${name} is not ready for a switchover: ${reason}.`, doctor),
     ];
   }
-  if (current.distress === null) return [];
+  if (current.distress === null || reportsActiveKeys(current)) return [];
   const text = `${name} is not ready: its guard reports: ${endWithPeriod(current.distress)}`;
   return [warn('short of a standby', text, doctor)];
+};
+
+/** Also during a pause, a drain or a quarantine: that is when an operator would stop the node. */
+const listActiveStandbys = (
+  { config, lease, reports }: ValidatorSnapshot,
+  { nodes }: Evaluation,
+): StatusFinding[] => {
+  if (!config || !lease || isMidMove(lease)) return [];
+  const holder = nodes.find((node) => node.holder)?.current ?? undefined;
+  return nodes
+    .filter((node) => !node.holder)
+    .flatMap(
+      ({ id, name }) => describeActiveStandby(config, { name, report: reports[id] }, holder) ?? [],
+    )
+    .map(({ text, command }) => act('in distress', text, command));
 };
 
 /** Never advises restarting a node that is being fenced, or that a failover is about to fence. */
@@ -336,10 +354,10 @@ export const listFindings = (
   snapshot: ValidatorSnapshot,
   evaluation: Evaluation,
 ): StatusFinding[] => {
-  const { validator, pause, lease, frozen } = snapshot;
+  const { validator, config, pause, lease, frozen } = snapshot;
   const { nodes, couldMove } = evaluation;
   const main = getMainFinding(snapshot, evaluation);
-  const all = main ? [main] : [];
+  const all = [...(main ? [main] : []), ...listActiveStandbys(snapshot, evaluation)];
 
   const open = nodes.filter(({ current }) => current?.signing).map(({ name }) => name);
   if (lease && open.length > 1) {
@@ -367,7 +385,9 @@ export const listFindings = (
   }
   const isInactive = evaluation.health === 'inactive';
   if (all.length === 0 && !isInactive && couldMove.answer === 'no' && lease && nodes.length > 1) {
-    const isIntended = nodes.every(({ holder, drain }) => holder || drain !== null);
+    const isIntended =
+      nodes.every(({ holder, drain }) => holder || drain !== null) ||
+      (config && lacksOnlyActiveKeys(toValidatorState(snapshot, config)));
     all.push((isIntended ? note : warn)('short of a standby', couldMove.reason, couldMove.next));
   }
   if (!main) all.push(...listWithdrawal(snapshot));

@@ -34,6 +34,7 @@ import { requireStartingWatermark } from './starting-watermark.ts';
 import { readConfirmedSwitches } from '../queries/switches.ts';
 import { uncheckedFences } from '../../core/failover/fencing/proof-outlook.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
+import { checkCandidateKeys } from './active-keys.ts';
 
 /** Gathers the facts for core/failover/assess/last-check.ts, just before TakeTerm's write. */
 
@@ -112,6 +113,20 @@ const requireReadyCandidate = async (
     throw new BatonError('CandidateNotReady', message, { fix });
   }
   return { head, reports: state.reports };
+};
+
+/** For every move, because the fence would stop the only node that can sign. */
+const requireActiveKeys = async (
+  deps: LastCheckDeps,
+  { config, plan }: Move,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { candidate: node, holder } = plan;
+  const reason = node === holder ? null : await checkCandidateKeys(deps, { config, node }, signal);
+  if (reason === null) return;
+  throw new BatonError('CandidateNotReady', `${nodeName(config, node)} is not ready: ${reason}`, {
+    fix: `baton status ${config.id}`,
+  });
 };
 
 const refuseWithoutHead = ({ id }: ValidatorConfig): BatonError =>
@@ -235,6 +250,7 @@ export const runLastCheck = async (
   if (!wouldStopHolder(plan, lease)) return;
   try {
     requireNoOwnKey(input, 'CandidateNotReady');
+    await requireActiveKeys(deps, input, signal);
     const scope = getLastCheckScope(plan, lease);
     if (scope === 'none') return;
     const refusal = checkReleaseFailure(plan, scope, input.releaseFailure);

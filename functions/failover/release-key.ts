@@ -90,11 +90,10 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   const head = await deps.chains.getHead(config, signal);
   // Assess has watched the candidate's reports and progress. Nobody signs now, so this does not.
   const facts = { config, lease, quarantined, head, silent: [], obstacle: null };
-  const reason = explainNotReady(
-    { ...facts, reports: { [candidate.id]: report } },
-    candidate.id,
-    moveKinds.none,
-  );
+  const reason = explainNotReady({ ...facts, reports: { [candidate.id]: report } }, candidate.id, {
+    ...moveKinds.none,
+    ignoresKeys: false,
+  });
   if (reason !== null) {
     throw new BatonError('CandidateNotReady', `${candidate.name} is not ready: ${reason}`, {
       fix: retryCommand,

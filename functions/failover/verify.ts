@@ -19,6 +19,7 @@ import { verify as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { checkHolderKeys } from './active-keys.ts';
 import { HolderMonitor } from './holder-monitor.ts';
 import { findAnyHead } from './starting-watermark.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
@@ -106,6 +107,11 @@ export const verify: Task<
   const isOver = (): boolean =>
     failure !== undefined ||
     (!monitor.isSuspect && elapsedMs(startedMs, clock.monotonicMs()) >= passMs);
+  const findDoubt = (above: number | null): Promise<string | null> =>
+    checkHolderKeys(deps, { config, lease, above: above ?? 0 }, signal);
+  let doubt = await findDoubt(null);
+  // Signatures from before the holder had the active keys are another node's.
+  const keepsBaseline = doubt === null;
   for (let poll = 0; poll < maxPolls; poll += 1) {
     // A minority of the vantages will do, because no watermark is based on it.
     baseline ??=
@@ -117,10 +123,11 @@ export const verify: Task<
       head === null || (head <= (above ?? 0) && waitedMs() >= stalledMs);
     const isUndisputed =
       confirmations > 0 && results.every((result) => result.signed || isAway(result));
-    if (
+    const isSigned =
       confirmations >= config.policy.verdict.vantages ||
-      (isUndisputed && (await reportsSigning(deps, lease, signal)))
-    ) {
+      (isUndisputed && (await reportsSigning(deps, lease, signal)));
+    if (isSigned) doubt ??= await findDoubt(above);
+    if (isSigned && doubt === null) {
       deps.metrics.add('ReleaseToSignatureMs', waitedMs());
       return {
         state: 'signing',
@@ -145,17 +152,21 @@ export const verify: Task<
     waitedMs() >=
     (hasMissedDuties ? config.timing.verifyDeadlineMs : getVerifyLimitMs(config, duty));
   const above = getThreshold(baseline);
-  const progress =
+  const search =
     above === null
       ? 'Too few vantages show the chain.'
       : `No signature above ${above} yet, after ${Math.round(waitedMs() / 1_000)} s.`;
+  const progress =
+    doubt === null
+      ? search
+      : `No signature counts as that of ${getNodeName({ config }, input.holder)}: ${endWithPeriod(doubt)}`;
   const block =
     isOverdue || failure ? await explainWatermarkBlock(deps, { config, lease }, signal) : null;
   return {
     state: isOverdue ? 'exhausted' : 'pending',
     pass: input.pass + 1,
     waitedMs: waitedMs(),
-    baseline,
+    baseline: keepsBaseline ? baseline : null,
     ...(failure && !block && { failure: endWithPeriod(failure) }),
     next: block?.next ?? null,
     sentence: block ? `${progress} ${block.message}` : progress,

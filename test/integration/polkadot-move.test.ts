@@ -17,7 +17,10 @@ const head = 24_100;
 /** @param hasBitfield whether the block at this height has the validator's bitfield. */
 const setUp = (hasBitfield: (height: number) => boolean) => {
   const world = new FakeWorld();
-  world.config = { ...world.config, chain: { kind: 'polkadot', genesisHash, stash } };
+  world.config = {
+    ...world.config,
+    chain: { kind: 'polkadot', mode: 'insert-key', genesisHash, stash },
+  };
   const relay = new ScriptedRelay();
   relay.hasBitfield = (height, signer) => signer !== stash || hasBitfield(height);
   const startedMs = world.clock.monotonicMs();

@@ -11,7 +11,7 @@ import { readImportedFiles } from '../../chains/ethereum/import-record.ts';
 import { LastStop } from '../../chains/last-stop.ts';
 import { FinalVotes } from '../../chains/solana/final-votes.ts';
 import { TermRecordFile } from '../../chains/term-record.ts';
-import { UnregisteredCache } from '../../chains/polkadot/unregistered-cache.ts';
+import { KeyRecord } from '../../chains/polkadot/key-record.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
@@ -201,7 +201,8 @@ describe.each(laterReleases)('the files that 0f1f427 added, as %s wrote them', (
 
   test('a Polkadot standby remembers when the chain last listed none of its keys', () => {
     const clock = { epochMs: () => epochMs(Number(folders['polkadot']?.['unnamed']) + 1_000) };
-    expect(new UnregisteredCache({ stateDir: restore('polkadot'), clock }).isValid).toBe(true);
+    const record = new KeyRecord({ stateDir: restore('polkadot'), stash: '0x12', clock });
+    expect([record.role, record.getStanding(null)]).toEqual(['standby', 'absent']);
   });
 });
 

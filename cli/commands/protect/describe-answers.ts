@@ -134,7 +134,7 @@ const listRequiredFields = ({ kind, mode }: ChainConfig): string[] => {
   const fields: Readonly<Record<string, string[]>> = {
     ethereum: ['beacon', ...(mode === 'keymanager' ? keymanager : [])],
     near: ['publicKey', 'home'],
-    polkadot: ['sessionKeys', 'babeKey'],
+    polkadot: mode === 'insert-key' ? ['sessionKeys', 'babeKey'] : [],
     solana: ['command', 'ledger', 'spareKeypair', 'spareIdentity'],
     systemd: ['healthCommand', 'readinessCommand'],
   };

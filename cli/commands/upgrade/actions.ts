@@ -1,5 +1,9 @@
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { compareNodes, findUnavailability } from '../../../core/failover/placement/placement.ts';
+import {
+  hasDistinctKeys,
+  reportsActiveKeys,
+} from '../../../core/failover/readiness/distinct-keys.ts';
 import { explainNotReady, moveKinds } from '../../../core/failover/readiness/standby.ts';
 import { hasSigningKey } from '../../../core/guard/member.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
@@ -85,12 +89,13 @@ const chooseStandby = async (
   const lease = await context.lease.read(config.id);
   const facts = await requireValidatorState(
     context,
-    { config, only: ['drains', 'loads'], known: { lease } },
+    { config, only: ['drains', 'loads', 'reports'], known: { lease } },
     context.clock.timeout(readMs),
   );
   const compare = compareNodes(config, { leaving: [holder], reports: {} });
   const standbys = config.nodes
     .filter(({ id }) => id !== holder)
+    .filter(({ id }) => !hasDistinctKeys(config) || reportsActiveKeys(facts.reports[id]))
     .sort((a, b) => compare(a.id, b.id))
     .map((node) => ({
       node,

@@ -1,6 +1,7 @@
 import { getChain } from '../../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { rerunHint } from '../../operations/nodes/step.ts';
 import { isOlder } from '../../operations/nodes/versions.ts';
@@ -107,7 +108,7 @@ export const roll = async (
     if (next.id === holder && !stop) {
       throw upgradeStopped(
         config,
-        'it has no standby, so an upgrade interrupts its signing',
+        `it has no standby${hasDistinctKeys(config) ? ' with active session keys' : ''}, so an upgrade interrupts its signing`,
         'Add --stop to accept that.',
       );
     }

@@ -6,16 +6,17 @@ import {
 import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';
 import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
 import type { FenceFacts } from '../../../core/failover/fencing/proof-outlook.ts';
+import { lacksOnlyActiveKeys } from '../../../core/failover/readiness/standby.ts';
 
 /** An operator has caused the obstacle on purpose, or it ends by itself. */
-const isIntended = (
-  { config, lease, drains }: ValidatorState,
-  { code }: FailoverPrediction,
-): boolean =>
+const isIntended = (state: ValidatorState, { code }: FailoverPrediction): boolean =>
   code === 'Paused' ||
   code === 'ClaimRunning' ||
   (code === 'CandidateNotReady' &&
-    config.nodes.every(({ id }) => id === lease?.holder || drains?.[id] !== undefined));
+    (lacksOnlyActiveKeys(state) ||
+      state.config.nodes.every(
+        ({ id }) => id === state.lease?.holder || state.drains?.[id] !== undefined,
+      )));
 
 const diagnosePrediction = (state: ValidatorState, prediction: FailoverPrediction): Diagnosis => {
   const { answer, message, code } = prediction;

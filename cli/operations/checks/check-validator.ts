@@ -345,7 +345,10 @@ const checkReady = (
     ...(isHandingOver && { distress: null }),
     ...(isDown && { synced: true, height: state.head ?? 0 }),
   };
-  const reason = explainNotReady({ ...state, reports: { [id]: judged } }, id, moveKinds.planned);
+  const reason = explainNotReady({ ...state, reports: { [id]: judged } }, id, {
+    ...moveKinds.planned,
+    ignoresKeys: true,
+  });
   if (reason !== null) return fail(`Not ready: ${reason}.`, status);
   if (isDown) {
     return diagnose(

@@ -256,19 +256,18 @@ const askNear = async (session: Session): Promise<ChainAnswers> => ({
   },
 });
 
-const askSessionKeys = async (ask: Ask, owner: string): Promise<GuardSettings> => {
+const askSessionKeys = async (ask: Ask): Promise<GuardSettings> => {
   const sessionKeys = await ask({
     field: 'sessionKeys',
-    text: `Public session keys of ${owner} (from author_rotateKeysWithOwner)`,
-    schema: polkadot.shape.sessionKeys,
+    text: 'Public session keys of the validator (from author_rotateKeysWithOwner)',
+    schema: polkadot.shape.sessionKeys.unwrap(),
   });
   const babeKey = await ask({
     field: 'babeKey',
-    text: `BABE key of ${owner} (on a relay chain, the second of them)`,
-    schema: polkadot.shape.babeKey.refine(
-      (key) => sessionKeys.includes(key.slice(2)),
-      'expected one of the session keys',
-    ),
+    text: 'BABE key of the validator (on a relay chain, the second of them)',
+    schema: polkadot.shape.babeKey
+      .unwrap()
+      .refine((key) => sessionKeys.includes(key.slice(2)), 'expected one of the session keys'),
     fallback: `0x${sessionKeys.slice(2 + 64, 2 + 128)}`,
   });
   return { sessionKeys, babeKey };
@@ -283,7 +282,7 @@ export const proposeWitness = (vantages: readonly Vantage[]): string | undefined
 const askPolkadot = async (session: Session): Promise<ChainAnswers> => {
   const { chain, vantages, ask, askOwn } = session;
   if (chain['mode'] === 'insert-key') {
-    return { guard: await askSessionKeys(askOwn, 'the validator') };
+    return { guard: await askSessionKeys(askOwn) };
   }
   const witness = await ask({
     field: 'witness',
@@ -292,8 +291,7 @@ const askPolkadot = async (session: Session): Promise<ChainAnswers> => {
     schema: polkadot.shape.witness.unwrap(),
     fallback: proposeWitness(vantages),
   });
-  const guards = await askEachNode(session, (name) => askSessionKeys(askOwn, name));
-  return { guard: { witness }, guards };
+  return { guard: { witness } };
 };
 
 const askSystemd = async ({ ask }: Session): Promise<ChainAnswers> => {

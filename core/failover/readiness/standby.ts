@@ -10,6 +10,7 @@ import {
   type PlacementFacts,
   type Unavailability,
 } from '../placement/placement.ts';
+import { explainInactiveKeys, hasDistinctKeys } from './distinct-keys.ts';
 import { explainStuck } from './stuck-standby.ts';
 import type { ValidatorState } from './validator-state.ts';
 
@@ -36,6 +37,8 @@ export interface MoveKind {
   readonly comparesBuilds: boolean;
   /** The holder is judged as the candidate for a new term, and not as it is now. */
   readonly mayRenewHolder: boolean;
+  /** With distinct keys, a healthy standby normally lacks the active ones. Only a move needs them. */
+  readonly ignoresKeys?: boolean;
 }
 
 export const moveKinds = {
@@ -45,7 +48,13 @@ export const moveKinds = {
   /** An operator's switchover, which is also how an upgrade crosses several releases. */
   planned: { isDown: false, isPlanned: true, comparesBuilds: false, mayRenewHolder: false },
   /** The move is decided, or none is intended. Only the node's own health counts. */
-  none: { isDown: false, isPlanned: false, comparesBuilds: false, mayRenewHolder: false },
+  none: {
+    isDown: false,
+    isPlanned: false,
+    comparesBuilds: false,
+    mayRenewHolder: false,
+    ignoresKeys: true,
+  },
 } as const satisfies Record<string, MoveKind>;
 
 interface StandbyPrecondition {
@@ -64,7 +73,7 @@ const checkMachine = ({ code, reason }: Unavailability): StandbyPrecondition => 
   why: reason,
 });
 
-const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPrecondition[] => {
+const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPrecondition[] => {
   const { config, lease, reports, head, obstacle } = facts;
   const report = reports[node];
   if (!report) {
@@ -172,6 +181,30 @@ const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPreco
   ];
 };
 
+/** What a node cannot show while its guard keeps it stopped. */
+const gatesOfRunningNode: readonly string[] = ['synced', 'height'];
+
+const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPrecondition[] => {
+  const report = facts.reports[node];
+  if (!report || !hasDistinctKeys(facts.config) || node === facts.lease?.holder) {
+    return checkHealth(facts, node, move);
+  }
+  // It may be the only node that can sign, and only a term starts it.
+  if (reportsDistress(report, 'StoppedWithKeys') && !move.isPlanned) {
+    const reports = { ...facts.reports, [node]: { ...report, distress: null } };
+    return checkHealth({ ...facts, reports }, node, move).filter(
+      ({ gate }) => !gatesOfRunningNode.includes(gate),
+    );
+  }
+  const health = checkHealth(facts, node, move);
+  if (move.ignoresKeys) return health;
+  const why = explainInactiveKeys(report);
+  return [
+    ...health,
+    { gate: 'keys', seen: why ?? 'no obstacle', required: 'active session keys', why },
+  ];
+};
+
 /**
  * Quarantine and silence come first, because a silent guard's last report does not describe its
  * node's current state.
@@ -193,6 +226,15 @@ export const getReadiness = (state: StandbyFacts, node: NodeId, move: MoveKind):
   const unavailable = findUnavailability(state, state.lease, node, move);
   const preconditions = unavailable ? [checkMachine(unavailable)] : checkNode(state, node, move);
   return { preconditions, reason: findNotReadyReason(preconditions), unavailable };
+};
+
+/** No standby is ready, but one would be with the active keys. That is normal with distinct keys. */
+export const lacksOnlyActiveKeys = (state: StandbyFacts): boolean => {
+  const hasReady = (move: MoveKind): boolean =>
+    state.config.nodes.some(
+      ({ id }) => id !== state.lease?.holder && getReadiness(state, id, move).reason === null,
+    );
+  return !hasReady(moveKinds.manual) && hasReady({ ...moveKinds.manual, ignoresKeys: true });
 };
 
 /** For a node whose place on its machine is reserved, or does not matter. */

@@ -155,16 +155,11 @@ describe('with an endpoint', () => {
   });
 
   const base58 = '4vJ9JU1bJJE96FWSJKvHsmmFADCg4gpZQff4P3bkLKi';
-  const sessionKeys = (byte: string): string => `0x${'00'.repeat(32)}${byte.repeat(32)}`;
   test.each<[string, Answers, object]>([
     ['ethereum', { feeRecipients: recipient }, { mode: 'signer', feeRecipients: [recipient] }],
     ['solana', { spareIdentity: [base58, base58] }, { spareIdentity: base58 }],
     ['near', {}, { publicKey: expect.stringMatching(/^ed25519:\w{43,44}$/) as string }],
-    [
-      'polkadot',
-      { sessionKeys: [sessionKeys('11'), sessionKeys('22')] },
-      { babeKey: `0x${'22'.repeat(32)}`, witness: 'https://east.example' },
-    ],
+    ['polkadot', {}, { witness: 'https://east.example' }],
   ])('finds a validator of %s, and leaves no placeholder', async (kind, answers, expected) => {
     const network = networks[kind]?.();
     const chain = network?.validators[0]?.chain;

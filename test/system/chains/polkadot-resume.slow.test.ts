@@ -5,7 +5,7 @@ import { createPolkadotDriver } from '../../../chains/polkadot/driver.ts';
 import { type RpcCall, callRpc } from '../../../chains/rpc.ts';
 import { UnitMonitor } from '../../../chains/unit-monitor.ts';
 import { term } from '../../../core/safety/ids.ts';
-import { durationMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
+import { durationMs, epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { type FakePolkadotNode, createSessionKeys } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
@@ -259,22 +259,11 @@ describe('a node with registered keys that is started while the gate is closed',
     await driver.demote(harness.never);
     await units.start('polkadot.service');
     expect(await driver.health(false, harness.never)).toMatchObject({
-      distress: { code: 'NodeKeptDown' },
+      distress: { code: 'StoppedWithKeys' },
       client: { mayHaveKey: true },
     });
     await driver.demote(harness.never);
     expect(stand.up).toBe(false);
-  });
-  test('may run after the startup delay, so that it can become a ready standby', async () => {
-    const { driver, stand, units } = boot('distinct-keys', { clock: fast });
-    await driver.demote(harness.never);
-    await systemClock.sleep(durationMs(1_300));
-    await units.start('polkadot.service');
-    expect(await driver.health(false, harness.never)).toMatchObject({
-      synced: true,
-      distress: null,
-    });
-    expect(stand.up).toBe(true);
   });
 });
 
@@ -305,15 +294,14 @@ describe('a node that is down when its guard starts, and was never activated', (
     'starts as a standby if its keys are not registered, %s',
     async (how) => {
       const before = boot('distinct-keys', { name: 'birch' });
-      if (how !== 'by a witness') {
-        await before.units.start('polkadot.service');
-        await before.driver.demote(harness.never);
-        expect(before.stand.up).toBe(true);
-        await before.stand.stop();
-      }
+      await before.units.start('polkadot.service');
+      await before.driver.demote(harness.never);
+      expect(before.stand.up).toBe(true);
+      await before.stand.stop();
+      const nextDay = { ...fast, epochMs: () => epochMs(systemClock.epochMs() + 86_400_000) };
       const life = boot('distinct-keys', {
         name: 'birch',
-        ...(how === 'by a witness' ? { witness: await witness() } : {}),
+        ...(how === 'by a witness' ? { witness: await witness(), clock: nextDay } : {}),
       });
       await life.driver.demote(harness.never);
       await startIfAllowed(life);

@@ -1,7 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Driver } from '../../../chains/driver.ts';
 import { rules } from '../../../chains/polkadot/rules.ts';
 import { callRpc } from '../../../chains/rpc.ts';
 import { createSessionKeys } from './fakes/polkadot/server.ts';
@@ -33,13 +32,13 @@ test(
 );
 
 describe('distinct keys', () => {
-  test('a node with unregistered keys reports the call that an operator must sign, and signs nothing', async () => {
+  test('a holder reports that it lacks the active keys, until the chain has activated its own', async () => {
     const { driver, keys } = await harness.side('birch');
-    await expect(harness.activate(driver, { key: nothing })).rejects.toThrow(
-      `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${keys.all}, proof: the one from author_rotateKeysWithOwner) on Asset Hub with the stash`,
-    );
-    harness.chain.setKeys(keys);
+    driver.prepare(low);
     await harness.activate(driver, { key: nothing });
+    expect((await driver.health(true, harness.never)).distress?.code).toBe('SessionKeysMissing');
+    harness.chain.setKeys(keys);
+    await harness.more('birch', 3);
     expect(await driver.health(true, harness.never)).toMatchObject({
       synced: true,
       distress: null,
@@ -70,17 +69,6 @@ describe('distinct keys', () => {
     await harness.more('birch', 1);
     expect(harness.chain.current).toBe(own.all);
   });
-  test('a node without its keys is not a ready standby', async () => {
-    const { driver, stand } = await harness.side('birch');
-    const asDriver: Driver = driver;
-    asDriver.prepare(low);
-    stand.keys.clear();
-    expect(await driver.health(false, harness.never)).toMatchObject({
-      synced: false,
-      distress: { code: 'SessionKeysMissing' },
-    });
-    await expect(harness.activate(driver, { key: nothing })).rejects.toThrow('SessionKeysMissing');
-  });
   test('a node without --validator is not activated', async () => {
     const { driver, stand } = await harness.side('amber');
     stand.authority = false;
@@ -91,7 +79,7 @@ describe('distinct keys', () => {
     stand.syncing = true;
     await harness.activate(driver, { key: nothing });
     stand.syncing = false;
-    expect((await driver.health(true, harness.never)).distress?.code).toBe('SetKeysNeeded');
+    expect((await driver.health(true, harness.never)).distress?.code).toBe('SessionKeysMissing');
   });
   test('a node with registered keys is stopped, and one without stays up', async () => {
     const [amber, birch] = [await harness.side('amber'), await harness.side('birch')];
@@ -101,14 +89,15 @@ describe('distinct keys', () => {
     expect(amber.stand.up).toBe(false);
     await amber.driver.demote(harness.never);
   });
-  test('a node is stopped if its keys are registered for a past or future session', async () => {
+  test('a node is stopped while its keys are active, but not for keys that are only queued', async () => {
     const [amber, birch] = [
       await harness.side('amber', { stopMs: 1_000 }),
       await harness.side('birch', { stopMs: 1_000 }),
     ];
+    await birch.driver.demote(harness.never);
     harness.chain.setKeys(birch.keys);
     await birch.driver.demote(harness.never);
-    expect(birch.stand.up).toBe(false);
+    expect(birch.stand.up).toBe(true);
     await harness.until(
       () => harness.chain.queued === birch.keys.all && harness.chain.current === amber.keys.all,
     );

@@ -69,8 +69,7 @@ export class PolkadotHarness extends ChainHarness {
       kind: 'polkadot',
       mode,
       stash: this.chain.stash,
-      sessionKeys: keys.all,
-      babeKey: keys.babe,
+      ...(mode === 'insert-key' && { sessionKeys: keys.all, babeKey: keys.babe }),
       rpc: stand.url,
     };
     const units = createUnits(unit, stand, node);
@@ -115,6 +114,7 @@ const toPair = (harness: PolkadotHarness, amber: PolkadotSide, birch: PolkadotSi
   // Up to six blocks, of the ten that the driver allows for.
   lostDuties: 1,
   movePlanned: async () => {
+    await birch.driver.demote(harness.never);
     harness.chain.setKeys(birch.keys);
     await harness.more('birch', 1);
     await amber.driver.demote(harness.never);

@@ -70,10 +70,10 @@ class Relay implements Network {
         kind: 'polkadot',
         mode,
         stash: fake.stash,
-        sessionKeys: keys.all,
-        babeKey: keys.babe,
         rpc: clientUrl,
-        ...(mode === 'distinct-keys' && { witness: publicUrl }),
+        ...(mode === 'distinct-keys'
+          ? { witness: publicUrl }
+          : { sessionKeys: keys.all, babeKey: keys.babe }),
       },
       hasKey: () => this.#hasKey(node),
       onStage: (stage) => {

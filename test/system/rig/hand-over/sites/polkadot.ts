@@ -50,14 +50,13 @@ export const createPolkadotSite = async (
       for (const key of keys) node.write(toFile(key), JSON.stringify(key.suri), 0o600);
       await node.must(`useradd polkadot && mkdir -p ${basePath} && chown -R polkadot: ${basePath}`);
     },
-    getGuardChain: (name) => {
-      const { all, babe } = sessionKeys[isDistinct ? name : 'amber'];
+    getGuardChain: () => {
+      const { all, babe } = sessionKeys.amber;
       return {
         kind: 'polkadot',
         mode,
         stash: chain.stash,
-        sessionKeys: all,
-        babeKey: babe,
+        ...(!isDistinct && { sessionKeys: all, babeKey: babe }),
         rpc: 'http://127.0.0.1:9944',
         witness: toMachineUrl(witness.url),
       };

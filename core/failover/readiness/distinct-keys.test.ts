@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest';
+import { makeSnapshot, nowMs } from '../../../test/support/console.ts';
+import {
+  amber,
+  birch,
+  makeConfig,
+  makeLease,
+  makeReport,
+  robin,
+} from '../../../test/support/core.ts';
+import { wording } from '../../../test/support/message-matchers.ts';
+import { evaluateValidator } from '../../fleet/survey.ts';
+import { appendProtocols } from '../../guard/builds.ts';
+import type { NodeReport } from '../../safety/report.ts';
+import { epochMs } from '../../safety/time.ts';
+import { listFindings } from '../../view/findings.ts';
+import { toValidatorState } from '../../view/nodes.ts';
+import type { ValidatorSnapshot } from '../../view/snapshot.ts';
+import { buildValidatorStatus } from '../../view/status.ts';
+import { getReadiness, moveKinds } from './standby.ts';
+
+const config = { ...makeConfig(), chain: { kind: 'polkadot', mode: 'distinct-keys' } };
+const build = appendProtocols('b1');
+
+const standbys = {
+  unregistered: {},
+  queued: { distress: 'KeysPending: in 3 h' },
+  active: { distress: 'KeysActive: x' },
+  stopped: { distress: 'StoppedWithKeys: x', synced: false, height: null },
+  incomplete: { distress: 'SessionKeysMissing: x' },
+} satisfies Record<string, Partial<NodeReport>>;
+type Standby = keyof typeof standbys;
+
+const observe = (standby: Standby, holder: Partial<NodeReport> = {}): ValidatorSnapshot => {
+  const snapshot = makeSnapshot({ config });
+  const reports = {
+    [amber]: makeReport({ ...snapshot.reports[amber], build, ...holder }),
+    [birch]: makeReport({ ...snapshot.reports[birch], build, ...standbys[standby] }),
+  };
+  return { ...snapshot, reports };
+};
+
+test.each<[Standby, string[], string]>([
+  ['unregistered', ['none'], 'note'],
+  ['queued', ['none'], 'note'],
+  ['active', ['outage', 'manual', 'planned', 'none'], 'act'],
+  ['stopped', ['outage', 'manual', 'none'], 'act'],
+  ['incomplete', [], 'look'],
+])('a standby that is %s is ready for %j, at the level %s', (standby, moves, level) => {
+  const snapshot = observe(standby);
+  const state = toValidatorState(snapshot, config);
+  const ready = (['outage', 'manual', 'planned', 'none'] as const).filter(
+    (move) => getReadiness(state, birch, moveKinds[move]).reason === null,
+  );
+  expect([ready, buildValidatorStatus(snapshot).level]).toEqual([moves, level]);
+});
+
+test('a refusal says when the move will be possible', () => {
+  expect(buildValidatorStatus(observe('queued')).couldMove.reason).toEqual(wording('3 h'));
+});
+
+test.each([null, 'SessionKeysMissing: x'])(
+  'status names a standby that signs, even during a pause, if the holder reports %s',
+  (distress) => {
+    const pause = { by: robin, reason: 'Maintenance.', atMs: nowMs };
+    const snapshot = { ...observe('active', { distress }), pause };
+    expect(listFindings(snapshot, buildValidatorStatus(snapshot))[0]).toMatchObject({
+      level: 'act',
+      text: wording('birch'),
+      command: 'baton switchover hub-1 --to birch',
+    });
+  },
+);
+
+test.each<[Standby, boolean, boolean]>([
+  ['unregistered', false, false],
+  ['queued', false, false],
+  ['active', false, true],
+  ['stopped', false, true],
+  ['incomplete', true, false],
+])('the survey of a standby that is %s: not ready %s, pages %s', (standby, notReady, pages) => {
+  const state = toValidatorState(observe(standby), config);
+  const polls = [1, 2].map((sequence) =>
+    Object.fromEntries(
+      [amber, birch].map((id) => [id, makeReport({ ...state.reports[id], sequence })]),
+    ),
+  );
+  const result = evaluateValidator(
+    { ...state, lease: makeLease(), polls, verdict: 'healthy', open: undefined },
+    { paused: false, nowMs: epochMs(nowMs) },
+  );
+  expect([result.standbyNotReady, result.needsPerson !== null]).toEqual([notReady, pages]);
+});

@@ -1,0 +1,52 @@
+import { reportsDistress } from '../../compat/legacy-text.ts';
+import type { ValidatorConfig } from '../../config/config.ts';
+import { checksSessionKeys } from '../../guard/builds.ts';
+import type { NodeReport } from '../../safety/report.ts';
+
+/**
+ * In Polkadot's mode distinct-keys no key moves: the chain says which node can sign, and the lease
+ * can only follow. A guard reports where the two differ, so a holder without distress has the active
+ * keys, and a standby without distress does not.
+ */
+
+export const hasDistinctKeys = ({ chain }: Pick<ValidatorConfig, 'chain'>): boolean =>
+  chain.kind === 'polkadot' && chain['mode'] !== 'insert-key';
+
+/** Of a standby. Its node runs and signs, or its guard keeps it stopped until it gets the lease. */
+export const reportsActiveKeys = (report: NodeReport | undefined): boolean =>
+  reportsDistress(report, 'KeysActive') || reportsDistress(report, 'StoppedWithKeys');
+
+export const inactiveKeys =
+  'its session keys are not active. Run author_rotateKeysWithOwner on it, and sign setKeys with the result. It can take over in the session after next';
+
+/**
+ * Why a standby would not sign as the holder, or null. An older guard does not report that, so the
+ * last check asks the chain instead.
+ */
+export const explainInactiveKeys = (report: NodeReport): string | null => {
+  if (!checksSessionKeys(report.build) || reportsActiveKeys(report)) return null;
+  return report.distress === null ? inactiveKeys : `its guard reports: ${report.distress}`;
+};
+
+/** What operators must know of a standby that has the active keys, or null for any other. */
+export const describeActiveStandby = (
+  { id }: ValidatorConfig,
+  standby: { readonly name: string; readonly report: NodeReport | undefined },
+  holder: NodeReport | undefined,
+): { readonly text: string; readonly command: string } | null => {
+  const { name, report } = standby;
+  if (reportsDistress(report, 'StoppedWithKeys')) {
+    return {
+      text: `The standby ${name} has the active session keys, and its guard keeps it stopped. If the holder signs, they are a copy: rotate the holder's keys. Otherwise let ${name} sign.`,
+      command: `baton failover ${id} --to ${name}`,
+    };
+  }
+  if (!reportsDistress(report, 'KeysActive')) return null;
+  const isShared = holder?.signing && holder.distress === null && checksSessionKeys(holder.build);
+  return {
+    text: isShared
+      ? `The standby ${name} signs with the active session keys, and the holder last reported that it has them too. If both run, stop the holder's node now.`
+      : `The standby ${name} has the active session keys, so it is the node that signs. Do not stop it, and make it the holder.`,
+    command: `baton ${holder?.synced ? 'switchover' : 'failover'} ${id} --to ${name}`,
+  };
+};
