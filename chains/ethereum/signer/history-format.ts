@@ -18,6 +18,7 @@ const lineSchema = z.strictObject({
   block: z.strictObject({ slot: count, signingRoot }).nullable(),
   vote: z.strictObject({ source: count, target: count, signingRoot }).nullable(),
 });
+type Line = z.infer<typeof lineSchema>;
 
 const countPattern = '(0|[1-9][0-9]{0,14})';
 // V8 matches the repeated class faster than a counted one.
@@ -29,7 +30,7 @@ const usualLine = new RegExp(
 );
 
 /** Several times faster than the schema, for a line as the signer writes it. It takes any key. */
-const parseUsualLine = (line: string): z.infer<typeof lineSchema> | undefined => {
+const parseUsualLine = (line: string): Line | undefined => {
   const match = usualLine.exec(line);
   if (match === null) return undefined;
   const [, key = '', slot, blockRoot = null, source, target, voteRoot = null] = match;
@@ -77,7 +78,7 @@ export class HistoryParser {
   readonly #chain: string;
   readonly #hash = createHash('sha256');
   readonly #labels = new Set<string>();
-  #histories = new Map<string, KeyHistory>();
+  #histories = new Map<string, Omit<Line, 'key'>>();
   #isTagged = false;
   #lineNumber = 0;
   #unterminated = '';
@@ -130,10 +131,18 @@ export class HistoryParser {
 
   #addLine(line: string): void {
     const usual = parseUsualLine(line);
-    const parsed = usual && this.#histories.has(usual.key) ? usual : tryParseJson(lineSchema, line);
-    if (parsed === undefined) throw this.#invalidLine();
-    const { key } = parsed;
-    this.#histories.set(key, mergeHistories(this.#histories.get(key) ?? noHistory, parsed));
+    const known = usual && this.#histories.get(usual.key);
+    if (usual && known) {
+      // In place, because a second lookup of so long a key would slow the parser down.
+      const { block, vote } = mergeHistories(known, usual);
+      known.block = block;
+      known.vote = vote;
+    } else {
+      const parsed = tryParseJson(lineSchema, line);
+      if (parsed === undefined) throw this.#invalidLine();
+      const { key } = parsed;
+      this.#histories.set(key, mergeHistories(this.#histories.get(key) ?? noHistory, parsed));
+    }
     // In V8 a substring keeps its whole piece in memory, and a copy does not.
     if (this.#lineNumber % linesBetweenCopies === 0) {
       this.#histories = structuredClone(this.#histories);
