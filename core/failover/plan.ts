@@ -21,7 +21,10 @@ const override = z.strictObject({
 });
 export type Override = z.infer<typeof override>;
 
-/** What an execution is going to do. Assess decides it once, and approvers approve exactly this. */
+/**
+ * What an execution is going to do. Assess decides it once, and approvers approve exactly this.
+ * Earlier command lines drop a plan with an unknown field, so an ordinary move must gain none.
+ */
 export const plan = z.strictObject({
   validator: validatorId,
   kind: z.enum(['failover', 'switchover']),
@@ -52,9 +55,9 @@ export const plan = z.strictObject({
   /** Set if the candidate's machine is being drained, and the validator is down. */
   lastResort: z.literal(true).optional(),
   overrides: z.array(override).min(1).optional(),
-  /** Set if the approval also covers the return to the holder, in case the candidate fails. */
+  /** Only release 0.4 stored this in a plan. It is now `wayBack` of the approval record. */
   wayBack: z.literal(true).optional(),
-  /** Set if this is that return: the execution whose approval covers it. */
+  /** Set if this is the way back: the execution whose approval covers it. */
   undoes: executionName.optional(),
   /** The other validators that sign on the holder's machine, if Baton may cut its power. */
   neighbours: z.array(validatorId).min(1).optional(),

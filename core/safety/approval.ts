@@ -59,6 +59,8 @@ export const approvalRecord = z.strictObject({
   accepts: z.array(z.enum(evidenceKinds)).optional(),
   /** The other validators that a power cut may stop. `sentence` names them to the approvers. */
   neighbours: z.array(validatorId).optional(),
+  /** Set if `sentence` includes the return to the holder, in case the candidate fails. */
+  wayBack: z.literal(true).optional(),
   /** The id of the request for which an answer to this one counts. Its decisions are copied here. */
   joins: z.string().length(32).optional(),
   /**
@@ -78,7 +80,12 @@ export type ApprovalRecord = z.infer<typeof approvalRecord>;
 export const noToken = 'none';
 
 /** The record without its task token. Messages may be built only from this. */
-export const displayRecord = approvalRecord.omit({ token: true, neighbours: true, joins: true });
+export const displayRecord = approvalRecord.omit({
+  token: true,
+  neighbours: true,
+  wayBack: true,
+  joins: true,
+});
 export type DisplayRecord = z.infer<typeof displayRecord>;
 
 /** The fields that operators see when they list pending requests. */

@@ -48,7 +48,7 @@ import { createStepHandler } from '../middleware/throwaway.ts';
 const describeRequest = (
   config: ValidatorConfig,
   input: z.output<typeof contract.input>,
-  missed: string | null,
+  { missed, wayBack }: { readonly missed: string | null; readonly wayBack: boolean },
 ): RequestText => {
   switch (input.purpose) {
     case 'attestation':
@@ -56,7 +56,7 @@ const describeRequest = (
     case 'power':
       return describePowerCutRequest(config, input.plan, input);
     case 'approval':
-      return describePlanRequest(config, input.plan, missed);
+      return describePlanRequest(config, { ...input.plan, ...(wayBack && { wayBack }) }, missed);
   }
 };
 
@@ -101,6 +101,15 @@ const identifyRequest = (
 type RequestDeps =
   ApprovalRequestDeps | 'lease' | 'chains' | 'slack' | 'slackThreads' | 'stateMachine';
 
+/** There is no way back to a holder that has already failed to take over in this execution. */
+const offersWayBack = async (
+  { lease }: Pick<Deps, 'lease'>,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<boolean> =>
+  plan.candidate !== plan.holder &&
+  (plan.phase === 'HELD' || (await lease.read(plan.validator, signal))?.claim !== plan.execution);
+
 /** @throws BatonError ApproverNotAllowed or ApprovalInvalid. */
 const buildRecord = async (
   deps: Pick<Deps, RequestDeps>,
@@ -130,6 +139,8 @@ const buildRecord = async (
   }
   const isPlanned = input.purpose === 'approval' && plan.kind === 'switchover' && !listed;
   const missed = isPlanned ? await readMissedDuties(deps, config, signal) : null;
+  const wayBack =
+    input.purpose === 'approval' && !listed && (await offersWayBack(deps, plan, signal));
   const powerOff =
     listed?.batch.kind === 'lost-machine'
       ? await readPowerOffNotice(deps, { config, plan, batch: listed.batch }, signal)
@@ -139,7 +150,7 @@ const buildRecord = async (
         validator: plan.validator,
         ...describeListedCut(config, plan, listed.batch, powerOff),
       })
-    : joinRequestText(describeRequest(config, input, missed));
+    : joinRequestText(describeRequest(config, input, { missed, wayBack }));
   const nowMs = deps.clock.epochMs();
   return {
     ...identity,
@@ -150,6 +161,7 @@ const buildRecord = async (
     approvers: [...approvers],
     quorum,
     ...(listed && { batch: listed.fields.batch }),
+    ...(wayBack && { wayBack }),
     state: 'pending',
     decisions: [],
     createdAtMs: nowMs,

@@ -328,3 +328,42 @@ test.each([
     expect(await world.records.readApprovedTerm(validator)).toMatchObject({ term });
   },
 );
+
+describe('an approval covers the way back only if its request showed it', () => {
+  test.each<[string, Partial<Plan>, true | undefined]>([
+    ['a move', {}, true],
+    ['a new term for the holder', { candidate: amber }, undefined],
+    ['the move onward from a new holder', { phase: 'RELEASED' }, undefined],
+    [
+      "a move from another execution's new holder",
+      { phase: 'RELEASED', execution: run('hub-1.t1.other') },
+      true,
+    ],
+  ])('the request for %s', async (_, changes, wayBack) => {
+    const world = new FakeWorld();
+    const assessed = (await planned(world)).plan;
+    world.lease = makeLease({ claim: assessed.execution });
+    const plan = { ...assessed, ...changes };
+    const input = { plan, planHash: hashJson(plan), seconds: 900, token: 'token' };
+    const { approvalId } = await call(world, requestApproval, { ...input, purpose: 'approval' });
+    expect(world.approvals.get(approvalId)?.wayBack).toBe(wayBack);
+    expect(world.approvals.get(approvalId)?.sentence).toEqual(wording());
+  });
+
+  test.each([
+    ['this release', {}, { wayBack: true }, true],
+    ['release 0.4', { wayBack: true }, {}, true],
+    ['release 0.3', {}, {}, false],
+  ] as const)('a request that %s made', async (_, inPlan, inRecord, wayBack) => {
+    const world = new FakeWorld();
+    const plan = { ...(await planned(world)).plan, ...inPlan };
+    const planHash = hashJson(plan);
+    const record = { ...approvedFor(planHash, plan), ...inRecord };
+    world.approvals.set(record.id, record);
+    await call(world, takeTerm, { plan, planHash, approvalId: record.id });
+    expect(await world.records.readApprovedTerm(plan.validator)).toMatchObject({
+      term: 2,
+      wayBack,
+    });
+  });
+});

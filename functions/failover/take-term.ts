@@ -196,7 +196,7 @@ export const takeTerm: Task<
     deps.lease.mustWrite(write, signal),
     recordFault(deps, { config, plan, lease, reports }, signal),
   ]);
-  await recordApprovedTerm(deps, { config, plan, term }, signal);
+  await recordApprovedTerm(deps, { config, plan, term, approval: record }, signal);
 
   const nextSteps = replaceIdsWithNames(
     { config },

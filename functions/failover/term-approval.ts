@@ -52,13 +52,23 @@ export const takesWayBack = async (
   return findWayBack(facts, plan, clock.epochMs()) === plan.candidate;
 };
 
+/** The request for a list of moves always shows their ways back. */
+const coversWayBack = (plan: Plan, approval: ApprovalRecord | undefined): boolean =>
+  plan.candidate !== plan.holder &&
+  (approval?.wayBack === true || plan.wayBack === true || plan.batch !== undefined);
+
 /** The holder is stopping meanwhile, and a missing record only costs another approval. */
 const recordTimeoutMs = durationMs(1_500);
 
 /** Call it only after `requireApproval`, and once the term is taken. */
 export const recordApprovedTerm = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  { config, plan, term }: { config: ValidatorConfig; plan: Plan; term: Term },
+  {
+    config,
+    plan,
+    term,
+    approval,
+  }: { config: ValidatorConfig; plan: Plan; term: Term; approval: ApprovalRecord | undefined },
   signal: AbortSignal,
 ): Promise<void> => {
   if (!plan.approval.required) return;
@@ -66,7 +76,7 @@ export const recordApprovedTerm = async (
     term,
     claim: plan.execution,
     config: plan.config,
-    wayBack: plan.wayBack === true,
+    wayBack: coversWayBack(plan, approval),
     probationMs: plan.kind === 'switchover' ? config.timing.verifyDeadlineMs : 0,
     fewVantages: hasOverride(plan, 'vantages'),
   };

@@ -229,7 +229,6 @@ export const assessRequest = (input: AssessInput): Assessment => {
   });
   const lastResort =
     candidate !== lease.holder && input.drains?.[candidate as NodeId] === 'draining';
-  const wayBack = approvalRequired && candidate !== lease.holder && !request.onward;
   const plan: Plan = {
     validator: config.id,
     kind: request.kind,
@@ -251,7 +250,6 @@ export const assessRequest = (input: AssessInput): Assessment => {
     ...(fencesHolder && { fencesHolder }),
     ...(lastResort && { lastResort }),
     ...(overrides.length > 0 && { overrides }),
-    ...(wayBack && { wayBack }),
     ...(isCovered && !resumes && { undoes: lease.claim }),
     ...(mayCutPower && neighbours.length > 0 ? { neighbours: [...neighbours] } : {}),
     config: input.configHash,
