@@ -12,7 +12,13 @@ import { version as versionHere } from '../../../adapters/os/installation.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import { formatBundle, maxBundleLength, maxRecords } from '../../operations/bundle/format.ts';
 import { readListContent } from '../../operations/bundle/list.ts';
-import { findApprovalIds, findBatchId, buildRecords, findInput } from './records.ts';
+import {
+  findApprovalIds,
+  findBatchId,
+  buildRecords,
+  findInput,
+  findUnreadablePart,
+} from './records.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { bundleJson } from './json.ts';
@@ -123,6 +129,17 @@ export const bundle = async (
 ): Promise<CommandResult<typeof bundleJson>> => {
   const execution = parseWith(executionName, name, { what: 'EXECUTION', code: 'InputInvalid' });
   const sources = await readSources(context, execution);
+  const unreadable = findUnreadablePart(sources);
+  if (unreadable !== undefined) {
+    throw new BatonError(
+      'WorkflowFailed',
+      `no bundle of ${execution} was written: baton ${versionHere()} cannot read ${unreadable}`,
+      {
+        reason: 'UpgradeRequired',
+        fix: "Upgrade baton on this machine to the stack's version, and run the command again: docs/operations/maintenance.md#upgrade.",
+      },
+    );
+  }
   const records = buildRecords({
     ...sources,
     madeBy: await context.whoAmI(),

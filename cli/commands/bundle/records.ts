@@ -7,12 +7,14 @@ import type {
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { redactUrls } from '../../../core/config/vantage.ts';
 import { plan as planSchema } from '../../../core/failover/plan.ts';
+import { listUnknownFields, restoreUnknownFields } from '../../../core/other-builds.ts';
 import { tryParseJson } from '../../../core/parse.ts';
 import type { WaitingRecord } from '../../../core/safety/approval.ts';
 import type { BatchId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { computeTimings } from '../../operations/timings.ts';
+import { findAssessment } from '../../operations/bundle/assessment.ts';
 import { withoutSecrets, type BundleRecord } from '../../operations/bundle/format.ts';
 import type { ListContent } from '../../operations/bundle/list.ts';
 
@@ -45,13 +47,6 @@ const parseObject = (text: unknown): Record<string, unknown> | undefined =>
 const parseDetail = (event: FullEvent, name: string): Record<string, unknown> | undefined =>
   parseObject(event.details[name]);
 
-const findStateOutputs = (events: readonly FullEvent[], state: string): Record<string, unknown>[] =>
-  events.flatMap((event) =>
-    event.type.endsWith('StateExited') && event.details['name'] === state
-      ? [parseDetail(event, 'output') ?? {}]
-      : [],
-  );
-
 /** The input that the execution was started with. */
 export const findInput = (events: readonly FullEvent[]): Record<string, unknown> | undefined => {
   const [first] = events;
@@ -71,7 +66,14 @@ export const findApprovalIds = (events: readonly FullEvent[]): string[] => {
 };
 
 const planRecords = (events: readonly FullEvent[]): BundleRecord[] => {
-  const found = findStateOutputs(events, 'Assess').find(({ plan }) => plan !== undefined);
+  const found = findAssessment(
+    events
+      .filter(({ type }) => type.endsWith('StateExited'))
+      .map((event) => ({
+        name: event.details['name'],
+        output: parseDetail(event, 'output') ?? {},
+      })),
+  );
   const plan = planSchema.safeParse(found?.['plan']);
   return plan.success
     ? [{ kind: 'plan', content: { plan: plan.data, planHash: found?.['planHash'] } }]
@@ -81,6 +83,36 @@ const planRecords = (events: readonly FullEvent[]): BundleRecord[] => {
 /** The list of moves that the execution's plan names. */
 export const findBatchId = (events: readonly FullEvent[]): BatchId | undefined =>
   planSchema.safeParse(planRecords(events)[0]?.content['plan']).data?.batch?.id;
+
+/** The states on whose outputs `baton verify-bundle` relies. */
+const checkedStates: readonly unknown[] = ['Assess', 'Reassess', 'TakeTerm', 'Fence', 'ReleaseKey'];
+
+const findUnreadableOutput = (event: FullEvent): string | undefined => {
+  if (event.type !== 'TaskStateExited' || !checkedStates.includes(event.details['name']))
+    return undefined;
+  const output = parseDetail(event, 'output');
+  if (output === undefined) return `the output in event ${event.id}`;
+  const [issue] = planSchema.optional().safeParse(output['plan']).error?.issues ?? [];
+  return (
+    issue &&
+    `the plan in event ${event.id} (${['plan', ...issue.path].join('.')}: ${issue.message})`
+  );
+};
+
+/** Names a part that this version cannot record truthfully, if there is one. */
+export const findUnreadablePart = ({
+  events,
+  stored,
+  list,
+}: Pick<BundleSources, 'events' | 'stored' | 'list'>): string | undefined => {
+  // Without an unknown field these would not match their hashes, and with it they might hold a secret.
+  const hashed = { configuration: stored?.config, 'list of moves': list?.batch };
+  for (const [name, value] of Object.entries(hashed)) {
+    const [field] = listUnknownFields(value);
+    if (field !== undefined) return `the field ${field} in the ${name}`;
+  }
+  return events.map(findUnreadableOutput).find((part) => part !== undefined);
+};
 
 /** The verdict of a state is in a different field of its output, depending on the state. */
 const findVerdict = (output: Record<string, unknown>): string => {
@@ -242,6 +274,8 @@ export const buildRecords = (sources: BundleSources): BundleRecord[] => {
   ];
   return records.map(({ kind, content }) => ({
     kind,
-    content: roundTrip(unredactedKinds.includes(kind) ? content : withoutSecrets(content)),
+    content: roundTrip(
+      unredactedKinds.includes(kind) ? content : withoutSecrets(restoreUnknownFields(content)),
+    ),
   }));
 };

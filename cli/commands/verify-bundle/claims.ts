@@ -3,6 +3,7 @@ import { hashJson } from '../../../core/canonical.ts';
 import { plan as planSchema, type Plan } from '../../../core/failover/plan.ts';
 import { getPrincipalName, maySelfApprove } from '../../../core/safety/approval.ts';
 import { checkBatchApproval, checkListed } from '../../../core/safety/batch-approval.ts';
+import { findAssessment } from '../../operations/bundle/assessment.ts';
 import type { BundleRecord } from '../../operations/bundle/format.ts';
 import { listContent } from '../../operations/bundle/list.ts';
 
@@ -56,8 +57,14 @@ interface RecordedPlan {
   readonly planHash: unknown;
 }
 
+/** Releases before 0.4 left out a plan with a field that they did not know, but kept its event. */
+const findDroppedPlan = (records: readonly BundleRecord[]): StateExit['output'] | undefined =>
+  /^0\.[1-3]\./.test(String(findContents(records, 'bundle')[0]?.['version']))
+    ? findAssessment(findStateExits(records, 'Assess', 'TakeTerm'))
+    : undefined;
+
 const findPlan = (records: readonly BundleRecord[]): RecordedPlan | undefined => {
-  const [content] = findContents(records, 'plan');
+  const content = findContents(records, 'plan')[0] ?? findDroppedPlan(records);
   const plan = planSchema.safeParse(content?.['plan']);
   return plan.success ? { plan: plan.data, planHash: content?.['planHash'] } : undefined;
 };
@@ -68,7 +75,10 @@ const checkPlan = (records: readonly BundleRecord[], recorded: RecordedPlan | un
   if (!recorded) {
     return findContents(records, 'plan').length === 0
       ? unknown(claim, 'It holds no plan: the execution ended before one was made.')
-      : broken(claim, 'Its plan cannot be read.');
+      : broken(
+          claim,
+          'Its plan cannot be read. If a newer baton wrote it, verify it with that one.',
+        );
   }
   if (hashJson(recorded.plan) !== recorded.planHash) {
     return broken(claim, 'The plan does not match its recorded hash.');
@@ -119,10 +129,15 @@ const stateExit = z.looseObject({
 });
 type StateExit = z.infer<typeof stateExit>;
 
-const findStateExits = (records: readonly BundleRecord[], state: string): readonly StateExit[] =>
+const findStateExits = (
+  records: readonly BundleRecord[],
+  ...states: string[]
+): readonly StateExit[] =>
   findContents(records, 'event').flatMap((event) => {
     const parsed = stateExit.safeParse(event);
-    return parsed.success && parsed.data.type.endsWith('StateExited') && parsed.data.name === state
+    return parsed.success &&
+      parsed.data.type.endsWith('StateExited') &&
+      states.includes(parsed.data.name)
       ? [parsed.data]
       : [];
   });

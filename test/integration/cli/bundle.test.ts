@@ -1,6 +1,9 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
+import { version } from '../../../adapters/os/installation.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { formatBundle, type BundleRecord } from '../../../cli/operations/bundle/format.ts';
 import { createOutput } from '../../../cli/io/output.ts';
@@ -8,7 +11,9 @@ import { hashJson } from '../../../core/canonical.ts';
 import {
   baton,
   dir,
+  client,
   enrolled,
+  executions,
   hub,
   batonText,
   records,
@@ -177,6 +182,86 @@ describe('bundle', () => {
       how: 'The gate is closed.',
     });
   });
+});
+
+describe('bundle leaves nothing out', () => {
+  const addOutput = (state: string, output: unknown): void => {
+    const execution = executions.get(name)!;
+    const { full = [] } = execution;
+    const details = { name: state, output: JSON.stringify(output) };
+    const event = {
+      id: full.length + 1,
+      type: 'TaskStateExited',
+      atMs,
+      before: full.length,
+      details,
+    };
+    executions.set(name, { ...execution, full: [...full, event] });
+  };
+  const setAttribute = (pk: string, attribute: string, value: unknown) =>
+    client.send(
+      new UpdateItemCommand({
+        TableName: 'baton',
+        Key: toItem({ pk }),
+        UpdateExpression: 'SET #name = :value',
+        ExpressionAttributeNames: { '#name': attribute },
+        ExpressionAttributeValues: toItem({ ':value': value }),
+      }),
+    );
+
+  beforeEach(() => seedIncident({ wayBack: true }));
+
+  test.each<[string, () => unknown]>([
+    [
+      'a field of a plan',
+      async () => addOutput('Assess', { plan: await makePlan({ colour: 'red' }) }),
+    ],
+    [
+      'a value in a later plan',
+      async () => addOutput('Reassess', { plan: await makePlan({ kind: 'swap' }) }),
+    ],
+    ['the output of a fence', () => addOutput('Fence', 'fenced')],
+    [
+      'a field of the configuration',
+      async () => {
+        const config = { ...(await records().readConfig(hub))?.config, colour: 'red' };
+        await setAttribute(itemKeys.config(hub), 'config', config);
+        await setAttribute(itemKeys.config(hub), 'hash', hashJson(config));
+      },
+    ],
+  ])('it fails, and names its version, if it cannot read %s', async (_, change) => {
+    await change();
+    const file = join(dir, 'unreadable.jsonl');
+    expect(await baton('bundle', name, '--out', file)).toBe(6);
+    expectError({
+      reason: 'UpgradeRequired',
+      message: expect.stringContaining(version()) as string,
+    });
+    expect(existsSync(file)).toBe(false);
+  });
+
+  test('it keeps a field of the lease that it does not know', async () => {
+    await setAttribute(itemKeys.lease(hub), 'colour', 'red');
+    expect(findRecords((await writeBundle()).records, 'lease')).toMatchObject([{ colour: 'red' }]);
+  });
+
+  test.each([
+    ['0.3.0', 0],
+    ['0.4.0', 8],
+  ])(
+    'a bundle of %s whose plan is only in its history verifies with exit code %i',
+    async (madeWith, exitCode) => {
+      const { records: all, file } = await writeBundle();
+      const written = all
+        .filter(({ kind }) => kind !== 'plan')
+        .map(({ kind, content }) => ({
+          kind,
+          content: kind === 'bundle' ? { ...content, version: madeWith } : content,
+        }));
+      writeFileSync(file, formatBundle(written).text);
+      expect(await baton('verify-bundle', file)).toBe(exitCode);
+    },
+  );
 });
 
 describe('verify-bundle', () => {
