@@ -16,11 +16,12 @@ import type { Model, Step } from './explorer.ts';
 
 /**
  * The switch of a rented server. Its button toggles, its orders may be lost, and its state is stale.
- * Terms are taken and given back, and an operator may start the server at any time. The holder never
- * gives up its key. No proof may be accepted while it has one, and no order may start the server.
+ * Terms are taken and given back, and an operator may start or power-cycle the server. The holder
+ * never gives up its key. No proof may be accepted while it has one, and no order may start the server.
  *
- * Assumed: the provider shows a start before the boot ends, an order has its effect within the
- * provider's time or never, and a new guard reports when it first reads the lease.
+ * Assumed: the provider shows every change within its time for an order, an order has its effect
+ * within that time or never, nobody turns the server off meanwhile, and a new guard reports when it
+ * first reads the lease.
  */
 
 export const providerBreaks = {
@@ -31,6 +32,9 @@ export const providerBreaks = {
   report: 'a guard that reports does not overrule a false "off"',
   signature: 'a signature does not overrule a false "off"',
   unseen: 'a false "off" follows an order, and the node neither reports nor is seen to sign',
+  'young-guard': 'an "off" counts although it may be older than the guard',
+  lag: "the provider's state is older than its time for an order",
+  panel: 'an operator turns the server off while Baton may press its button',
 } as const;
 export type ProviderBreak = keyof typeof providerBreaks;
 
@@ -43,6 +47,10 @@ interface World {
   readonly life: 'hidden' | 'report' | 'signature';
   readonly isOn: boolean;
   readonly shown: 'on' | 'off';
+  /** Whether an operator has power-cycled the server, and the provider has shown that. */
+  readonly cycle: 'none' | 'unshown' | 'shown';
+  /** The guard started less than the provider's time ago. */
+  readonly isGuardYoung: boolean;
   readonly presses: number;
   readonly writer: number;
   readonly isGuardUp: boolean;
@@ -113,7 +121,7 @@ const isProven = (world: World, broken: ProviderBreak | null): boolean => {
     reading: { kind: 'provider', server, id: 'later', state: world.shown, guards },
     firstOff: { readId: 'first', heartbeat, waitedMs: 0 },
     report: makeReport({ writer: String(world.writer), sequence: shows('report') ? 2 : 1 }),
-    mayPredateGuard: false,
+    mayPredateGuard: world.isGuardYoung && broken !== 'young-guard',
     maySign: shows('signature'),
     waitedMs: guardSilenceMs,
     atMs: 0,
@@ -141,7 +149,8 @@ const serverSteps = (world: World, broken: ProviderBreak | null): Step<World>[] 
   const { isOn, order, presses } = world;
   const actual = isOn ? 'on' : 'off';
   const steps = [step(`The provider shows "${actual}".`, { ...world, shown: actual })];
-  if (order?.status !== 'sent' || world.life !== 'hidden' || broken === 'unseen') {
+  const isAwaited = order?.status === 'sent' || (order !== undefined && world.cycle !== 'none');
+  if (!isAwaited || world.life !== 'hidden' || broken === 'unseen') {
     steps.push(step('The provider loses track, and shows "off".', { ...world, shown: 'off' }));
   }
   if (presses > 0) {
@@ -159,11 +168,42 @@ const serverSteps = (world: World, broken: ProviderBreak | null): Step<World>[] 
   return steps;
 };
 
+const cycleSteps = (world: World, broken: ProviderBreak | null): Step<World>[] => {
+  const steps: Step<World>[] = [];
+  const down = { ...world, isGuardUp: false, hasKey: false };
+  if (world.isOwnServer && world.isOn && world.cycle === 'none') {
+    steps.push(step('An operator power-cycles the server.', { ...down, cycle: 'unshown' }));
+    if (broken === 'panel') steps.push(step('An operator turns it off.', { ...down, isOn: false }));
+  }
+  if (world.cycle === 'unshown') {
+    steps.push(
+      step('The provider shows the "off" of that cycle.', {
+        ...world,
+        cycle: 'shown',
+        shown: 'off',
+      }),
+    );
+  }
+  const isCurrent = world.cycle !== 'unshown' && (world.shown === 'on') === world.isOn;
+  if (world.isGuardYoung && (isCurrent || broken === 'lag')) {
+    steps.push(
+      step("The guard has run for the provider's time.", { ...world, isGuardYoung: false }),
+    );
+  }
+  return steps;
+};
+
 const guardSteps = (world: World): Step<World>[] => {
   const hasKey = world.hasKey || !world.isFencing;
   if (world.isGuardUp) return [step('The guard reads the lease.', { ...world, hasKey })];
-  if (!world.isOn || world.shown !== 'on' || world.writer === maxWriter) return [];
-  const booted = { ...world, isGuardUp: true, writer: world.writer + 1, hasKey };
+  if (!world.isOn || world.writer === maxWriter) return [];
+  const booted = {
+    ...world,
+    isGuardUp: true,
+    isGuardYoung: true,
+    writer: world.writer + 1,
+    hasKey,
+  };
   return [step('A new guard reports, and reads the lease.', booted)];
 };
 
@@ -187,6 +227,8 @@ export const providerModel = (name: string, broken: ProviderBreak | null): Model
     life: 'hidden',
     isOn: true,
     shown: 'on',
+    cycle: 'none',
+    isGuardYoung: false,
     presses: 0,
     writer: 0,
     isGuardUp: true,
@@ -197,7 +239,12 @@ export const providerModel = (name: string, broken: ProviderBreak | null): Model
   steps: (world) =>
     world.isOwnServer === null
       ? setUpSteps(world)
-      : [...batonSteps(world, broken), ...serverSteps(world, broken), ...guardSteps(world)],
+      : [
+          ...batonSteps(world, broken),
+          ...serverSteps(world, broken),
+          ...cycleSteps(world, broken),
+          ...guardSteps(world),
+        ],
   wrong: () => null,
   encode: (world) => JSON.stringify(world),
 });

@@ -123,6 +123,7 @@ export class World {
   });
   /** Each is called after every write to the table. */
   readonly writeListeners: ((write: TableWrite) => void)[] = [];
+  readonly ssm: SimSsm;
   readonly ec2: SimEc2;
   /** The vantages whose Watch runs on its schedule. */
   readonly watchers = new Set<string>();
@@ -168,7 +169,7 @@ export class World {
     });
     const kms = createKms({ seed: options.seed, keyId });
     const draws = Object.keys(options.chances ?? {}).length > 0;
-    const ssm = new SimSsm({
+    this.ssm = new SimSsm({
       scheduler,
       machines: this.hosts,
       beginsMs: timing?.commandBeginsMs,
@@ -188,7 +189,7 @@ export class World {
       seed: options.seed,
       draws,
     });
-    this.services = observeServices(createServices(this, kms, ssm), options.onCall);
+    this.services = observeServices(createServices(this, kms, this.ssm), options.onCall);
     this.chain = new Chain({
       scheduler,
       random,

@@ -27,6 +27,9 @@ export class RentedServer {
   readonly power: ProviderPower;
   /** Every accepted order. */
   readonly orders: string[] = [];
+  /** The orders that have not had their effect yet. */
+  readonly underWay = new Set<{ readonly target: 'on' | 'off'; readonly atMs: number }>();
+  delaysMs: Readonly<Record<'on' | 'off', number>>;
   /** The age of the state that the API shows. */
   lagMs = 10_000;
   /**
@@ -42,11 +45,16 @@ export class RentedServer {
 
   constructor(power: ProviderPower, host: ServerHost) {
     this.power = power;
+    this.delaysMs = delaysMs[power.kind];
     this.#host = host;
   }
 
   get isOn(): boolean {
     return this.#history.at(-1)?.isOn === true;
+  }
+
+  get isBooting(): boolean {
+    return this.isOn && this.#host.nowMs() <= (this.#history.at(-1)?.atMs ?? -Infinity) + bootMs;
   }
 
   get isShownOn(): boolean {
@@ -68,7 +76,10 @@ export class RentedServer {
     const { kind } = this.power;
     this.orders.push(target);
     if (this.fault === 'ignores') return;
-    this.#host.after(delaysMs[kind][target], () => {
+    const order = { target, atMs: this.#host.nowMs() };
+    this.underWay.add(order);
+    this.#host.after(this.delaysMs[target], () => {
+      this.underWay.delete(order);
       if (kind === 'ovh' && target === 'on' && this.isOn) this.setPower(false);
       this.setPower(kind === 'hetzner-robot' ? !this.isOn : target === 'on');
     });

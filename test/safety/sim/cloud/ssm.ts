@@ -35,6 +35,8 @@ export const createFaultDrawer =
 
 export class SimSsm {
   readonly #commands: CommandLog;
+  /** For how long a busy agent keeps a fence command waiting after it has accepted it. */
+  getQueueMs = (): number => 0;
   #sentCount = 0;
   readonly #scheduler: Scheduler;
   readonly #machines: ReadonlyMap<string, Machine>;
@@ -90,7 +92,6 @@ export class SimSsm {
       if (machine.reachable) runDocument(machine, command.document, parameters, () => undefined);
     };
     const run = (): void => {
-      command.isStarted = true;
       scheduler.after(runLimitMs, 'ssm limit', () => commands.end(command, 'ExecutionTimedOut'));
       runDocument(machine, command.document, parameters, (exitCode, output) => {
         const stdout = fault === 'cut' ? output.slice(0, output.length / 2) : output;
@@ -98,9 +99,20 @@ export class SimSsm {
         if (machine.reachable) commands.finish(command, { exitCode, stdout, stderr: '' });
       });
     };
+    // The agent keeps its queue across a reboot, and applies no age limit.
+    const dequeue = (): void => {
+      if (machine.up && !machine.frozen) run();
+      else scheduler.after(retryMs, 'ssm queue', dequeue);
+    };
+    const accept = (): void => {
+      const queueMs = command.document === 'baton-fence' ? this.getQueueMs() : 0;
+      command.isStarted = true;
+      if (queueMs === 0) run();
+      else scheduler.after(queueMs, 'ssm queue', dequeue);
+    };
     const deliver = (): void => {
       if (scheduler.nowMs - command.sentMs > deliveryMs) commands.end(command, 'DeliveryTimedOut');
-      else if (machine.reachable) run();
+      else if (machine.reachable) accept();
       else scheduler.after(retryMs, 'ssm delivery', deliver);
     };
     if (fault === 'twice') scheduler.after(againMs, 'ssm agent, once more', runUnreported);

@@ -5,8 +5,8 @@ import { Prng } from '../prng.ts';
 import { getOutcome, planOutage, type Outcome } from '../simulate.ts';
 import { drawChances, drawOutage } from '../faults/swarm.ts';
 import { createMachineChecker } from './checker.ts';
-import { machineScenarios, type MachineScenario } from './scenarios.ts';
-import { Stage } from './stage.ts';
+import { machineScenarios } from './scenarios.ts';
+import { Stage, type MachineScenario } from './stage.ts';
 
 /**
  * One run with several validators on shared machines. Consecutive seeds take the scenarios in turn,
@@ -62,7 +62,7 @@ const simulate = async (
   const outage = random.chance(0.25) ? drawOutage(random) : null;
   let stage: Stage | undefined = undefined;
   const world = await startFleet({
-    ...scenario.fleet,
+    ...(typeof scenario.fleet === 'function' ? scenario.fleet(random) : scenario.fleet),
     seed,
     validators,
     ...(isCalm ? { switches: { lateDutyChance: 0 } } : { chances }),

@@ -1,19 +1,12 @@
 import { isListOver } from '../drain-requests.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
-import type { FleetNode, FleetOptions } from '../fleet.ts';
+import type { FleetNode } from '../fleet.ts';
 import { injectHostFault } from '../faults/host-faults.ts';
 import { startDrain, startReturn } from './commands.ts';
-import type { Stage } from './stage.ts';
+import { lateOrderScenarios } from './late-orders.ts';
+import type { MachineScenario, Stage } from './stage.ts';
 
 /** What happens to machines that hold several validators. Each scenario ends with all signing. */
-
-export interface MachineScenario {
-  readonly name: string;
-  readonly fleet: Omit<FleetOptions, 'validators'>;
-  /** The default is the run's size. */
-  readonly validators?: number;
-  readonly run: (stage: Stage) => Promise<void>;
-}
 
 const amber = { name: 'amber', priority: 10 };
 const on = (...nodes: readonly FleetNode[]): MachineScenario['fleet'] => ({ nodes: () => nodes });
@@ -161,4 +154,5 @@ export const machineScenarios: readonly MachineScenario[] = [
     },
     run: competeForSpare,
   },
+  ...lateOrderScenarios,
 ];

@@ -1,5 +1,5 @@
 import { injectHostFault } from '../faults/host-faults.ts';
-import { getMachineId, listHolders, requireFleetRecovery } from '../fleet.ts';
+import { getMachineId, listHolders, requireFleetRecovery, type FleetOptions } from '../fleet.ts';
 import type { Liveness } from '../checks/liveness.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Prng } from '../prng.ts';
@@ -12,6 +12,16 @@ import { isDeclaredSafe } from './checker.ts';
 import { startDrain, type Command } from './commands.ts';
 
 /** What a scenario for machines is written with. */
+
+type Fleet = Omit<FleetOptions, 'validators'>;
+
+export interface MachineScenario {
+  readonly name: string;
+  readonly fleet: Fleet | ((random: Prng) => Fleet);
+  /** The default is the run's size. */
+  readonly validators?: number;
+  readonly run: (stage: Stage) => Promise<void>;
+}
 
 const maxCommandMs = 300_000;
 /** For a repaired machine to boot, catch up and leave its quarantine. */
