@@ -69,6 +69,14 @@ const pass = async (webhook = client(), report = makeReport({ node: cedar, floor
 };
 
 describe('a fence', () => {
+  test('sends no order that it could not announce', async () => {
+    const announce = () => Promise.reject(new Error('no table'));
+    await expect(client().off(powerRequest(), never, undefined, announce)).rejects.toThrow();
+    expect(await client().follow(powerRequest(), never)).toBe('on');
+    await client().off(powerRequest(), never);
+    expect(await client().follow(powerRequest(), never)).toBe('off');
+  });
+
   test('is proof when a signed response to a separate state request says off', async () => {
     expect(await pass()).toEqual({
       outcome: 'proof',

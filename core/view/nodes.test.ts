@@ -89,3 +89,11 @@ test("a standby is not ready if its build does not work with the holder's", () =
   );
   expect(build({ reports: { [birch]: standby } })[1]?.notReady).toBeNull();
 });
+
+test('shows an order that is under way, also for the holder', () => {
+  const pendingOrders = {
+    [amber]: { validator: v, purpose: 'fence', dueMs: nowMs },
+    [birch]: { validator: v, purpose: 'command', dueMs: nowMs },
+  } as const;
+  expect(build({ pendingOrders }).map(({ text, notReady }) => [text, notReady])).toMatchSnapshot();
+});

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { joinRequestText } from '../compat/stored-request.ts';
 import { amber, at, birch, cedar, makeConfig, robin, run, t, v } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import { makeProviderPower } from '../../test/support/power/providers.ts';
 import { formatRequestLine, listRequestLines } from '../approvals/request-lines.ts';
 import { noPowerCut, type RequestText } from '../request-text.ts';
 import { parseAttestedNode } from '../compat/legacy-text.ts';
@@ -136,4 +137,13 @@ test('a lower watermark moves nothing, and states its risk', () => {
     powerCut: noPowerCut,
     risk: describeLoweringRisk(lower),
   });
+});
+
+test("a request for a cut at Hetzner warns about the provider's panel", () => {
+  const power = makeProviderPower('hetzner-robot');
+  const rented = { ...base, nodes: base.nodes.map((node) => ({ ...node, power })) };
+  expect([
+    describePlanRequest(rented, plan, null).powerCut,
+    describePowerCutRequest(rented, plan, { node: amber, neighbours }).powerCut,
+  ]).toMatchSnapshot();
 });

@@ -70,6 +70,12 @@ export const describeNeighbours = (neighbours: readonly string[]): string =>
     ? `That also stops ${neighbours.join()}.`
     : `That also stops ${pluralize(neighbours.length, 'other validator')}: ${neighbours.join(', ')}.`;
 
+/** Hetzner's switch is a button, and its state is shown late. */
+export const withPanelWarning = (text: string, config: ValidatorConfig, node: NodeId): string =>
+  config.nodes.some((entry) => entry.id === node && getPowerConfig(entry)?.kind === 'hetzner-robot')
+    ? `${text} Do not turn it off in Hetzner's panel: Baton's order would start it again.`
+    : text;
+
 const describePowerCut = (config: ValidatorConfig, plan: Plan): string => {
   if (!needsProof(plan) || !canCutPower(config, plan, plan.holder)) return noPowerCut;
   const machine = nodeLabel(config, plan.holder);
@@ -77,7 +83,8 @@ const describePowerCut = (config: ValidatorConfig, plan: Plan): string => {
   const cut = hasGentlerFence
     ? `Baton powers off ${machine} if it does not confirm the stop.`
     : `Baton powers off ${machine}.`;
-  return plan.neighbours ? `${cut} ${describeNeighbours(plan.neighbours)}` : cut;
+  const text = plan.neighbours ? `${cut} ${describeNeighbours(plan.neighbours)}` : cut;
+  return withPanelWarning(text, config, plan.holder);
 };
 
 /** @param missed what a planned move may miss. */
@@ -102,7 +109,11 @@ export const describePowerCutRequest = (
 ): RequestText => ({
   cause: `Baton has no proof that ${nodeName(config, node)} has stopped signing for ${plan.validator}, and other validators share its machine.`,
   effect: `Baton cuts the power, then lets ${nodeName(config, plan.candidate)} sign for ${plan.validator}.`,
-  powerCut: `Baton powers off ${nodeLabel(config, node)}. ${describeNeighbours(neighbours)}`,
+  powerCut: withPanelWarning(
+    `Baton powers off ${nodeLabel(config, node)}. ${describeNeighbours(neighbours)}`,
+    config,
+    node,
+  ),
 });
 
 /** `parseAttestedNode` finds the node's name in this text, before its id. */

@@ -9,6 +9,7 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { describePowerOff } from '../../core/view/incident.ts';
+import { withPanelWarning } from '../../core/view/request.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readMachineRequest } from '../queries/incident.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
@@ -43,7 +44,8 @@ export const readPowerOffNotice = async (
   if (!canCut) return undefined;
   const neighbours = [...new Set(others.map((other) => other.config.id))];
   const unlisted = neighbours.filter((id) => !isListed(id));
-  return { neighbours, warning: describePowerOff(nodeName(config, plan.holder), unlisted) };
+  const cut = describePowerOff(nodeName(config, plan.holder), unlisted);
+  return { neighbours, warning: withPanelWarning(cut, config, plan.holder) };
 };
 
 /** Shows what the announced request shows. Only that one can allow a power cut. */

@@ -66,6 +66,25 @@ describe.each(providerKinds)('%s', (kind) => {
     },
   );
 
+  test.each([
+    [null, 1],
+    ['lost', 1],
+    ['error', 1],
+    ['limited', 0],
+  ] as const)('with the fault %s, %i orders stay announced', async (fault, expected) => {
+    const { world, provider, server, connect, request } = setUp(kind);
+    if (fault) provider.orderFaults.push(fault);
+    let announced = 0;
+    const off = connect().off(request(), never, undefined, async () => {
+      if (server.orders.length === 0) announced += 1;
+      return async () => {
+        announced -= 1;
+      };
+    });
+    await world.clock.run(Promise.allSettled([off]));
+    expect([announced, server.orders.length]).toEqual([expected, expected]);
+  });
+
   test('a finished cut counts for a later term only while no other guard has reported', async () => {
     const { server, wait, off } = setUp(kind);
     await off();
@@ -164,4 +183,30 @@ test('ovh: a server that ignored the order boots from its disk again', async () 
   await off();
   await wait(orderTimesMs.ovh);
   expect([await on(), server.bootId]).toEqual(['running', ovhBootIds['harddisk']]);
+});
+
+test.each([
+  [true, false, true],
+  [true, true, false],
+  [false, false, false],
+])(
+  'ovh: monitoring %s with noIntervention %s adds a warning: %s',
+  async (monitoring, noIntervention, warns) => {
+    const { provider, check } = setUp('ovh');
+    const plain = await check();
+    provider.rewrite = (body) =>
+      body.replace(
+        '"state"',
+        `"monitoring":${monitoring},"noIntervention":${noIntervention},"state"`,
+      );
+    const { works, how } = await check();
+    expect([works, how !== plain.how]).toEqual([true, warns]);
+  },
+);
+
+test("ovh: an operator's choice of another boot entry stays", async () => {
+  const { world, server, connect, request } = setUp('ovh');
+  server.bootId = 1_122;
+  const shown = await world.clock.run(connect().follow(request(), never));
+  expect([shown, server.bootId]).toEqual(['on', 1_122]);
 });

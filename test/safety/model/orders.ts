@@ -17,7 +17,8 @@ import type { Model, Step } from './explorer.ts';
  * at any point, and the order may be lost, or come later than its time. Within that time it must not
  * hit hub-1. If it does so later, Baton must power amber on again.
  *
- * Assumed: a release writes the lease within 10 s of its proof.
+ * Assumed: a release writes the lease within 10 s of its proof, and a provider that shows a stale
+ * "off" does not also exceed its time.
  */
 
 export const orderBreaks = {
@@ -151,7 +152,6 @@ const providerSteps = (world: World, broken: OrderBreak | null): Step<World>[] =
   if (!record || record.status === 'closed' || world.sender !== 'ended') return steps;
   if (nowMs < record.dueMs) {
     const late = atProvider === 'nothing' ? atProvider : 'late';
-    // A provider whose state is stale is not also late.
     if (record.status === 'sent' || late === 'nothing') {
       steps.push(
         step("The order's time passes.", { ...world, nowMs: record.dueMs, atProvider: late }),

@@ -60,7 +60,8 @@ interface World {
   readonly firstOff: number | null;
 }
 
-const maxTerm = 4;
+/** A power cycle multiplies the states, so the runs with one have fewer terms. */
+const maxTerms = { withCycle: 2, without: 4 };
 const maxWriter = 2;
 const server = 'hetzner-robot/1';
 
@@ -132,7 +133,7 @@ const isProven = (world: World, broken: ProviderBreak | null): boolean => {
 const batonSteps = (world: World, broken: ProviderBreak | null): Step<World>[] => {
   const steps = [step('A fence wants the server off.', orderOff(world, broken))];
   const next = { ...world, term: world.term + 1, firstOff: null };
-  if (world.term < maxTerm) {
+  if (world.term < (world.cycle === 'none' ? maxTerms.without : maxTerms.withCycle)) {
     steps.push(step('A term is taken.', { ...next, isFencing: true }));
     if (world.isFencing) steps.push(step('amber is reinstated.', { ...next, isFencing: false }));
   }
@@ -171,7 +172,12 @@ const serverSteps = (world: World, broken: ProviderBreak | null): Step<World>[] 
 const cycleSteps = (world: World, broken: ProviderBreak | null): Step<World>[] => {
   const steps: Step<World>[] = [];
   const down = { ...world, isGuardUp: false, hasKey: false };
-  if (world.isOwnServer && world.isOn && world.cycle === 'none') {
+  if (
+    world.isOwnServer &&
+    world.isOn &&
+    world.cycle === 'none' &&
+    world.term <= maxTerms.withCycle
+  ) {
     steps.push(step('An operator power-cycles the server.', { ...down, cycle: 'unshown' }));
     if (broken === 'panel') steps.push(step('An operator turns it off.', { ...down, isOn: false }));
   }

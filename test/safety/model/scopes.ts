@@ -12,6 +12,7 @@ import { retireModel } from './fence/retire.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
 import { memberTableModel, type MemberTableScope } from './member-table.ts';
 import { isVoteLost, neededModel, countStepsToBlock, type NeededScope } from './needed.ts';
+import { orderBreaks, ordersModel, type OrderBreak } from './orders.ts';
 import { providerBreaks, providerModel, type ProviderBreak } from './provider.ts';
 import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';
@@ -332,6 +333,12 @@ export const scopes: readonly Scope[] = [
   needed,
   activeActiveTable,
   {
+    name: 'orders',
+    about: "a key moves to a machine while a neighbour's power order is under way",
+    model: () => erase(ordersModel('orders', null)),
+    maxStates: defaultMaxStates,
+  },
+  {
     name: 'provider',
     about: "a rented server's switch toggles, loses orders, and shows stale or false states",
     model: () => erase(providerModel('provider', null)),
@@ -611,6 +618,12 @@ export const controls: readonly Control[] = [
           broken: broken as TableScope['broken'],
         }),
       ),
+    maxStates: defaultMaxStates,
+  })),
+  ...Object.entries(orderBreaks).map(([broken, about]) => ({
+    name: `orders-${broken}`,
+    about,
+    model: () => erase(ordersModel(`orders-${broken}`, broken as OrderBreak)),
     maxStates: defaultMaxStates,
   })),
   ...Object.entries(providerBreaks).map(([broken, about]) => ({
