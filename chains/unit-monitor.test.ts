@@ -103,3 +103,27 @@ test.each([
   const monitor = new UnitMonitor(systemctl, 'a.service', { monotonicMs: () => monotonicMs(0) });
   expect((await monitor.findStandbyDistress({ mustRun }))?.message).toEqual(message);
 });
+
+const endedFirst = 'ExecMainExitTimestampMonotonic=5 ActiveExitTimestampMonotonic=6';
+const stoppedFirst = 'ExecMainExitTimestampMonotonic=7 ActiveExitTimestampMonotonic=6';
+const skipped = 'ConditionResult=no ConditionTimestampMonotonic=8';
+
+test.each([
+  ['running', 'deactivating'],
+  ['crashed', `failed Result=exit-code ExecMainStatus=1 ${endedFirst}`],
+  ['crashed', `failed Result=signal ExecMainStatus=9 ${endedFirst}`],
+  ['crashed', `failed Result=oom-kill ExecMainStatus=0 ${stoppedFirst}`],
+  ['crashed', 'activating SubState=auto-restart Result=exit-code ExecMainStatus=2'],
+  ['exited', 'activating SubState=auto-restart Result=success'],
+  ['exited', `inactive Result=success ExecMainStatus=15 ${endedFirst}`],
+  ['exited', `failed Result=exit-code ExecMainStatus=143 ${endedFirst}`],
+  ['stopped', `failed Result=timeout ExecMainStatus=9 ${stoppedFirst}`],
+  ['stopped', `failed LoadState=masked Result=signal ${endedFirst}`],
+  ['stopped', `inactive InactiveExitTimestampMonotonic=0 ${skipped}`],
+  ['start-requested', `inactive InactiveExitTimestampMonotonic=1 ${stoppedFirst} ${skipped}`],
+])('its run is %s if the unit is %s', async (runState, shown) => {
+  const properties = async () => parseProperties(`ActiveState=${shown}`.replaceAll(' ', '\n'));
+  const clock = { monotonicMs: () => monotonicMs(0) };
+  const status = await new UnitMonitor({ properties }, 'a.service', clock).read();
+  expect(status.runState).toBe(runState);
+});

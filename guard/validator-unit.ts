@@ -26,8 +26,16 @@ class StopUnproven extends Error {
   override readonly name = 'StopUnproven';
 }
 
+/** Shows a `systemctl stop` that found the unit failed. */
+export interface StopSentinel {
+  /** @returns false if it will show nothing. */
+  arm(): Promise<boolean>;
+  hasSeenStop(): Promise<boolean>;
+}
+
 /** What the validator's unit needs from its machine, besides systemd. */
 export interface UnitHost extends ContainerHost {
+  readonly stopSentinel?: StopSentinel | undefined;
   readonly readHead: ReadHead;
   /** One line that outlives the guard and that the fence shares: see `#observe`. */
   readonly observation: { read(): string; write(line: string): void };
@@ -57,6 +65,8 @@ export class ValidatorUnit extends Systemctl {
   readonly #options: ValidatorUnitOptions;
   readonly #monitor: UnitMonitor;
   readonly #containerRuns: ContainerRuns;
+  /** The run for which the stop sentinel is armed. */
+  #armedRun: string | null = null;
   #supervisor: UnitSupervisor | null = null;
   #workload: Workload | null = null;
   /** Why the last true result of `isDown` is not a proof. */
@@ -77,8 +87,19 @@ export class ValidatorUnit extends Systemctl {
     this.#supervisor = supervisor;
   }
 
-  readStatus(): Promise<UnitStatus> {
-    return this.#monitor.read();
+  /** Here a crash that an operator follows with a stop counts as that stop. */
+  async readStatus(): Promise<UnitStatus> {
+    const { stopSentinel } = this.#options.host;
+    const status = await this.#monitor.read();
+    const { state, runState, invocation } = status;
+    if (!stopSentinel || invocation === null) return status;
+    if (invocation !== this.#armedRun) {
+      if (state === 'active' && (await stopSentinel.arm())) this.#armedRun = invocation;
+      return status;
+    }
+    const hasCrashed = status.hasCrashed && runState === 'crashed';
+    const wasStopped = hasCrashed && (await stopSentinel.hasSeenStop());
+    return wasStopped ? { ...status, runState: 'stopped' } : status;
   }
 
   followContainer(invocation: string | null, isActive: boolean): ContainerRun {
@@ -123,6 +144,7 @@ export class ValidatorUnit extends Systemctl {
 
   override async stop(unit: string): Promise<void> {
     await this.#supervisor?.beforeStop();
+    this.#armedRun = null;
     const runtime = await this.#containers();
     if (runtime === null) return super.stop(unit);
     if (this.#options.host.observation.read() !== `right ${runtime.selector}`) await this.audit();

@@ -12,6 +12,7 @@ import type { GuardConfig } from '../config.ts';
 import { readMarker } from '../hand-over/marker.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { ValidatorUnit, type UnitHost } from '../validator-unit.ts';
+import { createStopSentinel } from './stop-sentinel.ts';
 
 /** The real machine behind `ValidatorUnit`. */
 
@@ -83,7 +84,11 @@ export const toTransientUnit = (argv: readonly string[], settings: readonly stri
  * @param options `isSandboxed`: the guard's own unit hides /tmp and forbids what podman
  * does, so systemd runs these commands in a transient unit.
  */
-const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): UnitHost => {
+const createUnitHost = (options: {
+  unit: string;
+  stateDir: string;
+  isSandboxed: boolean;
+}): UnitHost => {
   const run: RunOnHost = (argv, settings) => {
     if (!options.isSandboxed && settings.length === 0) return runCommand(argv, { timeoutMs });
     return runCommand(toTransientUnit(argv, settings), { timeoutMs });
@@ -91,6 +96,7 @@ const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): Un
   return {
     run,
     hasProcess,
+    stopSentinel: options.isSandboxed ? createStopSentinel(options.unit) : undefined,
     readHead: async (file) => {
       const head = readHead(file);
       if (head !== null || !options.isSandboxed) return head;
@@ -114,7 +120,7 @@ export const createValidatorUnit = (
     stopMs: timing.stopMs,
     timeoutMs: Math.max(minSystemctlMs, timing.stopMs),
     clock: systemClock,
-    host: createUnitHost({ stateDir: paths.stateDir, isSandboxed }),
+    host: createUnitHost({ unit, stateDir: paths.stateDir, isSandboxed }),
   };
   return checkStart ? new CheckedUnit(options, checkStart) : new ValidatorUnit(options);
 };

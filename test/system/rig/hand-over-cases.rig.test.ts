@@ -8,6 +8,7 @@ import { buildExecutable, bundleGuard } from '../../../infra/build/bundle-guard.
 import { cometbftBinary } from '../../../local/testnet/binary.ts';
 import { installEthereum } from '../ethereum/prysm/install.ts';
 import { cases, formatCase } from './hand-over/cases.ts';
+import { endCases, formatEndCase } from './hand-over/client-ends.ts';
 import { formatRestartCase, restartCases } from './hand-over/guard-restarts.ts';
 import { runIsolated } from './isolate.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
@@ -26,7 +27,11 @@ const fakeClient = join(dir, 'fake-client');
 const release = process.env['BATON_RIG_GUARD'] ?? join(dir, 'guard');
 const selected = process.env['BATON_RIG_SAMPLE']
   ? cases.filter(({ isSample }) => isSample).map(formatCase)
-  : [...cases.map(formatCase), ...restartCases.map(formatRestartCase)];
+  : [
+      ...cases.map(formatCase),
+      ...restartCases.map(formatRestartCase),
+      ...endCases.map(formatEndCase),
+    ];
 let prysmBuild: Promise<unknown> | undefined;
 
 beforeAll(async () => {

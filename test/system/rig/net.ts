@@ -111,6 +111,11 @@ export const cut = (
   }
 };
 
+/** For a service that shares its address with the chain. */
+export const cutPort = (node: NodeName, port: string): void => {
+  runInNode(node, 'iptables', '-A', 'OUTPUT', '-p', 'tcp', '--dport', port, '-j', 'DROP');
+};
+
 export const heal = (node: NodeName): void => {
   runInNode(node, 'iptables', '-F');
 };

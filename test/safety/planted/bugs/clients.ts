@@ -50,4 +50,21 @@ export const clientBugs: readonly Bug[] = [
     ],
     catchers: [event('polkadot-insert-key', 'crash-without-finality')],
   },
+  {
+    name: 'cut-off-guard-keeps-its-key',
+    story:
+      'A guard that cannot read the lease keeps its key for a client that an operator has stopped and attested.',
+    edits: [edit('guard/outage-watch.ts', "this.#enter('unreadable')", "this.#enter('confirmed')")],
+    catchers: [sim('--driver', 'solana', '--from', '1', '--seeds', '5')],
+  },
+  {
+    name: 'activation-allows-many-runs',
+    story:
+      'A daemon that is restarted between two health checks finds its old key and watermark, and skips its rest.',
+    edits: [
+      edit('guard/gate.ts', "runsOnce = keyMode === 'cold'", 'runsOnce = false'),
+      edit('chains/systemd/driver.ts', 'check(this.keyRun)', 'check()'),
+    ],
+    catchers: [sim('--driver', 'systemd', '--from', '41', '--seeds', '5')],
+  },
 ];

@@ -123,7 +123,8 @@ export class ClientMachine extends Machine implements Daemon {
   openUnit(config: GuardConfig, clock: Clock): ValidatorUnit {
     const [program = ''] = this.process.commandLine.split(' ');
     const isRunning = (): boolean => this.systemd.isRunning;
-    return openValidatorUnit(config, { clock, disk: this.disk, program, isRunning });
+    const { stopSentinel } = this.systemd;
+    return openValidatorUnit(config, { clock, disk: this.disk, program, isRunning, stopSentinel });
   }
 
   hostGuard<T>(proc: Proc, guard: () => T): T {

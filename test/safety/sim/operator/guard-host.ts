@@ -1,7 +1,7 @@
 import { runCommand, type CommandResult } from '../../../../adapters/os/commands.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
-import { ValidatorUnit } from '../../../../guard/validator-unit.ts';
+import { ValidatorUnit, type StopSentinel } from '../../../../guard/validator-unit.ts';
 import type { SimDisk } from '../node/disk.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Proc } from '../node/proc.ts';
@@ -17,7 +17,13 @@ const observationFile = '/var/lib/baton/launch';
 
 export const openValidatorUnit = (
   { unit, launches, timing }: GuardConfig,
-  host: { clock: Clock; disk: SimDisk; program: string; isRunning: () => boolean },
+  host: {
+    clock: Clock;
+    disk: SimDisk;
+    program: string;
+    isRunning: () => boolean;
+    stopSentinel?: StopSentinel;
+  },
 ): ValidatorUnit =>
   new ValidatorUnit({
     unit,
@@ -28,6 +34,7 @@ export const openValidatorUnit = (
     cgroupsEmpty: () => !host.isRunning(),
     host: {
       run: (argv) => runCommand(argv, { timeoutMs: runtimeTimeoutMs }),
+      stopSentinel: host.stopSentinel,
       hasProcess: () => true,
       readHead: async (file) => (file === host.program ? '\x7fELF' : null),
       observation: {

@@ -1,5 +1,6 @@
 import { constants } from 'node:os';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
+import type { StopSentinel } from '../../../../guard/validator-unit.ts';
 import type { UnitSettings } from './unit-settings.ts';
 
 /** systemd during one boot, with one validator unit of Type=simple. */
@@ -57,6 +58,12 @@ const getResult = (status: ExitStatus): string => {
 export class Systemd {
   /** The file of adapters/os/start-lock.ts exists. */
   isStartLocked = false;
+  /** The unit of guard/machine/stop-sentinel.ts, which is part of this one. */
+  readonly stopSentinel: StopSentinel = {
+    arm: async () => (this.#isSentinelActive = true),
+    hasSeenStop: async () => !this.#isSentinelActive,
+  };
+  #isSentinelActive = false;
   readonly #options: SystemdOptions;
   #state: keyof typeof activeStates = 'dead';
   #result = 'success';
@@ -94,11 +101,12 @@ export class Systemd {
   }
 
   stop(reply: Reply = ignore): void {
+    this.#isSentinelActive = false;
     this.#enqueue('stop', reply);
   }
 
   restart(reply: Reply = ignore): void {
-    this.stop();
+    this.#enqueue('stop', ignore);
     this.start(reply);
   }
 

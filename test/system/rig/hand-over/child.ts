@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { reportAndExit } from '../isolate.ts';
 import { setUpNetwork } from '../net.ts';
 import { cases, formatCase, sites } from './cases.ts';
+import { endCases, formatEndCase, tryClientEnds } from './client-ends.ts';
 import { startControlPlane } from './control-plane.ts';
 import { tryForeignKey } from './foreign-key.ts';
 import { formatRestartCase, restartCases, tryGuardRestarts } from './guard-restarts.ts';
@@ -26,6 +27,7 @@ const log = (line: string): void => {
 const main = async (): Promise<string[]> => {
   const row =
     cases.find((candidate) => formatCase(candidate) === values.case) ??
+    endCases.find((candidate) => formatEndCase(candidate) === values.case) ??
     restartCases.find((candidate) => formatRestartCase(candidate) === values.case);
   if (!row) throw new Error(`no case ${values.case}`);
   setUpNetwork();
@@ -34,10 +36,12 @@ const main = async (): Promise<string[]> => {
   const amber = new ValidatorMachine({ ...values, name: 'amber', site, log });
   const birch = new ValidatorMachine({ ...values, name: 'birch', site, log });
   const parts = { site, controlPlane, amber, log };
-  const tryHolder = 'hasForeignKey' in row ? tryForeignKey : tryGuardRestarts;
-  const faults = await ('state' in row
-    ? new Trial({ ...row, ...parts, birch }).run()
-    : tryHolder({ ...row, ...parts }).catch((error: unknown) => [String(error)]));
+  const run = (): Promise<string[]> => {
+    if ('state' in row) return new Trial({ ...row, ...parts, birch }).run();
+    if ('runsOnce' in row) return tryClientEnds({ ...row, ...parts });
+    return (row.hasForeignKey ? tryForeignKey : tryGuardRestarts)({ ...row, ...parts });
+  };
+  const faults = await run().catch((error: unknown) => [String(error)]);
   for (const machine of 'state' in row ? [amber, birch] : [amber]) {
     const { stdout: clientLines } = await machine.sh(`tail -n 50 ${clientLog}`);
     writeFileSync(

@@ -38,12 +38,14 @@ export const restartCases: readonly RestartCase[] = [
 export const formatRestartCase = ({ site, policy, hasForeignKey }: RestartCase): string =>
   `${site}, ${hasForeignKey ? 'another key' : 'guard restarts'} under ${policy}`;
 
-export interface RestartOptions extends Omit<RestartCase, 'site'> {
+export interface HolderParts {
   readonly site: Site;
   readonly controlPlane: ControlPlane;
   readonly amber: ValidatorMachine;
   readonly log: (text: string) => void;
 }
+
+export type RestartOptions = HolderParts & Omit<RestartCase, 'site'>;
 
 const silenceMs = 3_000;
 const program = `/opt/baton/${validator}/current/guard.mjs`;
@@ -54,7 +56,7 @@ export const enrolHolder = async ({
   site,
   controlPlane,
   policy,
-}: RestartOptions): Promise<void> => {
+}: HolderParts & Pick<RestartCase, 'policy'>): Promise<void> => {
   await amber.setUp(site.settings, controlPlane);
   await amber.must(`sed -i 's/^{/{"onControlPlaneLoss":"${policy}",/' /root/guard.json`);
   await amber.setClientState('running');
