@@ -211,18 +211,30 @@ export class Deployment {
     });
   }
 
-  requestMove(): void {
+  requestMove({ isEarly = false } = {}): void {
     const { standby, network, model } = this;
     if (!standby) return;
     const waitMs = (model.hasDistinctKeys && network.setKeys?.(standby.name)) || 0;
-    this.after(waitMs, () => this.#switchOver(standby, model.hasDistinctKeys ? maxRepeats : 0));
+    const repeats = model.hasDistinctKeys ? maxRepeats : 0;
+    this.after(isEarly ? 0 : waitMs, () => this.moveTo(standby, 'switchover', repeats));
   }
 
-  /** Once the stash has set other keys, the operator repeats a switchover that Baton refuses. */
-  #switchOver(to: ClientMachine, repeats: number): void {
+  /** With distinct keys, the refusal of the failover tells the operator to set the standby's keys. */
+  replaceLost(machine: ClientMachine): void {
+    const other = this.machines.find((candidate) => candidate !== machine);
+    if (!this.model.hasDistinctKeys || !other) return;
+    this.after(repeatAfterMs, () => {
+      if (other.destroyed) return;
+      this.network.setKeys?.(other.name);
+      this.moveTo(other, 'failover');
+    });
+  }
+
+  /** Once the stash has set other keys, the operator repeats a move that Baton refuses. */
+  moveTo(to: ClientMachine, kind: 'switchover' | 'failover', repeats = maxRepeats): void {
     if (this.holder === to) return;
-    this.world.startByOperator('switchover', 0);
-    if (repeats > 0) this.after(repeatAfterMs, () => this.#switchOver(to, repeats - 1));
+    this.world.startByOperator(kind, 0);
+    if (repeats > 0) this.after(repeatAfterMs, () => this.moveTo(to, kind, repeats - 1));
     if (this.#approvers.length > 0) return;
     this.#approvers.push('honest');
     this.after(approveAfterMs, () => this.#approvers.pop());

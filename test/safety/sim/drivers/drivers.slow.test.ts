@@ -3,9 +3,12 @@ import { listEvents } from './events.ts';
 import { driverNames, models, type DriverName } from './models.ts';
 import { drawPlan, planEvent } from './plan.ts';
 import { simulateDriver } from './simulate.ts';
+import { listKeyEvents } from './key-events.ts';
 
 const plan = (name: DriverName, id: string, setup: 'plain' | 'unanswered' = 'unanswered') => {
-  const event = listEvents(models[name]).find((candidate) => candidate.id === id);
+  const event = [...listEvents(models[name]), ...listKeyEvents(models[name])].find(
+    (candidate) => candidate.id === id,
+  );
   if (!event) throw new Error(`there is no event ${id}`);
   return planEvent(models[name], event, { seed: 2, setup });
 };
@@ -38,3 +41,15 @@ test.each([
   expect((await run('plain')).findings).toMatchObject([{ code: 'SignedTwice' }]);
   expect((await run('unanswered')).findings).toEqual([]);
 });
+
+test('with distinct keys, a switchover waits for the chain and misses nothing', async () => {
+  const outcome = await simulateDriver(plan('polkadot-distinct-keys', 'early-switchover'));
+  expect(outcome).toMatchObject({ findings: [], missedMs: 0 });
+});
+
+test.each(['rotation', 'keys-before-guard'])(
+  'with distinct keys, all is well after %s',
+  async (id) => {
+    expect((await simulateDriver(plan('polkadot-distinct-keys', id))).findings).toEqual([]);
+  },
+);

@@ -135,9 +135,10 @@ export const quickCommands: readonly ClientEvent[] = [
 export const machineLoss: ClientEvent = {
   id: 'machine-lost',
   title: 'A machine is lost for good',
-  begin: (machine) => {
+  begin: (machine, deployment) => {
     machine.crash('it is lost');
     machine.destroyed = true;
+    deployment.replaceLost(machine);
   },
 };
 

@@ -6,6 +6,7 @@ import { firstStart, listEvents, type ClientEvent } from './events.ts';
 import { awsFaults, isolation, lastingFaults, machineLoss, quickCommands } from './faults.ts';
 import type { HostingKind } from './hosting.ts';
 import type { DriverModel } from './network.ts';
+import { listKeyEvents } from './key-events.ts';
 
 /**
  * `plain` is one machine without Baton. `unanswered` is mode `approve` with an approver who decides
@@ -35,10 +36,9 @@ export interface Plan {
 /** A different stream from the run's own, and from that of other chains with the same seed. */
 const getPlanStream = ({ kind }: DriverModel): number => Buffer.from(kind).readUInt16BE();
 
-/** With distinct keys, no approver should accept a failover before the stash has acted. */
-export const listSetups = ({ allowsAuto, hasDistinctKeys }: DriverModel): Setup[] => [
+export const listSetups = ({ allowsAuto }: DriverModel): Setup[] => [
   'unanswered',
-  ...(hasDistinctKeys ? [] : (['approve'] as const)),
+  'approve',
   ...(allowsAuto ? (['auto'] as const) : []),
 ];
 
@@ -75,6 +75,7 @@ const drawEvent = (random: Prng, events: readonly ClientEvent[], setup: Setup): 
 const drawStep = (random: Prng, { model, setup, pace }: Circumstances, index: number): Step => {
   const { events } = random.weighted([
     { weight: 10, events: listEvents(model).filter((one) => index === 0 || one !== firstStart) },
+    { weight: 2 * listKeyEvents(model).length, events: listKeyEvents(model) },
     { weight: 5, events: awsFaults },
     { weight: 5, events: quickCommands },
     { weight: 3, events: lastingFaults },

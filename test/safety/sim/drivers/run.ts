@@ -4,6 +4,7 @@ import { faults } from './faults.ts';
 import { models, selectDrivers, type DriverName } from './models.ts';
 import { drawPlan, listSetups, planEvent, type Plan } from './plan.ts';
 import { simulateDriver } from './simulate.ts';
+import { listKeyEvents } from './key-events.ts';
 
 /** `npm run sim -- --driver NAME`. */
 
@@ -18,7 +19,7 @@ export interface DriverRunOptions {
 
 const createPlan = (name: DriverName, seed: number, options: DriverRunOptions): Plan => {
   const model = models[name];
-  const events = [...listEvents(model), ...faults];
+  const events = [...listEvents(model), ...listKeyEvents(model), ...faults];
   const setups = [...listSetups(model), 'plain' as const];
   const event = events.find(({ id }) => id === options.event);
   const setup = setups.find((known) => known === options.setup);
