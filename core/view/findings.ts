@@ -289,10 +289,10 @@ const listNodeFindings = (
     return isMoving ? [] : [warn('short of a standby', text, command)];
   }
   const unit = `baton-guard@${validator}.service`;
-  if (node.holder && (isMoving || lease?.phase !== 'HELD')) return [];
-  if (node.holder && evaluation.health === 'failing') {
+  if (node.holder && (isMoving || !lease)) return [];
+  if (node.holder && (evaluation.health === 'failing' || lease?.phase !== 'HELD')) {
     if (node.guard !== 'silent' || evaluation.couldMove.answer !== 'no') return [];
-    const text = `The guard of ${name} is silent, and no other node can take over. A late fence may have masked it. On ${name}:`;
+    const text = `The guard of ${name} is silent, and no other node can take over. A fence may have masked it. On ${name}:`;
     const command = `sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`;
     return [warn('missing a guard', text, command)];
   }
