@@ -1,3 +1,4 @@
+import { reportsDistress } from '../compat/legacy-text.ts';
 import { nodeName } from '../config/config.ts';
 import {
   blockedMoveCodes,
@@ -5,6 +6,7 @@ import {
   type MovePlan,
   type MoveSubject,
 } from '../failover/placement/plan-moves.ts';
+import { hasDistinctKeys } from '../failover/readiness/distinct-keys.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import { endClaim, isEnded } from '../safety/lease.ts';
 import { getRetryCommand, type Drain, type ExcludedNodes } from './record.ts';
@@ -61,7 +63,10 @@ export const needsDetails = (
   drain: Scope['drain'],
   { config, lease, isPrepared }: Tenant,
 ): boolean =>
-  !isPrepared && (config.custody === 'gate' || (lease !== undefined && isOn(drain, lease.holder)));
+  !isPrepared &&
+  (config.custody === 'gate' ||
+    hasDistinctKeys(config) ||
+    (lease !== undefined && isOn(drain, lease.holder)));
 
 type ObstacleCause = Omit<DrainObstacle, 'validator'>;
 
@@ -134,10 +139,27 @@ const checkLease = (tenant: Tenant, scope: Context): ObstacleCause | null => {
   return { code: 'MoveUnderWay', message, next };
 };
 
+const checkActiveStandby = (
+  { config, reports = {} }: Tenant,
+  { drain }: Scope,
+): ObstacleCause | null => {
+  const signer = config.nodes.find(
+    ({ id }) => isOn(drain, id) && reportsDistress(reports[id], 'KeysActive'),
+  );
+  if (!signer) return null;
+  return {
+    code: 'StillHolds',
+    message: `${config.id} signs on the standby ${signer.name}, which has the active session keys.`,
+    next: `baton status ${config.id}`,
+  };
+};
+
 const checkTenant = (tenant: Tenant, scope: Context): ObstacleCause | null => {
   if (tenant.isPrepared) return checkPrepared(tenant, scope);
   if (tenant.config.custody === 'gate') return checkMember(tenant, scope);
-  return checkLease(tenant, scope) ?? checkFailover(tenant, scope);
+  return (
+    checkLease(tenant, scope) ?? checkActiveStandby(tenant, scope) ?? checkFailover(tenant, scope)
+  );
 };
 
 export const listObstacles = (facts: MachineFacts, scope: Scope): DrainObstacle[] => {

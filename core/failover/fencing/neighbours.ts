@@ -1,3 +1,4 @@
+import { reportsDistress } from '../../compat/legacy-text.ts';
 import type { NodeConfig, ValidatorConfig } from '../../config/config.ts';
 import { getPowerConfig, listMachineIds } from '../../config/power.ts';
 import { maxReportIntervalMs } from '../../guard/pace.ts';
@@ -108,6 +109,7 @@ export const toCutGuard = ({
 export const maySignThere = (neighbour: Neighbour): boolean => {
   const { config, node, lease, report } = neighbour;
   if (neighbour.isPrepared) return hasOwnKeyThere(neighbour);
+  if (reportsDistress(report, 'KeysActive')) return true;
   return config.custody === 'gate'
     ? report?.signing === true
     : lease?.holder === node && lease.phase !== 'FENCED';
@@ -119,7 +121,7 @@ export const memberSilenceMs = maxReportIntervalMs + 3_000;
 /** How long the guard's report must stand still before it has stopped signing. */
 const getStopSilenceMs = ({ config, report, isPrepared }: Neighbour): number => {
   // It signs without its guard.
-  if (isPrepared) return Infinity;
+  if (isPrepared || reportsDistress(report, 'KeysActive')) return Infinity;
   if (config.custody === 'gate') return memberSilenceMs;
   const stopsWithoutTable = report?.armed === true && report.asks === undefined;
   return stopsWithoutTable ? lapseMs(durationMs(report.leaseMs), config.timing) : Infinity;

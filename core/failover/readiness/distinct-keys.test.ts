@@ -18,6 +18,8 @@ import { toValidatorState } from '../../view/nodes.ts';
 import type { ValidatorSnapshot } from '../../view/snapshot.ts';
 import { buildValidatorStatus } from '../../view/status.ts';
 import { getReadiness, moveKinds } from './standby.ts';
+import { listObstacles, needsDetails } from '../../drain/obstacles.ts';
+import { maySignThere } from '../fencing/neighbours.ts';
 
 const config = { ...makeConfig(), chain: { kind: 'polkadot', mode: 'distinct-keys' } };
 const build = appendProtocols('b1');
@@ -90,4 +92,21 @@ test.each<[Standby, boolean, boolean]>([
     { paused: false, nowMs: epochMs(nowMs) },
   );
   expect([result.standbyNotReady, result.needsPerson !== null]).toEqual([notReady, pages]);
+});
+
+test.each<[Standby, boolean]>([
+  ['unregistered', false],
+  ['active', true],
+])('a drain or a power cut of a standby that is %s stops a signer: %s', (standby, signs) => {
+  const { lease, reports } = observe(standby);
+  const drain = { kind: 'drain' as const, machines: [{ id: birch, name: 'birch' }] };
+  const tenant = { config, lease, isPrepared: false };
+  const tenants = [{ ...tenant, ...(needsDetails(drain, tenant) && { reports }) }];
+  const facts = { tenants, others: [], unreadable: [], restoredTable: null };
+  expect(listObstacles(facts, { drain, excluded: {} })).toMatchObject(
+    signs ? [{ code: 'StillHolds' }] : [],
+  );
+  expect(maySignThere({ ...tenant, node: birch, report: reports[birch], verdict: 'healthy' })).toBe(
+    signs,
+  );
 });

@@ -16,7 +16,7 @@ export const hasDistinctKeys = ({ chain }: Pick<ValidatorConfig, 'chain'>): bool
 export const reportsActiveKeys = (report: NodeReport | undefined): boolean =>
   reportsDistress(report, 'KeysActive') || reportsDistress(report, 'StoppedWithKeys');
 
-export const inactiveKeys =
+const inactiveKeys =
   'its session keys are not active. Run author_rotateKeysWithOwner on it, and sign setKeys with the result. It can take over in the session after next';
 
 /**
