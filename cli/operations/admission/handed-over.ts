@@ -5,6 +5,7 @@ import {
   stillInUse,
   type OwnKeyNode,
 } from '../../../core/admission/handed-over.ts';
+import { reportsDistress } from '../../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import {
   describeKeyState,
@@ -71,6 +72,12 @@ export const requireRemovable = async (
   { isGone }: { readonly isGone: boolean },
 ): Promise<void> => {
   for (const keys of await readNodeKeys(context, config)) {
+    if (!isGone && reportsDistress(keys.report, 'KeysActive')) {
+      throw stillInUse({
+        message: `${config.id}/${keys.node.name} has the active session keys, so it is the node that signs`,
+        fix: `baton status ${config.id}`,
+      });
+    }
     const obstacle = findKeyObstacle(config.id, undefined, [keys]);
     if (!obstacle) continue;
     if (!isGone) throw stillInUse(obstacle);
