@@ -124,6 +124,7 @@ export class DistinctKeysDriver implements Driver {
 
   #onStopped(): void {
     this.#trusted = this.#inspected = this.#delay = this.#floorToVerify = null;
+    this.#isStartedEarly = false;
     this.#finality.onStopped();
   }
 
@@ -157,11 +158,10 @@ export class DistinctKeysDriver implements Driver {
       if (this.#isClosing) throw new Error('the gate closed before the activation finished');
       if (this.#isStartedEarly) throw new NotReadyError(null, `${unit} was started too early`);
     };
-    if (this.#trusted) this.#onStopped();
+    if (this.#trusted || this.#isStartedEarly) this.#onStopped();
     if (floor.slot > 0 || this.#finality.mayHaveLostVotes(activation)) {
       // systemd may have started it at boot, and it may have voted since.
       if (!(await units.isDown(unit))) await this.#stop();
-      this.#isStartedEarly = false;
       if (chain.witness === undefined) {
         if (this.#delay?.floor !== floor.slot) {
           this.#delay = { floor: floor.slot, delay: new StartupDelay(clock, startupDelayMs) };
@@ -173,7 +173,6 @@ export class DistinctKeysDriver implements Driver {
         }, signal);
       } else await this.#finality.wait(activation, { url: chain.witness, requireOpening }, signal);
     }
-    this.#isStartedEarly = false;
     requireOpening();
     await this.#unit.start();
     this.#trusted = { run: await this.#unit.readRun() };
@@ -244,7 +243,7 @@ export class DistinctKeysDriver implements Driver {
     const { rpc } = this.#options.chain;
     const { synced, height } = await fetchProgress(this.#call, rpc, signal);
     await this.#unit.onResponse();
-    if (synced) this.#finality.lastStop.onHead(height);
+    if (synced && isOpen) this.#finality.lastStop.onHead(height);
     const wrongRole = await checkRole(this.#call, rpc, signal);
     const { standing, distress } = await this.#inspectEachBlock(height, signal);
     // A former holder may run until it can answer, but not if it refuses to.

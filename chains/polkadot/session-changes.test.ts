@@ -295,6 +295,17 @@ describe('distinct keys', () => {
     expect(await birch.readCode()).toBe('KeysActive');
   });
 
+  test('the wait for finality begins again if somebody has run the node meanwhile', async () => {
+    await amber.demote();
+    await pass(15);
+    await amber.units.start(unit);
+    await amber.check();
+    await amber.units.stop(unit);
+    await expect(amber.activate()).rejects.toThrow();
+    await pass(20);
+    expect((await amber.activate()).node.up).toBe(true);
+  });
+
   test('a node that refuses the unsafe RPC is reported, and a demotion stops the holder', async () => {
     amber.node.refusesUnsafe = birch.node.refusesUnsafe = true;
     await pass(1);
