@@ -1,10 +1,11 @@
 import { findExemption, type Deployment, type Exemption } from './exemptions.ts';
+import { isOperatorCalled } from './paging.ts';
 import type { Scheduler } from '../scheduler.ts';
 
 /**
  * The liveness check. Once the faults have ended, Baton is on its own: its schedules run and
  * approvers answer, but nobody types a command, attests or repairs a machine. Each validator must
- * sign again with its lease HELD, unless an exemption applies.
+ * sign again with its lease HELD, unless an exemption applies and Baton has paged.
  */
 
 export type Liveness =
@@ -30,6 +31,9 @@ const pollMs = 1_000;
 const lateEffectsMs = 60_000;
 /** Longer than any process stays down or paused by itself. */
 const minExemptMs = 30_000;
+const surveyMs = 60_000;
+/** A problem pages at the third survey that finds it, at the latest. */
+const maxPageMs = 4 * surveyMs;
 
 /**
  * An execution that is redriven into a request that has been closed meanwhile only waits for its
@@ -70,6 +74,30 @@ const followValidator = (): ((deployment: Deployment, elapsedMs: number) => Live
   };
 };
 
+/** The survey is costly, so it runs only while a page is missing. */
+const requirePages = async (run: LivenessRun, exempt: ReadonlySet<string>): Promise<void> => {
+  const { scheduler, checker } = run;
+  const startMs = scheduler.nowMs;
+  const hasViolation = (): boolean => checker.violations.length > 0;
+  const isUnreported = (deployment: Deployment): boolean =>
+    exempt.has(deployment.name) && !isRecovered(deployment) && !isOperatorCalled(deployment);
+  for (let elapsedMs = 0; !hasViolation(); elapsedMs += pollMs) {
+    const unreported = run.inspect().filter(isUnreported);
+    const [first] = unreported;
+    if (first === undefined) return;
+    if (elapsedMs >= maxPageMs) {
+      checker.violate(
+        `no page: ${first.config.id} needs an operator (${findExemption(first)}), and nobody was called. ${describeState(first)}`,
+      );
+    } else if (elapsedMs % surveyMs === 0) {
+      for (const lambda of new Set(unreported.map((deployment) => deployment.lambda))) {
+        void lambda.invoke('Survey', {}, undefined);
+      }
+    }
+    await scheduler.run(startMs + elapsedMs + pollMs, hasViolation, run.afterEach);
+  }
+};
+
 /** Returns one result for each validator, or fewer if a violation ends the run first. */
 export const checkLiveness = async (run: LivenessRun): Promise<Liveness[]> => {
   const { scheduler, checker } = run;
@@ -77,6 +105,7 @@ export const checkLiveness = async (run: LivenessRun): Promise<Liveness[]> => {
   const hasViolation = (): boolean => checker.violations.length > 0;
   const open = new Map(run.inspect().map(({ name }) => [name, followValidator()]));
   const results: Liveness[] = [];
+  const exempt = new Set<string>();
   for (let elapsedMs = 0; open.size > 0; elapsedMs += pollMs) {
     await scheduler.run(startMs + elapsedMs, hasViolation, run.afterEach);
     if (hasViolation()) break;
@@ -94,8 +123,9 @@ export const checkLiveness = async (run: LivenessRun): Promise<Liveness[]> => {
         checker.violate(
           `no recovery: ${maxRecoveryMs / 60_000} minutes after the faults ended, ${deployment.config.id} still needs an operator. ${describeState(deployment)}`,
         );
-      }
+      } else if (liveness.result !== 'recovered') exempt.add(name);
     }
   }
+  await requirePages(run, exempt);
   return results;
 };

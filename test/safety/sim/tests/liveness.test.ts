@@ -3,6 +3,7 @@ import type { Action } from '../../../../functions/middleware/handler.ts';
 import { amber, birch } from '../../../support/core.ts';
 import { suspectAfter } from '../breaker.ts';
 import { parsePlannedFault } from '../faults/faults.ts';
+import { swarmOptions } from '../faults/swarm.ts';
 import { restoreAfter } from '../restore.ts';
 import { getScenario } from '../scenarios.ts';
 import { simulate, type RunOptions } from '../simulate.ts';
@@ -68,6 +69,14 @@ test.each<[string, Scenario]>([
   },
 );
 
+test.each([
+  ['the advice names a fenced holder whose guard a copy has displaced', 7_300_054],
+  ['the same, after other faults', 7_300_063],
+  ['a write that the network delays may take a term after the breaker has opened', 7_300_048],
+])('%s', async (_, seed) => {
+  expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
+});
+
 describe('the check fails', () => {
   const withoutWatch = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
     name === 'Watch' ? () => Promise.reject(new Error('disabled')) : act;
@@ -77,6 +86,17 @@ describe('the check fails', () => {
       violations: [expect.stringContaining('Term 1 is HELD with holder amber. amber is crashed')],
       results: ['stuck'],
       repaired: false,
+    });
+  });
+  test('if a run is exempt, but Baton only warns', async () => {
+    const unheard = lost({ power: false }, (world) => {
+      const publish = world.topic.publish.bind(world.topic);
+      const MessageAttributes = { severity: { StringValue: 'warning' } };
+      world.topic.publish = (input) => publish({ ...input, MessageAttributes });
+    });
+    expect(await run(unheard)).toMatchObject({
+      violations: [expect.stringMatching(/^no page/)],
+      results: ['noProof'],
     });
   });
   test('if the holder signs, but its lease never returns to HELD', async () => {
