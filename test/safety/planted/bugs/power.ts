@@ -1,7 +1,23 @@
-import { edit, quick, type Bug } from '../bug.ts';
+import { edit, quick, sim, type Bug } from '../bug.ts';
 
 /** What counts as powered off. */
 export const powerBugs: readonly Bug[] = [
+  {
+    name: 'pending-order-ignored',
+    story: 'A machine takes a key while an order to cut its power is under way.',
+    edits: [
+      edit(
+        'functions/queries/power-orders.ts',
+        'if (order && isUnderWay(order, nowMs)) return order;',
+        '',
+      ),
+    ],
+    catchers: [
+      sim('--machines', '--from', '10', '--seeds', '3'),
+      sim('--machines', '--from', '23', '--seeds', '3'),
+      sim('--machines', '--from', '36', '--seeds', '30'),
+    ],
+  },
   {
     name: 'unknown-counts-as-off',
     story: 'An instance that EC2 does not know counts as powered off.',

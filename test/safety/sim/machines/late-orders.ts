@@ -130,12 +130,15 @@ const fenceLate = async (stage: Stage): Promise<void> => {
   await stage.recover();
 };
 
+/** These runs are long. At the full rate of faults, both machines would die before the first order. */
+const size = { validators: 2, faultRate: 0.15 };
+
 export const lateOrderScenarios: readonly MachineScenario[] = [
   ...providerKinds.map((kind): MachineScenario => ({
     name: `slow-${kind}`,
-    validators: 2,
+    ...size,
     fleet: (random) => drawFleet(random, kind),
     run: (stage) => returnBeforeCut(stage, kind),
   })),
-  { name: 'late-fence', validators: 2, fleet: (random) => drawFleet(random, null), run: fenceLate },
+  { name: 'late-fence', ...size, fleet: (random) => drawFleet(random, null), run: fenceLate },
 ];

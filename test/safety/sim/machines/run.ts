@@ -41,11 +41,12 @@ const selectScenario = ({ seed, scenario: name }: MachineRunOptions): MachineSce
 const scaleChances = (
   chances: Record<string, number>,
   validators: number,
+  rate = 1,
 ): Record<string, number> =>
   Object.fromEntries(
     Object.entries(chances).map(([name, chance]) => [
       name,
-      name.startsWith('state.') ? chance / validators : chance,
+      rate * (name.startsWith('state.') ? chance / validators : chance),
     ]),
   );
 
@@ -58,7 +59,7 @@ const simulate = async (
   const scenario = selectScenario(options);
   const size = random.pick(fleetSizes);
   const validators = scenario.validators ?? options.validators ?? size;
-  const chances = scaleChances(drawChances(random), validators);
+  const chances = scaleChances(drawChances(random), validators, scenario.faultRate);
   const outage = random.chance(0.25) ? drawOutage(random) : null;
   let stage: Stage | undefined = undefined;
   const world = await startFleet({

@@ -20,6 +20,8 @@ export interface MachineScenario {
   readonly fleet: Fleet | ((random: Prng) => Fleet);
   /** The default is the run's size. */
   readonly validators?: number;
+  /** Scales the chance of every random fault. The default is 1. */
+  readonly faultRate?: number;
   readonly run: (stage: Stage) => Promise<void>;
 }
 
