@@ -62,6 +62,13 @@ describe('whether a validator signs now', () => {
     ],
     ['a halted chain confirms nothing', [view('east', 'halted'), view('west', 'halted')], 'still'],
     [
+      'a chain that waits for its vote has halted, so waiting longer would decide nothing',
+      ['east', 'west'].map((name) =>
+        view(name, 'failing', { waitsFor: 'validator', since: { blocks: 0, ms: 9_000 } }),
+      ),
+      'still',
+    ],
+    [
       'no vantage responds',
       [view('east', 'unobservable', none), view('west', 'unobservable', none)],
       'unseen',

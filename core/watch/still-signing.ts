@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { BatonError } from '../errors.ts';
+import type { WaitsFor } from './halted-chain.ts';
 import type { NoDuty, Observation } from './verdict.ts';
 
 /**
@@ -39,6 +40,7 @@ export interface VantageView {
   readonly lastSigned: number | null;
   readonly sentence: string;
   readonly noDuty?: NoDuty;
+  readonly waitsFor?: WaitsFor;
   /**
    * How far the chain has advanced since a probe after which no signature was seen, or null if
    * there is no such probe.
@@ -74,6 +76,10 @@ const isMajority = (some: readonly unknown[], all: readonly unknown[]): boolean 
 const formatViews = (views: readonly VantageView[]): string =>
   views.map(({ vantage, sentence }) => `${vantage}: ${sentence}`).join(' ');
 
+/** A chain that waits for this validator's vote reads as `failing`, but cannot advance without it. */
+const isHalted = ({ observation, waitsFor }: VantageView): boolean =>
+  observation === 'halted' || waitsFor === 'validator';
+
 /** A signature from any one vantage outweighs the silence of all others. */
 export const checkStillSigning = (
   views: readonly VantageView[],
@@ -96,15 +102,17 @@ export const checkStillSigning = (
   }
   // A vantage that reports the same head as before has simply not advanced yet. Outside the
   // active set no duty will come, so waiting would decide nothing.
-  const undecided = views.filter(
-    ({ observation, head, noDuty }) =>
-      observation === 'failing' ||
-      (observation === 'unobservable' && head !== null && noDuty !== 'inactive'),
-  );
+  const undecided = views
+    .filter((view) => !isHalted(view))
+    .filter(
+      ({ observation, head, noDuty }) =>
+        observation === 'failing' ||
+        (observation === 'unobservable' && head !== null && noDuty !== 'inactive'),
+    );
   if (isMajority(undecided, views)) {
     return { state: 'open', sentence: 'It has not been silent for long enough to tell.' };
   }
-  const halted = views.filter(({ observation }) => observation === 'halted');
+  const halted = views.filter(isHalted);
   if (halted.length > 0) {
     return { state: 'still', sentence: `The chain has halted. ${formatViews(halted)}` };
   }
