@@ -1716,7 +1716,7 @@ Resources:
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#*, config##order#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#*, config##order#*, config#*#command#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: WriteLease
                 Effect: Allow
@@ -1932,7 +1932,7 @@ Resources:
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#*#cut#*, config##order#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#*#cut#*, config##order#*, config#*#command#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - { Sid: SeePower, Effect: Allow, Action: ec2:DescribeInstances, Resource: '*' }
               - Sid: ReadPowerSecrets

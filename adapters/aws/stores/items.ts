@@ -85,7 +85,7 @@ export const itemKeys = {
   guardStart: (validator: string, node: string) => `fence#${validator}#cut#${node}#guard`,
   /** Under `config#`, which every role that predicts a move may read. */
   powerOrder: (node: string) => `config##order#${node}`,
-  lastFenceCommand: (validator: string, node: string) => `config##order#${node}#${validator}`,
+  lastFenceCommand: (validator: string, node: string) => `config#${validator}#command#${node}`,
   /** A rented server's orders and reads, under a key that both Fence and Rejoin may write. */
   server: (server: string) => `fence##cut#server#${server}`,
   /** Under `config#`, which every role that predicts a move may read. */

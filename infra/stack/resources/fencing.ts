@@ -63,7 +63,8 @@ const readPowerSecrets = allow('ReadPowerSecrets', 'ssm:GetParameter', parameter
 /** The orders and reads of rented servers' switches. */
 const serverRecords = 'fence##cut#server#*';
 /** The power orders and fence commands that keep keys off a node. */
-const orderRecords = 'config##order#*';
+const powerOrders = 'config##order#*';
+const fenceCommands = 'config#*#command#*';
 
 export const fencing = {
   FenceDocument: ssmDocument('fence'),
@@ -87,7 +88,7 @@ export const fencing = {
         'history#*#attempts',
       ]),
       // Records each command before sending it, and its own progress.
-      putItems('StoreIntent', ['fence#*', orderRecords]),
+      putItems('StoreIntent', ['fence#*', powerOrders, fenceCommands]),
       // Neither `holder` nor `sealed`: evidence alone does not move the right to sign.
       writeLease(['evidence']),
       ...runDocument('FenceDocument'),
@@ -138,7 +139,7 @@ export const fencing = {
           StringEquals: { 'kms:ViaService': sub('ec2.${AWS::Region}.${AWS::URLSuffix}') },
         },
       ),
-      putItems('NotePowerOn', ['fence#*#cut#*', orderRecords]),
+      putItems('NotePowerOn', ['fence#*#cut#*', powerOrders, fenceCommands]),
       describeInstances,
       readPowerSecrets,
       assumeReachRole('rejoin'),
@@ -173,7 +174,7 @@ export const fencing = {
         'watch#*#home',
         serverRecords,
       ]),
-      putItems('NoteFenceTest', ['fence-test#*', 'config##switch#*', serverRecords, orderRecords]),
+      putItems('NoteFenceTest', ['fence-test#*', 'config##switch#*', serverRecords, powerOrders]),
       wakeGuards,
       ...runDocument('InspectDocument'),
       // For the dry run. IAM cannot distinguish it from a real call, so this role may stop the same

@@ -107,7 +107,7 @@ const createCountingTable = (
       const isConfig = pk === itemKeys.monitored(validator);
       return isConfig ? { config, hash: hashJson(config), atMs: 0 } : undefined;
     }
-    if (config && kind === 'config') return { config, hash: hashJson(config) };
+    if (config && kind === 'config' && !node) return { config, hash: hashJson(config) };
     if (config && kind === 'lease') return buildSampleLease(config);
     if (config && kind === 'node') return buildSampleReport(config, node, (reportReads += 1));
     if (config && pk === itemKeys.fenceTest(validator))

@@ -37,15 +37,15 @@ test('counts the calls in an idle minute of four validators with two nodes each'
     startupMetrics: 10,
     metricLines: 13,
     essentialMetrics: { oneWatcher: 2, sharded: 4 },
-    pageOwnReads: 11,
+    pageOwnReads: 13,
     pageSeconds: expect.closeTo(0, 0) as number,
   });
   expect([...validators.values()]).toEqual(
     [0, 1, 2, 3].map(() => ({
       // Duty health adds 1.5 reads and the write: $0.036 a month.
-      watchReads: 16,
+      watchReads: 18,
       healthWrites: 1,
-      pageReads: 13,
+      pageReads: 14,
       guards: { reads: 31, writes: 14 },
     })),
   );

@@ -69,7 +69,7 @@ const rentSlowServers = ({ world, random, isCalm }: Stage, kind: ProviderKind): 
   return servers;
 };
 
-/** The liveness check would excuse a holder that is off. Here Baton's own order has done that. */
+/** The liveness check would excuse a holder that is off, even if Baton's own order has done that. */
 const awaitOrders = async (stage: Stage, servers: readonly RentedServer[]): Promise<void> => {
   const { world } = stage;
   const isQuiet = (): boolean => servers.every(({ underWay }) => underWay.size === 0);
@@ -79,9 +79,9 @@ const awaitOrders = async (stage: Stage, servers: readonly RentedServer[]): Prom
       .find((deployment) => {
         const { config, lease } = deployment;
         const server = servers[config.nodes.findIndex(({ id }) => id === lease.holder)];
-        if (!server || server.isOn || isRecovered(deployment)) return false;
+        if (!server || isRecovered(deployment)) return false;
         const exemption = findExemption(deployment);
-        if (exemption === 'noHealthyNode') return config.policy.powerOn === true;
+        if (exemption === 'noHealthyNode') return !server.isOn && config.policy.powerOn === true;
         return exemption === null || exemption === 'noProof';
       });
   world.endFaults();
@@ -92,7 +92,7 @@ const awaitOrders = async (stage: Stage, servers: readonly RentedServer[]): Prom
   const stranded = findStranded();
   if (!stranded || world.violations.length > 0) return;
   world.checker.violate(
-    `Baton's power order keeps ${stranded.config.id} down. ${describeState(stranded)}`,
+    `${stranded.config.id} stays down, although its provider obeys every order. ${describeState(stranded)}`,
   );
 };
 
