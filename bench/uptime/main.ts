@@ -150,7 +150,11 @@ const parseOptions = () => {
     if (values.write && (values.driver !== 'all' || values.only !== '*')) {
       throw new Error('--write needs the whole table. Use --driver all, and leave out --only.');
     }
-    const driverJobs = selectJobs(selectDrivers(values.driver), values.only);
+    // CometBFT has the main table.
+    const drivers = selectDrivers(values.driver).filter(
+      (name) => name !== 'cometbft' || values.driver !== 'all',
+    );
+    const driverJobs = selectJobs(drivers, values.only);
     return { ...common, driverJobs, events: [...new Set(driverJobs.map(({ event }) => event))] };
   }
   const events = selectEvents(values.only).filter(({ quick }) => !values.quick || quick === true);

@@ -64,11 +64,10 @@ export class ClientMachine extends Machine implements Daemon {
     for (const folder of [home, stateDir]) mkdirSync(folder);
     this.#client = client;
     this.#keyDir = keyDir;
-    this.#settings = parseUnit(
-      ownUnit + (hasOwnKey ? '' : readShippedUnit('validator-bound.conf')),
-    );
+    const dropIn =
+      options.config.chain.kind === 'cometbft' ? 'validator-signer' : 'validator-bound';
+    this.#settings = parseUnit(ownUnit + (hasOwnKey ? '' : readShippedUnit(`${dropIn}.conf`)));
     this.#isEnabled = hasOwnKey || getChain(options.config).standbyRuns === true;
-    this.createDriver = client.createDriver;
     this.guardMasked = hasOwnKey;
     this.process = new ClientProcess({
       after: this.#after,
@@ -80,7 +79,9 @@ export class ClientMachine extends Machine implements Daemon {
           onSigned: (isCurrent) => client.onSigned(this, isCurrent),
         }),
     });
-    const chain = this.process.client.guardChain;
+    const { guardChain: chain, driverOptions } = this.process.client;
+    const { createDriver } = client;
+    this.createDriver = createDriver && ((real) => createDriver({ ...real, ...driverOptions }));
     this.guardFile = { unit: unitName, paths: { keyDir, stateDir }, chain };
     this.systemd = this.#newSystemd();
     this.daemon = this;

@@ -19,7 +19,11 @@ test.each(driverNames)('%s misses nothing while its guard restarts or crashes', 
   const outcome = await simulateDriver({ ...restart, steps });
   expect(outcome).toMatchObject({ findings: [], starts: 0 });
   // A guard that is the signer is away for a second.
-  expect(outcome.missedMs).toBeLessThanOrEqual(name === 'ethereum-signer' ? 12_000 : 0);
+  const maxMissedMs: Partial<Record<DriverName, number>> = {
+    cometbft: 4_000,
+    'ethereum-signer': 12_000,
+  };
+  expect(outcome.missedMs).toBeLessThanOrEqual(maxMissedMs[name] ?? 0);
 });
 
 test('a planned move waits for a client that restarts to prove the deletion of its keys', async () => {

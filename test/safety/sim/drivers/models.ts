@@ -1,11 +1,13 @@
+import { cometbft } from './clients/cometbft.ts';
 import { daemon } from './clients/daemon.ts';
 import { ethereum } from './clients/ethereum.ts';
 import { near } from './clients/near.ts';
 import { polkadot } from './clients/polkadot.ts';
 import { solana } from './clients/solana.ts';
 
-/** Every driver and mode but CometBFT, which the rest of the simulator uses. */
+/** Every driver and mode. */
 export const models = {
+  cometbft,
   solana: solana('tower'),
   'solana-alpenglow': solana('alpenglow'),
   'polkadot-insert-key': polkadot('insert-key'),

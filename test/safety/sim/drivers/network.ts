@@ -28,6 +28,8 @@ export interface Client {
   readonly commandLine: string;
   /** `chain` in the guard's file. */
   readonly guardChain: Readonly<Record<string, unknown>>;
+  /** Replaces what the driver reaches neither by HTTP nor through a command. */
+  readonly driverOptions?: object;
   /** Whether its running process could sign for the validator without the guard. */
   hasKey(): boolean;
   onStage(stage: Exclude<Stage, 'down'>): void;

@@ -1,0 +1,154 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { CometbftOptions } from '../../../../../chains/cometbft/driver.ts';
+import { toAddress } from '../../../../../chains/cometbft/identity.ts';
+import type { ConnectionOptions } from '../../../../../chains/cometbft/privval/connection.ts';
+import { voteTypes, type Vote } from '../../../../../chains/cometbft/privval/read.ts';
+import { untilAborted } from '../../../../../chains/driver.ts';
+import { consensusState } from '../../../../support/chains/cometbft-round.ts';
+import { makeCommit, makeStatus, makeValidators } from '../../../../support/chains/cometbft-rpc.ts';
+import { countRepeats } from '../../../../system/chains/fakes/node-head.ts';
+import { publicKey, seed } from '../../enrolment.ts';
+import { chainId } from '../../node/guard-run.ts';
+import { getSockets, json, type Handler, type Request, type Response } from '../loopback.ts';
+import { clientUrl, type Client, type DriverModel, type Network, type Site } from '../network.ts';
+
+/**
+ * Every running node asks its guard for one precommit at each height, and again after a restart.
+ * Each request is for another block, so any second signature of a height conflicts.
+ */
+
+const blockMs = 2_000;
+const ticksPerBlock = 2;
+const firstHeight = 100;
+const address = toAddress(publicKey);
+
+interface Duty {
+  readonly height: number;
+  readonly fill: number;
+}
+
+const toVote = ({ height, fill }: Duty): Vote => ({
+  kind: 'vote',
+  type: voteTypes.precommit,
+  height: BigInt(height),
+  round: 0,
+  blockId: { hash: Buffer.alloc(32, fill), parts: { total: 1, hash: Buffer.alloc(32, fill) } },
+  timestamp: { seconds: 1_700_000_000n, nanos: 0 },
+  address: Buffer.from(address, 'hex'),
+  index: 0,
+  extension: new Uint8Array(),
+});
+
+/** The guard's end of the privval socket, without its wire format. */
+const servePrivval =
+  ({ beforeDuty, horizon, signer }: ConnectionOptions): Handler =>
+  async ({ url, body }) => {
+    if (url === '/public-key') return json(publicKey);
+    const duty = JSON.parse(body) as Duty;
+    await beforeDuty?.(duty.height);
+    if ((await horizon.check(duty.height)) !== null) return null;
+    return (await signer.sign(toVote(duty), chainId)).ok ? json(duty) : null;
+  };
+
+const ask = async (site: Site, url: string, duty?: Duty): Promise<boolean> => {
+  const request = { method: 'POST', url, headers: {}, body: JSON.stringify(duty ?? null) };
+  return (await site.callGuard(request)) !== null;
+};
+
+class Hub implements Network {
+  readonly chain = { kind: 'cometbft', chainId, publicKey };
+  readonly key = seed;
+  readonly watermark = { kind: 'consensus', height: firstHeight, round: 0, step: 3 } as const;
+  readonly #nodes: { readonly site: Site; lastRequest: string }[] = [];
+  readonly #signed: number[] = [];
+  readonly #committed = new Set<number>();
+  #ticks = firstHeight * ticksPerBlock;
+  #requests = 0;
+
+  get #head(): number {
+    return Math.floor(this.#ticks / ticksPerBlock);
+  }
+
+  createClient(site: Site): Client {
+    const { process, hasOwnKey } = site;
+    this.#nodes.push({ site, lastRequest: '' });
+    const dial: CometbftOptions['dial'] = (options) => {
+      getSockets().listen(AsyncLocalStorage.bind(servePrivval(options)));
+      return {
+        get connected() {
+          return process.stage === 'running';
+        },
+        run: () => untilAborted(options.signal),
+      };
+    };
+    return {
+      commandLine: `/usr/local/bin/gaiad start --home ${site.home}`,
+      guardChain: { ...this.chain, socket: 'unix:///run/privval.sock', rpc: clientUrl },
+      driverOptions: { dial },
+      hasKey: () => hasOwnKey,
+      onStage: (stage) => {
+        if (stage !== 'running' || hasOwnKey) return;
+        void ask(site, '/public-key').then((isKnown) => isKnown || process.end('orderly', 1));
+      },
+      onExit: () => undefined,
+      serve: (request) => this.serve(request),
+    };
+  }
+
+  tick(): void {
+    this.#ticks += 1;
+    const height = this.#head + 1;
+    for (const node of this.#nodes) {
+      const { stage, pid } = node.site.process;
+      const request = `${pid} ${height}`;
+      if (stage !== 'running' || node.lastRequest === request) continue;
+      node.lastRequest = request;
+      void this.#vote(node.site, height);
+    }
+  }
+
+  async #vote(site: Site, height: number): Promise<void> {
+    this.#requests += 1;
+    const isSigned = site.hasOwnKey
+      ? this.#signed.at(-1) !== height
+      : await ask(site, '/vote', { height, fill: this.#requests % 256 });
+    if (!isSigned) return;
+    this.#signed.push(height);
+    if (height > this.#head) this.#committed.add(height);
+    site.onSigned(height > this.#head);
+  }
+
+  serve({ url }: Request): Response {
+    const { pathname, searchParams } = new URL(url, clientUrl);
+    const head = this.#head;
+    const height = Number(searchParams.get('height') ?? head);
+    if (height > head) return { status: 500, text: '' };
+    switch (pathname) {
+      case '/status':
+        return json({ result: makeStatus({ head }) });
+      case '/commit': {
+        const isSigned = height <= firstHeight || this.#committed.has(height);
+        return json({ result: makeCommit({ height, signer: isSigned ? address : null }) });
+      }
+      case '/validators':
+        return json({ result: makeValidators([address]) });
+      case '/consensus_state':
+        return json(consensusState({ height: head + 1, step: 1, prevotes: [] }));
+      default:
+        return { status: 404, text: '' };
+    }
+  }
+
+  countConflicts(): number {
+    return countRepeats(this.#signed);
+  }
+}
+
+export const cometbft: DriverModel = {
+  kind: 'cometbft',
+  tickMs: blockMs / ticksPerBlock,
+  dutyMs: blockMs,
+  pace: { loadMs: 30_000, replayMs: 0, stopMs: 2_000, adminMs: 0 },
+  allowsAuto: true,
+  createNetwork: () => new Hub(),
+};
