@@ -56,6 +56,8 @@ export interface ClientLaunch {
   readonly running: readonly Invocation[];
   /** What could not be read or understood, and may therefore be missing from `next`. */
   readonly gaps: readonly Obstacle[];
+  /** systemd or the container runtime did not respond, so another reading may have fewer gaps. */
+  readonly isUnanswered?: boolean;
   /** The unit file, its drop-ins, environment files, scripts and Compose files. */
   readonly files: readonly string[];
   /** Asks the container runtimes again, so it can take seconds. Missing if the unit is unreadable. */

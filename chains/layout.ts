@@ -47,6 +47,8 @@ export interface ClientLayout {
   listSignRecords?(keyFile: string): readonly string[];
   /** Places among the above whose keys the guard has put there. */
   readonly guardPlaces?: readonly string[];
+  /** Whether its name shows that the guard has imported it, which saves reading a thousand files. */
+  isImported?(path: string): boolean;
   /** Other proof that the client can sign without its guard, as a clause. */
   readonly ownSigner?: string | undefined;
   /** A signer that the next start would use, with whatever keys, and that is not the guard. */

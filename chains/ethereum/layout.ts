@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Obstacle } from '../launch.ts';
 import type { InspectLayout, LayoutContext } from '../layout.ts';
 import type { InspectedClient } from './clients/client.ts';
@@ -5,6 +6,7 @@ import { listAccessories, listSignRecords, readPublicKeys } from './clients/cont
 import { listImportSources } from './clients/eth-docker.ts';
 import { canSign, listClients, listImportsAtStart } from './clients/find-client.ts';
 import { describeForeignKey, findForeignSigner } from './clients/foreign-keys.ts';
+import { findPublicKeys } from './clients/key-files.ts';
 import { listObstacles } from './clients/obstacles.ts';
 import { locateAll } from './clients/paths.ts';
 import { describeSigner, isProvenOtherSigner, listOtherSigners } from './clients/signers.ts';
@@ -110,6 +112,8 @@ export const inspectLayout: InspectLayout = async (context) => {
     signRecords: collect((client) => [client.slashingProtection.seen]),
     listSignRecords,
     guardPlaces: hasGuardKeys ? importPlaces : [],
+    isImported: (path) =>
+      hasGuardKeys && findPublicKeys(basename(path)).some((key) => ours.has(key)),
     ownSigner: otherSigner && `the client signs through ${describeSigner(otherSigner)}`,
     foreignSigner: clients
       .filter(({ view }) => !view.isRunning)

@@ -18,6 +18,7 @@ import {
   createClientNode,
   ethereumClient,
 } from '../../test/support/guard/client-homes.ts';
+import { createLaunchSite } from '../../test/support/guard/launch-host.ts';
 import { handOver } from './hand-over.ts';
 import { takeInventory } from './inventory.ts';
 import { summarizeInventory } from './key-search.ts';
@@ -117,6 +118,20 @@ test('a folder that cannot be read prevents a start', async () => {
   const guard = await startBoundGuard(node);
   symlinkSync('keys', join(node.dir, 'client/keys'));
   await expect(guard.requireKeylessStart()).rejects.toMatchObject(refusal('client/keys'));
+});
+
+test.each([
+  ['a launcher that Baton cannot follow', 'make up', {}, new AbortController().signal, undefined],
+  ['a runtime that hangs', 'docker compose up', {}, AbortSignal.abort(), 'StartRefused'],
+  ['no reply from systemd', 'make up', { systemctl: async () => '' }, undefined, 'StartRefused'],
+])('a start with %s', async (_, command, host, deadline, code) => {
+  const node = await createClientNode(ethereumClient('Teku', 'signer'), 'nobody');
+  const site = createLaunchSite(host, deadline);
+  site.writeUnit(`ExecStart=${command}`);
+  const guard = await startBoundGuard({ ...node, machine: { ...node.machine, launch: site.read } });
+  expect(await guard.requireKeylessStart().catch((error: { code: string }) => error.code)).toBe(
+    code,
+  );
 });
 
 const signer = 'http://signer.test:9000';

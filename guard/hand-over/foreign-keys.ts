@@ -33,8 +33,9 @@ export const findForeignKeys = async ({
   const walk = new KeyWalk({
     purpose: 'places',
     excluded: [keyDir],
+    isSkipped: (path) => ownFiles.has(path) || layout.isImported?.(path) === true,
     recognize: async (file) => {
-      const obstacle = ownFiles.has(file.path) ? null : await layout.describeForeignKey?.(file);
+      const obstacle = await layout.describeForeignKey?.(file);
       if (!obstacle) return 'other';
       obstacles.push(obstacle);
       const match = await layout.recognize(file);

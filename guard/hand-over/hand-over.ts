@@ -122,16 +122,14 @@ const requireRightClient = async (machine: NodeMachine, use: KeyUse): Promise<vo
   if (record && (record.plan?.isFinished !== true || record.files.length > 0)) return;
   if (use.inventory.context.stage === 'protected') return;
   const other = await findOtherClient(machine, use);
-  if (other)
-    throw refuse(
-      `${unit} is not the client that has been using the key: ${other.cause}`,
-      other.fix,
-    );
+  if (other === null) return;
+  throw refuse(`${unit} is not the client that has been using the key: ${other.cause}`, other.fix);
 };
 
 const warnOfCopies = ({ config, print }: NodeMachine, { copies, failure }: Copies): void => {
   // A CometBFT node creates a throwaway key where its key was.
-  const moved = new Set(readRecord(config.paths.stateDir)?.files.map(({ path }) => path));
+  const { files = [], links = [] } = readRecord(config.paths.stateDir) ?? {};
+  const moved = new Set([...files, ...links].map(({ path }) => path));
   const left = copies.filter(({ path }) => existsSync(path) && !moved.has(resolveFolders(path)));
   // One line for all keys of a client.
   const byFolder = new Map(left.map((copy) => [toKeyFolder(copy.path), copy]));

@@ -58,6 +58,7 @@ interface WalkOptions {
   /** `places` skips nothing, as a client does. `copies` covers more ground. */
   readonly purpose: 'places' | 'copies';
   readonly excluded: readonly string[];
+  readonly isSkipped?: (path: string) => boolean;
   /** Cuts the search short. */
   readonly signal?: AbortSignal | undefined;
   readonly recognize: (file: {
@@ -128,6 +129,7 @@ export class KeyWalk {
 
   /** @returns a folder's entries, or what a file holds. */
   async #inspect(path: string, depth: number): Promise<string[] | KeyMatch> {
+    if (this.#options.isSkipped?.(path)) return 'other';
     const facts = await stat(path, { bigint: true });
     const isFolder = facts.isDirectory();
     // A container's file, seen through /proc, has no real path on this machine.

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { KeyFolder } from '../../chains/key-folder.ts';
+import type { Obstacle } from '../../chains/launch.ts';
 import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
@@ -25,7 +26,7 @@ import {
   writeMarker,
 } from './marker.ts';
 import { readRecord } from './record.ts';
-import { findStartObstacle } from './start-check.ts';
+import { findObstacleNow, findStartObstacle } from './start-check.ts';
 
 /**
  * How a running guard follows its node's key inventory. While the client has its own key, or is not
@@ -47,10 +48,8 @@ const toDistress = (stateDir: string, { state, unknown }: Inventory): Distress |
   return { code: 'KeyUnknown', message: `${unknown.cause}. ${unknown.fix}` };
 };
 
-const describeRefusedStart = (config: GuardConfig, inventory: Inventory): Distress | null => {
-  const obstacle = findStartObstacle(config, inventory);
-  return obstacle && { code: 'StartRefused', message: `${obstacle.cause}. ${obstacle.fix}` };
-};
+const describeRefusedStart = (obstacle: Obstacle | null): Distress | null =>
+  obstacle && { code: 'StartRefused', message: `${obstacle.cause}. ${obstacle.fix}` };
 
 interface FollowOptions {
   readonly getGate: () => GateState;
@@ -145,10 +144,10 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
   /** A standby that may not start its client cannot take over. A holder keeps signing. */
   const getStandbyDistress = (): Distress | null =>
     isBound && following?.options.getGate() === 'closed'
-      ? describeRefusedStart(config, inventory)
+      ? describeRefusedStart(findStartObstacle(config, inventory))
       : null;
 
-  /** A container runtime that does not respond now must not hide the places that it showed before. */
+  /** A container runtime that fails now must not hide the places that it showed before. */
   const launchOrLast: InventoryHost['launch'] = async () => {
     const launch = await host.launch();
     const last = inventory.context.launch;
@@ -206,8 +205,8 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
       requireNoDistress(observes ? ownKey : toDistress(stateDir, current));
     },
     requireKeylessStart: async () => {
-      const current = await takeInventory({ ...host, launch: launchOrLast });
-      requireNoDistress(describeRefusedStart(config, current));
+      const obstacle = await findObstacleNow({ ...host, launch: launchOrLast });
+      requireNoDistress(describeRefusedStart(obstacle));
       // The guard may have begun to stop meanwhile, which a start of its client would cancel.
       following?.signal.throwIfAborted();
     },

@@ -23,9 +23,17 @@ export const findStartObstacle = (config: GuardConfig, inventory: Inventory): Ob
   return foreign ?? layout.unguardedStart ?? (getClientSetup(config).isBound ? unreadable : null);
 };
 
+/** For a start that is due now, which also waits until the unit could be read. */
+export const findObstacleNow = async (host: InventoryHost): Promise<Obstacle | null> => {
+  const inventory = await takeInventory(host);
+  const { isUnanswered, gaps } = inventory.context.launch;
+  const [gap = null] = isUnanswered ? gaps : [];
+  return findStartObstacle(host.config, inventory) ?? gap;
+};
+
 /** For `baton protect` and a rejoin. */
 export const checkStart = async (host: InventoryHost): Promise<void> => {
-  const obstacle = findStartObstacle(host.config, await takeInventory(host));
+  const obstacle = await findObstacleNow(host);
   if (obstacle === null) return;
   throw refuse(`Baton will not start ${host.config.unit}: ${obstacle.cause}`, obstacle.fix);
 };

@@ -100,6 +100,7 @@ const inspect = async (
     next: [...containers.next, ...next],
     running: [...containers.running, ...running.map(toInvocation)],
     gaps: removeDuplicates(findings.gaps),
+    isUnanswered: host.deadline.aborted && findings.gaps.length > 0,
     files: [...findings.files],
     listStorage: () => listStorage([base, ...commands], containers, host),
     listOutsiders: () => listOutsiders(host.root, unit, new Set([...pids, ...containers.pids])),
@@ -144,7 +145,7 @@ export const createLaunchReader = (
       files = [];
       const gap = toGap(error, `Baton cannot read ${config.unit}`);
       const fix = `Check the unit with: systemctl status ${config.unit}`;
-      return { next: [], running: [], gaps: [{ ...gap, fix }], files };
+      return { next: [], running: [], gaps: [{ ...gap, fix }], isUnanswered: true, files };
     }
   };
 };
