@@ -100,6 +100,8 @@ const cheap = [
   'reboot-identity',
   'ask-not-asked',
   'ask-instants',
+  'cut-off-kept-key',
+  'cut-off-undone-exit',
 ];
 
 describe.each(controls.filter(({ name }) => cheap.includes(name)))(

@@ -2,6 +2,7 @@ import { approvalModel, type ApprovalScope } from './approval.ts';
 import { arbiterModel, type ArbiterScope } from './arbiter.ts';
 import { askModel } from './ask/model.ts';
 import type { AskBreak, AskScope } from './ask/world.ts';
+import { attestationBreaks, attestationModel, type AttestationBreak } from './attestation.ts';
 import { batchModel, type BatchScope } from './batch.ts';
 import type { CloneScope } from './clone-world.ts';
 import { cloneModel } from './clone.ts';
@@ -339,6 +340,13 @@ export const scopes: readonly Scope[] = [
     maxStates: defaultMaxStates,
   },
   {
+    name: 'cut-off',
+    about:
+      'an operator attests a holder that is cut off: by either fact, or only its stopped client',
+    model: () => erase(attestationModel('cut-off', null)),
+    maxStates: defaultMaxStates,
+  },
+  {
     name: 'provider',
     about: "a rented server's switch toggles, loses orders, and shows stale or false states",
     model: () => erase(providerModel('provider', null)),
@@ -624,6 +632,12 @@ export const controls: readonly Control[] = [
     name: `orders-${broken}`,
     about,
     model: () => erase(ordersModel(`orders-${broken}`, broken as OrderBreak)),
+    maxStates: defaultMaxStates,
+  })),
+  ...Object.entries(attestationBreaks).map(([broken, about]) => ({
+    name: `cut-off-${broken}`,
+    about,
+    model: () => erase(attestationModel(`cut-off-${broken}`, broken as AttestationBreak)),
     maxStates: defaultMaxStates,
   })),
   ...Object.entries(providerBreaks).map(([broken, about]) => ({

@@ -1,0 +1,177 @@
+import {
+  createRunHistory,
+  findGiveUpReason,
+  isEndedOnPurpose,
+  onAutomaticStart,
+  onLeaseConfirmed,
+  onSample,
+  type RunHistory,
+  type RunState,
+} from '../../../core/guard/outage-rule.ts';
+import { monotonicMs, type MonotonicMs } from '../../../core/safety/time.ts';
+import type { Model, Step } from './explorer.ts';
+
+/**
+ * A holder under `hold` loses its route to AWS, and an operator attests one of the two facts, or only
+ * that its client is down. The client may end and start in any way, before and afterwards. Once the
+ * key has moved, it must never run with the key.
+ *
+ * Assumed: the guard sees each start and end, and a read fails before the attestation is complete.
+ */
+
+export const attestationBreaks = {
+  'kept-key': 'a guard that is cut off keeps its key, whatever its client does',
+  'undone-exit': 'a guard that is cut off restarts a client that was ended on purpose',
+  'client-only': 'the printed command stops the client, and leaves its guard running',
+  suspended: 'a machine that is attested as off has kept its memory',
+  'quick-start': 'an operator stops the client, attests that, and starts it within 15 s',
+  'first-crash': 'an operator attests a client that the guard is about to restart once',
+} as const;
+export type AttestationBreak = keyof typeof attestationBreaks;
+
+type Statement = 'off' | 'fenced' | 'down';
+
+interface World {
+  readonly nowMs: MonotonicMs;
+  readonly machine: 'on' | 'off' | 'fenced';
+  readonly client: Extract<RunState, 'running' | 'crashed' | 'exited' | 'stopped'>;
+  readonly run: number;
+  /** What really happened, apart from the guard's `history`. */
+  readonly downMs: number;
+  readonly endsSinceRead: number;
+  readonly history: RunHistory;
+  readonly hasReadFailed: boolean;
+  readonly hasKey: boolean;
+  /** From then on birch signs. */
+  readonly attested: Statement | null;
+}
+
+const tickMs = 5_000;
+const endMs = 7 * tickMs;
+const maxRuns = 4;
+/** As docs/promises.md states it. */
+const quickMs = 15_000;
+
+type Change = readonly [description: string, isEnabled: boolean, change: Partial<World>];
+
+const isQuickRestart = ({ downMs, endsSinceRead }: World): boolean =>
+  downMs < quickMs && endsSinceRead <= 1;
+
+const end = (world: World, client: World['client']): Partial<World> =>
+  world.client === 'running' ? { client, endsSinceRead: world.endsSinceRead + 1 } : {};
+
+const clientChanges = (world: World, broken: AttestationBreak | null): Change[] => {
+  const { client, history, hasKey, hasReadFailed } = world;
+  const runs = client === 'running';
+  const canStart = !runs && world.machine === 'on' && world.run < maxRuns;
+  const started = { client: 'running', run: world.run + 1, downMs: 0 } as const;
+  const isTooEarly = world.attested === 'down' && isQuickRestart(world) && broken !== 'quick-start';
+  const heedsExit = broken !== 'undone-exit';
+  const guardWaits = heedsExit && hasKey && hasReadFailed && isEndedOnPurpose(history);
+  return [
+    ['The client crashes.', runs, end(world, 'crashed')],
+    ['An operator kills the client, and it exits in order.', runs, end(world, 'exited')],
+    ['An operator runs systemctl stop.', runs, end(world, 'stopped')],
+    // In a crash loop the stop sentinel may not be armed, and a stop then changes nothing.
+    [
+      'An operator stops the failed unit.',
+      client === 'crashed' && world.endsSinceRead === 1,
+      { client: 'stopped' },
+    ],
+    ['An operator starts the client.', canStart && !isTooEarly, started],
+    [
+      'The guard restarts the client.',
+      canStart && client !== 'stopped' && !guardWaits,
+      { ...started, history: heedsExit ? onAutomaticStart(history) : history },
+    ],
+  ];
+};
+
+const operatorChanges = (world: World, broken: AttestationBreak | null): Change[] => {
+  const { machine, client } = world;
+  const mayAttest = world.hasReadFailed && world.attested === null;
+  const isRestartDue = client === 'crashed' && isQuickRestart(world) && broken !== 'first-crash';
+  const disable = (state: 'off' | 'fenced', keepsKey: boolean): Partial<World> => ({
+    ...end(world, 'stopped'),
+    machine: state,
+    attested: state,
+    hasKey: world.hasKey && keepsKey,
+  });
+  return [
+    [
+      'An operator powers amber off, and attests.',
+      mayAttest,
+      disable('off', broken === 'suspended'),
+    ],
+    [
+      'An operator runs the printed command, and attests.',
+      mayAttest,
+      disable('fenced', broken === 'client-only'),
+    ],
+    [
+      'An operator sees no client, and attests.',
+      mayAttest && client !== 'running' && !isRestartDue,
+      { attested: 'down' },
+    ],
+    ['An operator boots or unmasks amber.', machine !== 'on', { machine: 'on' }],
+  ];
+};
+
+const leaseChanges = (world: World): Change[] => {
+  const isDown = world.client !== 'running';
+  return [
+    [
+      'Five seconds pass.',
+      world.nowMs < endMs,
+      { nowMs: monotonicMs(world.nowMs + tickMs), downMs: isDown ? world.downMs + tickMs : 0 },
+    ],
+    ['A read of the lease fails.', true, { hasReadFailed: true }],
+    [
+      'The guard reads the lease.',
+      world.machine === 'on',
+      {
+        hasReadFailed: false,
+        hasKey: world.attested === null,
+        history: onLeaseConfirmed(world.history),
+        endsSinceRead: isDown ? 1 : 0,
+      },
+    ],
+  ];
+};
+
+/** What guard/outage-watch.ts does after each change. */
+const watch = (world: World, broken: AttestationBreak | null): World => {
+  const sample = { state: world.client, run: String(world.run) };
+  const history = onSample(world.history, sample, world.nowMs);
+  const givesUp =
+    world.hasReadFailed && broken !== 'kept-key' && findGiveUpReason(history, world.nowMs) !== null;
+  return { ...world, history, hasKey: world.hasKey && !givesUp };
+};
+
+const signing: World = {
+  nowMs: monotonicMs(0),
+  machine: 'on',
+  client: 'running',
+  run: 1,
+  downMs: 0,
+  endsSinceRead: 0,
+  history: createRunHistory(monotonicMs(0)),
+  hasReadFailed: false,
+  hasKey: true,
+  attested: null,
+};
+
+export const attestationModel = (name: string, broken: AttestationBreak | null): Model<World> => ({
+  name,
+  initial: watch(signing, broken),
+  steps: (world): Step<World>[] =>
+    [...leaseChanges(world), ...clientChanges(world, broken), ...operatorChanges(world, broken)]
+      .filter(([, isEnabled]) => isEnabled)
+      .map(([description, , change]) => ({
+        describe: () => description,
+        to: watch({ ...world, ...change }, broken),
+      })),
+  wrong: ({ attested, client, hasKey }) =>
+    attested !== null && client === 'running' && hasKey ? 'amber signs beside birch.' : null,
+  encode: (world) => JSON.stringify(world),
+});
