@@ -1,6 +1,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { AdminCommand } from '../../chains/client-check.ts';
 import type { RunProgram } from '../../chains/node.ts';
+import { bundledBlstNames } from '../../chains/ethereum/signer/bls.ts';
 import { registry } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
 import { runCommand, Systemctl } from '../../adapters/os/commands.ts';
@@ -119,7 +120,8 @@ export const findUnsafePrograms = (
   isInstalled: boolean,
 ): UnsafeProgram[] => {
   const { interpreter, program } = machine;
-  const guardFiles = isInstalled ? [program, join(dirname(program), 'blst.node')] : [];
+  const libraries = Object.values(bundledBlstNames).map((name) => join(dirname(program), name));
+  const guardFiles = isInstalled ? [program, ...libraries] : [];
   const programs: GuardProgram[] = [
     { field: 'node', files: interpreter === program ? [] : [interpreter], uid: 0 },
     { field: 'guard', files: guardFiles, uid: 0 },

@@ -27,6 +27,7 @@ test('two builds produce the same bytes, and the checksums match', async () => {
   ).toBe(
     [
       'VERSION',
+      'blst-arm64.node',
       'blst.node',
       'fence.sh',
       'guard.mjs',
@@ -43,6 +44,14 @@ test('two builds produce the same bytes, and the checksums match', async () => {
       .map((name) => `${name}: OK\n`)
       .join(''),
   );
+  const readElfHeader = (name: string): [magic: string, machine: number] => {
+    const bytes = readFileSync(join(two, name));
+    return [bytes.toString('latin1', 1, 4), bytes.readUInt16LE(18)];
+  };
+  expect(['blst.node', 'blst-arm64.node'].map(readElfHeader)).toEqual([
+    ['ELF', 62],
+    ['ELF', 183],
+  ]);
   expect(readFileSync(join(two, 'VERSION'), 'utf8')).toMatch(
     /^version=\d+\.\d+\.\d+.*\nstate=1\nguard=[0-9a-f]{64}\n$/,
   );

@@ -17,6 +17,7 @@ import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { stateFormat } from '../../guard/version.ts';
 import { readScript } from '../stack/documents.ts';
+import { withBlstLibraries } from './blst.ts';
 import { polyfillsFile } from './built.ts';
 import { addNote } from './elf-note.ts';
 
@@ -76,7 +77,7 @@ const requirePublished = (node: string): void => {
   const sum = sha256(node);
   if (readFileSync(join(root, sums), 'utf8').includes(`\n${sum} `)) return;
   throw new Error(
-    `${node} has the sum ${sum}, which ${sums} does not list. Run npm ci again, or add the sum as that file says.`,
+    `${node} has the sum ${sum}, which ${sums} does not list. The executable is built on Linux, for the same architecture; guard.mjs runs on any node. On Linux, run npm ci again, or add the sum as that file says.`,
   );
 };
 
@@ -113,22 +114,6 @@ export const bundleGuardScript = async (outfile: string): Promise<void> => {
   await bundle(outfile, 'esm', formatVersion());
   // An idle esbuild keeps its memory, over a gigabyte after the functions, until this process ends.
   await stop();
-};
-
-/**
- * The native BLS library for the build machine's platform. An Ethereum signer loads it from the
- * guard's folder.
- */
-export const findBlstBinary = (): string => {
-  const folder = join(root, 'node_modules', '@chainsafe');
-  const [found] = readdirSync(folder)
-    .filter((name) => name.startsWith(`blst-${process.platform}-${process.arch}`))
-    .flatMap((name) => listFiles(join(folder, name)).map((file) => join(folder, name, file)))
-    .filter((file) => file.endsWith('.node'));
-  if (found === undefined) {
-    throw new Error(`there is no blst for ${process.platform}-${process.arch}: npm ci`);
-  }
-  return found;
 };
 
 /**
@@ -190,7 +175,9 @@ export const bundleGuard = async ({ outdir, node, plugins }: GuardBuild): Promis
       bundle(file, 'cjs', version),
     );
   }
-  cpSync(findBlstBinary(), join(outdir, 'blst.node'));
+  await withBlstLibraries((libraries) => {
+    for (const { name, file } of libraries) cpSync(file, join(outdir, name));
+  });
   cpSync(join(root, 'guard', 'install.sh'), join(outdir, 'install.sh'));
   writeFileSync(join(outdir, 'fence.sh'), readScript('infra/scripts/fence-by-hand.sh'));
   cpSync(join(root, 'guard', 'systemd'), join(outdir, 'systemd'), { recursive: true });

@@ -10,9 +10,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root, version } from '../../adapters/os/installation.ts';
+import { withBlstLibraries } from './blst.ts';
 import { buildStack } from './build-stack.ts';
 import { bundlePrograms } from './bundle-programs.ts';
-import { findBlstBinary } from './bundle-guard.ts';
 import { fingerprintSource, recordBuild } from './freshness.ts';
 import { findLibraries, formatNotices, recordBundledFiles, requireShippable } from './libraries.ts';
 import { readLock } from './lock.ts';
@@ -72,9 +72,9 @@ const compileTypes = async (): Promise<void> => {
 };
 
 const writeNoticesAndSbom = (bundledFiles: Iterable<string>): void => {
-  // The guard carries this package's native library.
+  // The guard carries this package's native libraries.
   const blst = join(root, 'node_modules', '@chainsafe', 'blst', 'index.js');
-  const libraries = findLibraries([...bundledFiles, blst, findBlstBinary()]);
+  const libraries = findLibraries([...bundledFiles, blst]);
   libraries.forEach(requireShippable);
   const notices = formatNotices(libraries);
   write(noticesFile, notices);
@@ -108,5 +108,7 @@ await Promise.all(
     report(`[${done}/${steps.length}] built ${name}`);
   }),
 );
-writeNoticesAndSbom(bundledFiles);
+await withBlstLibraries((native) => {
+  writeNoticesAndSbom([...bundledFiles, ...native.map(({ file }) => file)]);
+});
 recordBuild(root, source);

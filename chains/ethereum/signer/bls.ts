@@ -20,11 +20,24 @@ let loaded: Blst | null = null;
 // Not a string literal, so that bundlers leave the native code out. The guard ships its own copy.
 const library = ['@chainsafe', 'blst'].join('/');
 
-/** The copy that `npm run bundle:guard` puts beside the program, or null. */
-export const findBundledBlst = (programs: readonly (string | undefined)[]): string | null =>
-  programs
-    .flatMap((program) => (program === undefined ? [] : [join(dirname(program), 'blst.node')]))
-    .find((file) => existsSync(file)) ?? null;
+/** The libraries that the build puts beside the guard, by the architecture of a Linux node. */
+export const bundledBlstNames: Readonly<Record<string, string>> = {
+  x64: 'blst.node',
+  arm64: 'blst-arm64.node',
+};
+
+/** The library for this machine beside one of the programs, or null. */
+export const findBundledBlst = (
+  programs: readonly (string | undefined)[],
+  { platform, arch }: Pick<NodeJS.Process, 'platform' | 'arch'> = process,
+): string | null => {
+  const name = bundledBlstNames[arch];
+  if (platform !== 'linux' || name === undefined) return null;
+  const files = programs.flatMap((program) =>
+    program === undefined ? [] : [join(dirname(program), name)],
+  );
+  return files.find((file) => existsSync(file)) ?? null;
+};
 
 /** @throws if the file was not built for this machine. */
 export const loadBlstFile = (file: string): Blst => {

@@ -238,7 +238,14 @@ describe('the library', () => {
   test('is loaded from beside the guard, if it is there', () => {
     expect(findBundledBlst([undefined, join(folder, 'guard.mjs')])).toBe(null);
     copyFileSync(file, join(folder, 'blst.node'));
-    expect(findBundledBlst([undefined, join(folder, 'guard.mjs')])).toBe(join(folder, 'blst.node'));
+    copyFileSync(file, join(folder, 'blst-arm64.node'));
+    const find = (platform: NodeJS.Platform, arch: NodeJS.Architecture): string | null =>
+      findBundledBlst([undefined, join(folder, 'guard.mjs')], { platform, arch });
+    expect([find('linux', 'x64'), find('linux', 'arm64'), find('darwin', 'arm64')]).toEqual([
+      join(folder, 'blst.node'),
+      join(folder, 'blst-arm64.node'),
+      null,
+    ]);
     const key = loadBlstFile(join(folder, 'blst.node')).SecretKey.fromBytes(
       Buffer.from(secrets[0], 'hex'),
     );

@@ -5,6 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { bundledBlstNames } from '../../../chains/ethereum/signer/bls.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { cliJson } from '../../../cli/program/json.ts';
@@ -102,7 +103,7 @@ export const testMainCommands = (getShell: () => Shell): void => {
       /^zod \S+ \(MIT\)/m,
     );
     const script = `const blst = { exports: {} };
-      process.dlopen(blst, "ejected/guard/blst.node");
+      process.dlopen(blst, "ejected/guard/${bundledBlstNames[process.arch]}");
       blst.exports.SecretKey.fromHex("${blsSecret}").toPublicKey().toHex()`;
     expect(await shell.runOrThrow(`node -p '${script}'`)).toContain(blsPublicKey);
   });
