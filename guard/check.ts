@@ -17,6 +17,7 @@ import { readMarker } from './hand-over/marker.ts';
 import { thisMachine, type Machine } from './machine/machine-facts.ts';
 import { requireSafeMachine } from './machine/preflight.ts';
 import { listUserCommands, loadAdminCommand } from './machine/programs.ts';
+import { requireCanSign } from './machine/signing-fault.ts';
 import { createValidatorUnit, stopUnguarded } from './machine/unit-host.ts';
 
 /**
@@ -101,6 +102,7 @@ export const describeCheckedConfig = async (
 ): Promise<string> => {
   const config = loadGuardConfig(file);
   await requireSafeMachine({ config, configFile: resolve(file), as: 'check', machine });
+  await requireCanSign(config.chain);
   checkWatermark(config);
   for (const keyFile of keyFiles) checkKeyFile(config, keyFile);
   const { validator, node, unit, chain, paths, timing, onControlPlaneLoss, build } = config;

@@ -7,6 +7,7 @@ import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.
 import { ensureStopped } from '../chains/node.ts';
 import { getChain } from '../chains/registry.ts';
 import { BatonError } from '../core/errors.ts';
+import { formatDistress } from '../core/guard/distress.ts';
 import { runCommand } from '../adapters/os/commands.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { isGuardSigner, type GuardConfig } from './config.ts';
@@ -21,6 +22,7 @@ import { loadPrivateKey } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
 import { isDrill } from './machine/preflight.ts';
 import { createCommandRunner } from './machine/programs.ts';
+import { findSigningFault, withSigningFault } from './machine/signing-fault.ts';
 import type { Succession } from './options.ts';
 import type { ServiceNotify } from './machine/systemd-notify.ts';
 import { persistTerm } from './state/term-file.ts';
@@ -223,8 +225,15 @@ export const createGuard = async (
   { configFile, restartGuard }: { configFile: string; restartGuard: () => void },
 ): Promise<Runnable> => {
   const hasMachine = !isDrill(stored, process.env['BATON_ROOT']);
-  const ownKey = hasMachine ? await followInventory(stored) : followMarker(stored);
-  const { config } = ownKey;
+  const follower = hasMachine ? await followInventory(stored) : followMarker(stored);
+  const { config } = follower;
+  // A guard that cannot sign still runs, so that it can say why, and can give up a term.
+  const fault = await findSigningFault(config.chain);
+  if (fault) log(formatDistress(fault));
+  const ownKey = {
+    ...follower,
+    getDistress: () => withSigningFault(follower.getDistress(), fault),
+  };
   const chain = getChain({ id: config.validator, chain: config.chain });
   const lifecycle = { restartGuard, ownKey, succession: await inheritClient(ownKey, configFile) };
   const run = hasMachine ? await createCommandRunner(config, thisMachine) : undefined;

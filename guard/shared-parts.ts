@@ -161,7 +161,11 @@ export const createSharedParts = (
     guard: Pick<Guard, 'run' | 'gateState'>,
     getStatus: () => GuardStatus,
   ): Runnable => ({
-    getStatus: () => ({ ...getStatus(), companions: companions?.states ?? [] }),
+    getStatus: () => ({
+      ...getStatus(),
+      ...(ownKey.getDistress() && { isRefusing: true }),
+      companions: companions?.states ?? [],
+    }),
     run: async (signal) => {
       companions = superviseCompanions(config, signal, {
         getGate: () => guard.gateState,

@@ -26,6 +26,10 @@ const faultlessCodes: readonly DistressCode[] = ['RequestUnsupported', 'KeysActi
 export const reportsNodeFault = (report: NonNullable<Report>): boolean =>
   report.distress !== null && !faultlessCodes.some((code) => reportsDistress(report, code));
 
+/** Before a hand-over, this code follows that of the key inventory. */
+export const reportsCannotSign = (report: Report): boolean =>
+  /^(\w+: )?CannotSign:/.test(report?.distress ?? '');
+
 /** The nodes whose guards report that their active-active membership is void. */
 export const findVoidNodes = (
   reports: Readonly<Record<NodeId, NodeReport | undefined>>,

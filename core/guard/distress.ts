@@ -19,6 +19,8 @@ export type DistressCode =
   | 'NotHandedOver'
   /** The client has confirmed that its keys are deleted, and restarts to prove it. */
   | 'VerifyingStop'
+  /** The guard failed to sign with a throwaway key when it started. */
+  | 'CannotSign'
   /** The guard could not check its node. */
   | 'HealthUnknown'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */

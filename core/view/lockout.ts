@@ -41,6 +41,7 @@ interface Condition {
 /** With this distress nothing is signed, whatever the state of the gate and of the client. */
 const refusalCodes: readonly (string | null)[] = [
   'CallerRefused',
+  'CannotSign',
   'FloorHolds',
   'GuardRefused',
   'KeyInvalid',

@@ -15,6 +15,7 @@ import type { GuardConfig } from '../config.ts';
 import { readLaunch } from '../launch/read-launch.ts';
 import { findUser } from '../launch/user.ts';
 import { rehearseAdminCall } from '../machine/rehearsal.ts';
+import { requireCanSign } from '../machine/signing-fault.ts';
 import { createValidatorUnit } from '../machine/unit-host.ts';
 import { handBack } from './hand-back.ts';
 import { handOver, setUpStandby } from './hand-over.ts';
@@ -117,6 +118,7 @@ export const runHandCommand = async (
     const keyFiles = options.keyFiles.map((file) => resolve(file));
     const home = options.home === undefined ? undefined : resolve(options.home);
     const state = options.state === undefined ? undefined : resolve(options.state);
+    if (action === 'over') await requireCanSign(config.chain);
     await run(createMachine(config), { keyFiles, home, state });
     return 0;
   } catch (error) {

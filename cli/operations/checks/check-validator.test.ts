@@ -389,6 +389,20 @@ test.each([
   expect(diagnosisFor({ config, vault }, 'key')).toEqual(state);
 });
 
+test.each([
+  ['amber', 'OwnKey: it has one.', 'ok'],
+  ['amber', 'OwnKey: CannotSign: no library', 'fail'],
+  ['birch', 'CannotSign: no library', 'fail'],
+])('before a hand-over, %s with the distress %j is judged %s', (name, distress, state) => {
+  const reports = reportPair({ [name]: { distress } });
+  const findings = runValidatorChecks({
+    isPrepared: true,
+    reports,
+    stored: { reports: reports.value.after },
+  });
+  expect(findings.find(({ check, node }) => check === 'ready' && node === name)?.state).toBe(state);
+});
+
 test('a prepared validator is not expected to have a lease', () => {
   const checks = runValidatorChecks({ isPrepared: true }).map(({ check }) => check);
   expect(checks).toContain('configuration');

@@ -1,4 +1,5 @@
 import type { ChainTable } from '../../../core/config/chain-rules.ts';
+import { reportsCannotSign } from '../../../core/compat/legacy-text.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import {
   estimateHead,
@@ -338,7 +339,8 @@ const checkReady = (
     return fail('Not ready: it was fenced and has not rejoined yet.', status);
   }
   // Until the hand-over the holder has its own key, and its client may be stopped.
-  const isHandingOver = isPrepared && name === config.holder && awaitsHandOver(report);
+  const isHandingOver =
+    isPrepared && name === config.holder && awaitsHandOver(report) && !reportsCannotSign(report);
   const isDown = isHandingOver && !report.synced;
   const judged = {
     ...report,
