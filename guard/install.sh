@@ -11,6 +11,7 @@ Usage: install.sh --validator ID --config FILE --unit NAME.service [--socket PAT
        install.sh --validator ID --unit NAME.service [--key-file PATH]... [--home DIR]
        install.sh --validator ID --unit NAME.service --hand-over [--key-file PATH]... [--state FILE] [--home DIR]
        install.sh --validator ID --unit NAME.service --hand-back [--key-file FILE] [--state FILE] [--home DIR]
+       install.sh --validator ID --unit NAME.service --verify
        install.sh --validator ID --unit NAME.service --rollback
        install.sh --validator ID --unit NAME.service --uninstall
 
@@ -30,6 +31,7 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --state FILE       the sign state of tmkms or horcrux, an EIP-3076 export, or the output of baton export-state
   --home DIR         the client's home or data folder, if its unit does not show it
   --sums SHA256      the checksum of SHA256SUMS, as `npm run bundle:guard` printed it
+  --verify           change nothing, and exit with 3 if the installation is incomplete. Installing again repairs it
   --rollback         return to the previous release and its configuration
   --uninstall        stop and mask the validator, then remove its guard and list what remains.
                      A validator that has its own key keeps running, and so does a standby that never had the key
@@ -57,6 +59,7 @@ while [ $# -gt 0 ]; do
     --keep-running) keep_running=yes; shift ;;
     --hand-over) act=over; shift ;;
     --hand-back) act=back; shift ;;
+    --verify) act=verify; shift ;;
     --rollback) act=rollback; shift ;;
     --uninstall) act=uninstall; shift ;;
     --help) usage; exit 0 ;;
@@ -88,6 +91,8 @@ proxy_file="/etc/baton/$validator.proxy"
 needrestart_file="/etc/needrestart/conf.d/baton-$validator.conf"
 # Outside the releases, so that it outlasts a rollback. Like the SSM document, it fences any guard.
 fence_file=/opt/baton/fence.sh
+# Holds "NEW OLD" from the start of a switch between releases until its end.
+switch_file="$home/.switch"
 state_dir="/var/lib/baton/$validator"
 # While this file exists the validator is not bound to its guard (guard/hand-over/marker.ts).
 marker="$state_dir/own-key"
@@ -186,23 +191,47 @@ rehearse() { # RELEASE
   [ "$passed" = yes ] || fail "chain.command failed in the guard's sandbox (journalctl -u $rehearsal), so $unit and its guard were left as they are" 4
 }
 
+# Calls COMMAND FROM TO MODE for each file that systemd or a fence needs of a release.
+for_each_file() { # RELEASE COMMAND
+  from="$home/$1/installed"
+  "$2" "$from/guard.service" "$guard_file" 0644
+  [ ! -e "$from/guard-of-client.conf" ] || "$2" "$from/guard-of-client.conf" "$guard_dropin" 0644
+  [ "$keeps_key" = yes ] || "$2" "$from/validator.conf" "$dropin/baton.conf" 0644
+  "$2" "$from/facts.env" "/etc/baton/$validator.env" 0644
+  companions=$(sed -n 's/^companions=//p' "$from/facts")
+  for companion in $companions; do "$2" "$from/companion.conf" "$(companion_dropin "$companion")" 0644; done
+  [ -z "$companions" ] || "$2" "$home/$1/systemd/baton-companions@.service" "$companions_file" 0644
+}
+
 # Activates the files of a release. Call stop_for first.
 switch_to() { # RELEASE
-  from="$home/$1/installed"
   point current "$1"
-  place "$from/guard.json" "/etc/baton/$validator.json" 0600
-  place "$from/guard.service" "$guard_file" 0644
+  place "$home/$1/installed/guard.json" "/etc/baton/$validator.json" 0600
   rm -f "$guard_dropin"
-  [ ! -e "$from/guard-of-client.conf" ] || place "$from/guard-of-client.conf" "$guard_dropin" 0644
-  # A CometBFT node's drop-in binds nothing, and a hand-over by hand needs it.
-  if [ "$keeps_key" = no ] || [ "$(read_kind "$1")" = cometbft ]; then place "$from/validator.conf" "$dropin/baton.conf" 0644; fi
-  place "$from/facts.env" "/etc/baton/$validator.env" 0644
-  exclude_from_needrestart "$(read_kind "$1")"
   release_companions
-  companions=$(sed -n 's/^companions=//p' "$from/facts")
-  for companion in $companions; do place "$from/companion.conf" "$(companion_dropin "$companion")" 0644; done
-  [ -z "$companions" ] || place "$home/$1/systemd/baton-companions@.service" "$companions_file" 0644
+  for_each_file "$1" place
+  # A CometBFT node's drop-in binds nothing, and a hand-over by hand needs it.
+  [ "$keeps_key:$(read_kind "$1")" != yes:cometbft ] || place "$home/$1/installed/validator.conf" "$dropin/baton.conf" 0644
+  exclude_from_needrestart "$(read_kind "$1")"
   systemctl daemon-reload
+}
+
+is_switching() { grep -qs "^$(read_release current) " "$switch_file"; }
+read_replaced_release() {
+  entry=$(cut -d ' ' -f 2 "$switch_file")
+  [ ! -d "$home/$entry/installed" ] || log "$entry"
+}
+
+compare_file() { [ "$(cat "$1" 2>&1)" = "$(cat "$2" 2>&1)" ] || log "$2 is missing or changed"; } # FROM TO
+# Prints a line for each flaw that installing again repairs. Operators may edit the guard's file.
+list_flaws() {
+  ! is_switching || log 'the last installation did not finish'
+  (cd "$home/current" && sha256sum -c --status --strict SHA256SUMS) 2>/dev/null || log "the files in $home/current do not match SHA256SUMS"
+  for_each_file current compare_file
+  for entry in "$home/current/run" "$fence_file" "$needrestart_file" "/etc/baton/$validator.json"; do
+    [ -s "$entry" ] || log "$entry is missing"
+  done
+  [ "$(show "$guard" UnitFileState)" != disabled ] || log "$guard is not enabled"
 }
 
 # Checks the effective value, after all unit files and the operator's own drop-ins.
@@ -256,6 +285,13 @@ find_other_owner() { grep -lx "VALIDATOR_UNIT=$unit" /etc/baton/*.env 2>/dev/nul
 read_installed_unit() { sed -n 's/^VALIDATOR_UNIT=//p' "/etc/baton/$validator.env" 2>/dev/null; }
 if [ "$act" != install ] && [ "$(read_installed_unit)" != "$unit" ]; then
   fail "--unit is '$unit': the guard of $validator on this node is for '$(read_installed_unit)' (/etc/baton/$validator.env)"
+fi
+
+if [ "$act" = verify ]; then
+  flaws=$(list_flaws)
+  [ -z "$flaws" ] || fail "$flaws. Install the guard again: baton node add NODE --validator $validator" 3
+  log "The guard of $validator is installed completely."
+  exit 0
 fi
 
 # Fences, rejoins and changes of this installation run one after the other.
@@ -404,20 +440,27 @@ fi
 
 if [ "$act" = rollback ]; then
   now=$(read_release current) before=$(read_release previous)
+  # An interrupted upgrade has not set `previous` yet. An interrupted rollback is finished.
+  if is_switching; then
+    if [ "$now" = "$before" ]; then now=$(read_replaced_release); elif [ "$now" != "$(read_replaced_release)" ]; then before=$(read_replaced_release); fi
+  fi
   if [ -z "$before" ] || [ ! -d "$home/$before/installed" ]; then fail "the guard of $validator has no previous release on this machine"; fi
   require_unmasked
   [ "$keeps_key" = no ] || grep -qs -- --hand-over "$home/$before/install.sh" || fail "release $before would not leave a validator with its own key alone" 4
   (cd "$home/$before" && sha256sum -c --quiet --strict SHA256SUMS) || fail "the files of release $before have changed since it was installed"
   "$home/$before/run" --check-config "$home/$before/installed/guard.json" >/dev/null || fail "the guard of release $before would not run here"
   stop_for "$now" "$before" || fail "$unit or $guard did not stop, so nothing was changed" 3
+  log "$before $now" >"$switch_file"
   switch_to "$before"
   if ! check_effective_units "$(read_kind "$before")"; then
     switch_to "$now"
+    rm -f "$switch_file"
     systemctl start "$guard" || true
     fail "release $now stays installed" 3
   fi
   point previous "$now"
   start_guard || fail "the guard of release $before does not start, so $unit cannot sign. See: journalctl -u $guard" 3
+  rm -f "$switch_file"
   log "The guard of $validator is release $before again."
   exit 0
 fi
@@ -527,12 +570,23 @@ if [ "$stop" = yes ] && [ "$keeps_key" = yes ] && [ "$kind" != cometbft ]; then 
 # --- Staging. Files are written, but none of them runs yet.
 release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; fact adminWrites; } | sha256sum | cut -c 1-12)
 now=$(read_release current)
-[ "$binds" = yes ] || [ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { log "Release $release of the guard of $validator is already installed and running."; exit 0; }
-# A client outlives the upgrade only if its guard has recorded its state (guard/machine/succession.ts).
-if [ -n "$now" ] && [ ! -e "$marker" ] && [ "$kind" != cometbft ] && ! is_down "$unit" &&
-  [ ! -e "/run/baton-guard/$validator/keyless" ] && [ ! -e "/run/baton-guard/$validator/signing" ]; then
-  check --config "$config" --hand check-upgrade || exit
+store_places() { [ -z "$key_files$node_home" ] || with_places run_hand places || true; }
+is_repair=no
+if [ "$binds:$now:$(show "$guard" ActiveState)" = "no:$release:active" ]; then
+  flaws=$(list_flaws && compare_file "$config" "/etc/baton/$validator.json")
+  if [ -z "$flaws" ]; then
+    systemctl daemon-reload
+    check_effective_units "$kind" || fail "a drop-in or another unit file overrides the installed settings. Nothing was changed" 3
+    store_places
+    log "Release $release of the guard of $validator is already installed and running."
+    exit 0
+  fi
+  is_repair=yes
+  printf '%s\n' "$flaws" | sed 's/^/Repairing: /'
 fi
+# An interrupted run has made this release current already.
+replaced=$now
+if [ "$now" = "$release" ] && is_switching; then replaced=$(read_replaced_release); fi
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
 rm -rf "$stage"
@@ -615,16 +669,19 @@ fi
 # --- The switch. Any failure from here on restores the previous release.
 roll_back() { # REASON
   printf 'install.sh: %s\n' "$1" >&2
-  if [ -z "$now" ] || [ "$now" = "$release" ]; then
+  if [ -z "$replaced" ] || [ "$replaced" = "$release" ]; then
+    if [ "$is_repair" = yes ] && systemctl start "$guard"; then fail "the guard of $validator runs, but is not repaired. Remove the cause, and run this again" 3; fi
     systemctl stop "$guard" 2>/dev/null || true
     systemctl disable "$guard" >/dev/null 2>&1 || true
     [ "$keeps_key" = no ] || fail "the guard of $validator is not running; $unit was left as it is. See: journalctl -u $guard" 3
     fail "the guard of $validator is not running, and $unit stays down. See: journalctl -u $guard" 3
   fi
-  stop_for "$release" "$now" || true
-  switch_to "$now"
-  start_guard || fail "the previous release ($now) does not start either; $unit stays down. See: journalctl -u $guard" 3
-  fail "rolled back to release $now: its guard runs, and resumes when it has read the lease" 3
+  stop_for "$release" "$replaced" || true
+  log "$replaced $replaced" >"$switch_file"
+  switch_to "$replaced"
+  start_guard || fail "the previous release ($replaced) does not start either; $unit stays down. See: journalctl -u $guard" 3
+  rm -f "$switch_file"
+  fail "rolled back to release $replaced: its guard runs, and resumes when it has read the lease" 3
 }
 stop_for "$now" "$release" || fail "$unit or $guard did not stop, so release $now stays installed" 3
 if [ "$is_first:$keeps_key" = yes:yes ] && [ ! -e "$marker" ]; then
@@ -634,20 +691,22 @@ if [ "$is_first:$keeps_key" = yes:yes ] && [ ! -e "$marker" ]; then
   # An earlier guard may have left its binding.
   rm -f "$dropin/baton.conf"
 fi
+log "$release $replaced" >"$switch_file"
 switch_to "$release"
 [ "$binds" = no ] || rm -f "$marker"
-[ -z "$key_files$node_home" ] || with_places run_hand places || true
+store_places
 check_effective_units "$kind" || roll_back "a drop-in or another unit file overrides the installed settings"
 [ "$standby" = yes ] || [ "$keeps_key" = yes ] || systemctl disable "$unit" >/dev/null 2>&1 || true
 start_guard || roll_back "the guard of release $release does not start"
-[ -z "$now" ] || [ "$now" = "$release" ] || point previous "$now"
+[ -z "$replaced" ] || [ "$replaced" = "$release" ] || point previous "$replaced"
 for entry in "$home"/*/; do
   entry=$(basename "$entry")
   case "$entry" in current | previous | "$release" | "$(read_release previous)") ;; *) rm -rf "${home:?}/$entry" ;; esac
 done
-if [ "$is_first:$kind" = yes:cometbft ]; then
+if [ -z "$replaced" ] && [ "$keeps_key:$kind" = yes:cometbft ]; then
   run_hand standby || log "Warning: $unit could not be pointed at its guard. If this node is a standby, run: $hand_over"
 fi
+rm -f "$switch_file"
 if [ -e "$marker" ]; then
   log "The guard of $validator runs (release $release). It only reports, and leaves $unit alone until: $hand_over"
   exit 0

@@ -116,9 +116,14 @@ esac
 sync
 
 case "$(node --version 2>/dev/null)" in v2[2-9].* | v[3-9][0-9].*) has_node=true ;; *) has_node=false ;; esac
+# The command line skips a node that has its release. Installers before 0.5.0 cannot verify themselves.
+release=$(sum_of "$home/current/SHA256SUMS")
+if grep -qs act=verify "$home/current/install.sh"; then
+  sh "$home/current/install.sh" --validator "$SSM_Validator" --unit "$unit" --verify >/dev/null 2>&1 || release=incomplete
+fi
 version='' mark=''
 [ -z "$client" ] || version=$(client_version)
 [ ! -f "$home/client" ] || mark=$(tr -cd 'a-f0-9' <"$home/client")
 printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"release":"%s","config":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","warning":"%s","ok":true}\n' \
-  "$SSM_Nonce" "$(uname -m)" "$has_node" "$(sum_of "$home/current/SHA256SUMS")" "$(sum_of "$config")" \
+  "$SSM_Nonce" "$(uname -m)" "$has_node" "$release" "$(sum_of "$config")" \
   "$(state_of "baton-guard@$SSM_Validator.service")" "$(state_of "$unit")" "$version" "$mark" "$warning"

@@ -290,7 +290,7 @@ test('node remove spares the holder until it is retired, and resumes after a kil
   await must('baton node remove --all --validator hub-1 --yes');
   for (const name of ['amber', 'birch'] as const) {
     expect(await on(name, 'ls /opt/baton /run/baton/*; systemctl is-enabled tickd')).toBe(
-      '/opt/baton:\nmasked',
+      '/opt/baton:\nfence.sh\nmasked',
     );
   }
   expect([...aws.inventory.records]).toEqual([[ids.amber, homeSite]]);
