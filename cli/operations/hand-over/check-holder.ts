@@ -35,11 +35,7 @@ export const checkHolder = async (
   // Its last signatures may still show.
   if (state !== 'own' && files?.handOver === 'reversible') return ok(`${holder} has handed over.`);
   const copy = files?.files.find(({ role }) => role === 'copy');
-  if (
-    copy &&
-    files?.inventory?.state === 'none' &&
-    !files.files.some(({ role }) => role === 'loaded')
-  ) {
+  if (copy && files?.inventory?.state === 'none') {
     return fail(
       `${files.unit} on ${holder} does not load the key, which is in ${copy.path}.`,
       `If another client there has been signing, make ${files.unit} start that one, with the same folders and the same name of its Compose project. Otherwise move the file to offline storage.`,

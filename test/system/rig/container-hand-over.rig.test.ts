@@ -255,7 +255,9 @@ ExecStart=/usr/bin/docker compose -p env-file up -d\nExecStop=/usr/bin/docker co
     await sh(toCommand(name, '--hand-over'));
     await expect.poll(readClient, waiting).toContain(signerFlags);
     await expectInventory(name, 'none');
-    expect(await readKeyFiles(name)).toMatchObject({ handOver: 'reversible', lastDuty });
+    await expect
+      .poll(() => readKeyFiles(name), waiting)
+      .toMatchObject({ handOver: 'reversible', lastDuty });
     expect(await sh(`grep -rl '"crypto"' ${folder} ${volume} || true`)).toBe('');
   });
 
