@@ -20,7 +20,6 @@ export interface Pace {
 export const instantPace: Pace = { loadMs: 0, replayMs: 0, stopMs: 0, adminMs: 0 };
 /** The kernel frees a killed process's memory before systemd sees it exit. */
 const reapMs = 100;
-const stableMs = 60_000;
 const hangPollMs = 250;
 
 export class ClientProcess implements MainProcess {
@@ -29,8 +28,6 @@ export class ClientProcess implements MainProcess {
   pace = instantPace;
   /** Since the run's first event. */
   starts = 0;
-  /** Its crashes since it last ran for a minute. */
-  recentCrashes = 0;
   pid = 0;
   isStopping = false;
   #hangs = 0;
@@ -79,7 +76,6 @@ export class ClientProcess implements MainProcess {
     this.pid += 1;
     this.#hangs = 0;
     this.#enter('loading');
-    this.#later(stableMs, () => (this.recentCrashes = 0));
     this.#later(loadMs, () => this.#enter('replaying'));
     this.#later(loadMs + replayMs, () => this.#enter('running'));
   }
@@ -100,7 +96,6 @@ export class ClientProcess implements MainProcess {
   end(ending: Ending, status: ExitStatus): void {
     if (this.stage === 'down') return;
     this.#log(`ends: ${ending}, ${status}`);
-    if (ending === 'crash' && status === 1) this.recentCrashes += 1;
     this.stage = 'down';
     this.isStopping = false;
     this.client.onExit(ending);

@@ -59,6 +59,8 @@ export class Deployment {
   readonly failedHolders = new Set<ClientMachine>();
   /** No operator starts these clients, because one has just attested their stop. */
   readonly keptDown = new Set<Systemd>();
+  /** When an operator's last `systemctl start` or `restart` returned. */
+  startedByHandMs = -Infinity;
   #lastDutyMs = -Infinity;
   readonly #approvers: ApproverKind[];
 
@@ -200,7 +202,7 @@ export class Deployment {
     this.world.log(`An operator runs systemctl ${verb} on ${name}.`);
     // That skips the wait that these clients need, so the guard starts them again.
     if (['polkadot', 'systemd'].includes(this.model.kind)) this.extraStarts += 1;
-    systemd[verb]();
+    systemd[verb](() => (this.startedByHandMs = this.nowMs));
   }
 
   /** An operator starts the client that they have stopped, wherever it should run. */

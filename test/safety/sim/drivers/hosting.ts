@@ -9,8 +9,8 @@ import type { World } from '../world.ts';
 /** Baton has no power switch for `unswitched` machines. Outside EC2 it accepts an attestation. */
 export type HostingKind = 'ec2' | 'unswitched' | ProviderKind;
 
-/** Baton assumes that a provider shows a start before the boot ends, which takes a minute. */
-const maxLagMs = 55_000;
+/** docs/promises.md assumes that the state which a provider shows is less than 160 s old. */
+const maxLagsMs = [20_000, 150_000];
 
 export const toHostedConfig = (config: ValidatorConfig, kind: HostingKind): ValidatorConfig =>
   kind === 'ec2' ? config : toRentedConfig(config, kind === 'unswitched' ? null : kind);
@@ -26,7 +26,8 @@ export class Hosting {
     if (kind === 'ec2' || kind === 'unswitched') return;
     const { random } = world;
     this.#provider = rentServers(world, kind);
-    for (const server of this.#provider.servers) server.lagMs = random.between(0, maxLagMs);
+    for (const server of this.#provider.servers)
+      server.lagMs = random.between(0, random.pick(maxLagsMs));
     if (random.chance(0.3)) {
       this.#provider.orderFaults.push(random.pick(['limited', 'lost', 'error'] as const));
     }

@@ -1,0 +1,77 @@
+import { describe, expect, test } from 'vitest';
+import { providerKinds } from '../../../support/power/providers.ts';
+import type { ClientEvent } from './events.ts';
+import { faults } from './faults.ts';
+import { driverNames, models, type DriverName } from './models.ts';
+import { drawPlan, type Plan, type Step } from './plan.ts';
+import { simulateDriver, type DriverOutcome } from './simulate.ts';
+
+const step = (id: string, target: Step['target'] = 'holder'): Step => {
+  const event = faults.find((fault) => fault.id === id);
+  if (!event) throw new Error(`there is no fault ${id}`);
+  return { event, target, afterMs: 1_000 };
+};
+
+const run = (name: DriverName, steps: Step[], changes: Partial<Plan>): Promise<DriverOutcome> =>
+  simulateDriver({
+    model: models[name],
+    seed: 1,
+    setup: 'auto',
+    policy: 'hold',
+    hosting: 'unswitched',
+    attester: 'absent',
+    pace: { loadMs: 100, replayMs: 0, stopMs: 100, adminMs: 10 },
+    steps,
+    ...changes,
+  });
+
+test.each(driverNames)('200 seeds of %s draw every fault, provider and operator', (name) => {
+  const plans = Array.from({ length: 200 }, (_, index) => drawPlan(models[name], index + 1));
+  const drawn = new Set(
+    plans.flatMap(({ hosting, attester, steps }) => [
+      hosting,
+      attester,
+      ...steps.map(({ event }) => event.id),
+    ]),
+  );
+  const ids = faults.map(({ id }) => id);
+  const expected = [...ids, ...providerKinds, 'powers-off', 'fences', 'careless'];
+  expect(expected.filter((one) => !drawn.has(one))).toEqual([]);
+});
+
+test.each(['powers-off', 'fences', 'careless'] as const)(
+  'a cut-off holder is replaced and becomes a standby, with the operator "%s"',
+  async (attester) => {
+    const steps = [step('isolation'), step('operator-failover')];
+    expect(await run('cometbft', steps, { attester })).toMatchObject({
+      findings: [],
+      exemption: null,
+      proofs: ['attested'],
+    });
+  },
+);
+
+describe('a run that needs an operator', () => {
+  const [holderLost, standbyLost] = [step('machine-lost'), step('machine-lost', 'standby')];
+
+  test.each([
+    ['noProof', [holderLost], {}],
+    ['unanswered', [holderLost], { setup: 'unanswered' }],
+    ['noHealthyNode', [standbyLost, holderLost], {}],
+    ['standbyLost', [holderLost], { hosting: 'ovh' }],
+  ] as const)('has alerted one: %s', async (exemption, steps, changes) => {
+    expect(await run('systemd', [...steps], changes)).toMatchObject({ findings: [], exemption });
+  });
+
+  test('fails if no page arrives', async () => {
+    const event: ClientEvent = {
+      id: 'no-pages',
+      title: 'Every notice is lost',
+      begin: (_, { world }) => (world.topic.publish = () => ({ MessageId: '1' })),
+    };
+    const { findings } = await run('systemd', [{ ...holderLost, event }, holderLost], {
+      setup: 'unanswered',
+    });
+    expect(findings).toMatchObject([{ code: 'NotPaged' }]);
+  });
+});
