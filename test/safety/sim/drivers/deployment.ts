@@ -3,7 +3,11 @@ import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { createChains, type Chains } from '../../../../chains/index.ts';
 import { registry } from '../../../../chains/registry.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
-import { isQuarantined, type Quarantine } from '../../../../core/failover/fencing/quarantine.ts';
+import {
+  isQuarantined,
+  type Quarantine,
+  type QuarantineNotes,
+} from '../../../../core/failover/fencing/quarantine.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
 import { yaml } from '../../../support/core.ts';
@@ -23,7 +27,7 @@ import type { Plan } from './plan.ts';
 /** One validator of a fake chain on two machines, with the chain's default policy and timing. */
 
 export interface Problem {
-  readonly code: 'NobodySigns' | 'HolderFault' | 'NoStandby' | 'Quarantined';
+  readonly code: 'NobodySigns' | 'HolderFault' | 'NoStandby' | 'AwaitsReadmit';
   readonly detail: string;
 }
 
@@ -55,7 +59,7 @@ export class Deployment {
   missedMs = 0;
   /** How many starts of a client the events justify, beyond one each. */
   extraStarts = 0;
-  /** The machines that have missed a duty as the holder. */
+  /** The machines whose client has been down while they ran and were the holder. */
   readonly failedHolders = new Set<ClientMachine>();
   /** No operator starts these clients, because one has just attested their stop. */
   readonly keptDown = new Set<Systemd>();
@@ -175,8 +179,10 @@ export class Deployment {
 
   #noteFailure(): void {
     if (this.#isSigning || this.#lastDutyMs < 0) return;
-    if (['HELD', 'RELEASED'].includes(this.world.lease().phase))
-      this.failedHolders.add(this.holder);
+    const { holder, world } = this;
+    const isDown = holder.up && holder.process.stage !== 'running';
+    if (isDown && ['HELD', 'RELEASED'].includes(world.lease().phase))
+      this.failedHolders.add(holder);
   }
 
   #onSigned(machine: ClientMachine, isCurrent: boolean): void {
@@ -268,7 +274,9 @@ export class Deployment {
     if (!standby) return null;
     const detail = this.#findNodeFault(standby);
     if (detail !== null) return { code: 'NoStandby', detail };
-    const record = this.#read<Quarantine>(itemKeys.quarantine(this.world.config.id, standby.id));
-    return isQuarantined(record) ? { code: 'Quarantined', detail: standby.name } : null;
+    const key = itemKeys.quarantine(this.world.config.id, standby.id);
+    if (!isQuarantined(this.#read<Quarantine>(key))) return null;
+    const isHidden = this.#read<QuarantineNotes>(`${key}#notes`)?.fault?.kind === 'hidden';
+    return { code: isHidden ? 'AwaitsReadmit' : 'NoStandby', detail: 'it is in quarantine' };
   }
 }

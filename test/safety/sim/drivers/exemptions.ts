@@ -2,8 +2,8 @@ import { getChain } from '../../../../chains/registry.ts';
 import type { Deployment, Problem } from './deployment.ts';
 
 /**
- * The only problems that may wait for an operator. Each follows from the simulated machines and
- * people, never from Baton's verdicts.
+ * The only problems that may wait for an operator. Each needs a cause in the simulated machines and
+ * people, whatever Baton says.
  */
 
 const rules = {
@@ -14,7 +14,7 @@ const rules = {
   standbyLost: ({ standby }, { code }) => code === 'NoStandby' && standby?.destroyed === true,
   /** Its daemon failed as the holder, and cannot show without the key that it works again. */
   needsReadmit: ({ standby, failedHolders, world }, { code }) =>
-    code === 'Quarantined' &&
+    code === 'AwaitsReadmit' &&
     getChain(world.config).runsOnlyWithKey === true &&
     standby !== undefined &&
     failedHolders.has(standby),
@@ -33,7 +33,7 @@ export const findExemption = (deployment: Deployment): Exemption | null => {
 export const hasAlerted = (deployment: Deployment): boolean => {
   const { topic, lambda } = deployment.world;
   const code = deployment.findProblem()?.code;
-  return code === 'NoStandby' || code === 'Quarantined'
+  return code === 'NoStandby' || code === 'AwaitsReadmit'
     ? (lambda.metrics.get('StandbysNotReady') ?? 0) > 0
     : topic.listOpenPages().length > 0;
 };
