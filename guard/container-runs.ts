@@ -14,10 +14,17 @@ interface ContainerRunsOptions {
 
 interface Followed extends ContainerRun {
   readonly invocation: string | null;
-  readonly pids: readonly number[];
+  /** The last that were seen running. */
+  readonly known: readonly Container[];
 }
 
-const unseen = { pids: [], restarts: 0, hasEnded: false };
+const unseen = { known: [], restarts: 0, hasEnded: false };
+
+/** One that has finished and is still listed only prepared the start, as an init container does. */
+const isRestarted = (earlier: Container, listed: readonly Container[]): boolean => {
+  const pid = listed.find(({ id }) => id === earlier.id)?.pid;
+  return pid !== 0 && pid !== earlier.pid;
+};
 
 /**
  * Notices `docker stop` and `docker restart` under a unit that stays active meanwhile. It asks the
@@ -41,7 +48,12 @@ export class ContainerRuns {
     const isDue =
       this.#listedMs === null ||
       elapsedMs(this.#listedMs, clock.monotonicMs()) >= minListIntervalMs;
-    if (isActive && isDue && !this.#isListing && !this.#followed.pids.some(hasProcess)) {
+    if (
+      isActive &&
+      isDue &&
+      !this.#isListing &&
+      !this.#followed.known.some(({ pid }) => hasProcess(pid))
+    ) {
       void this.#refresh();
     }
     return this.#followed;
@@ -50,18 +62,17 @@ export class ContainerRuns {
   async #refresh(): Promise<void> {
     const before = this.#followed;
     this.#isListing = true;
-    const containers = await this.#options.list();
+    const listed = (await this.#options.list()) ?? [];
     this.#isListing = false;
     this.#listedMs = this.#options.clock.monotonicMs();
     if (before !== this.#followed) return;
-    const hasRun = before.pids.length > 0;
-    const pids = (containers ?? []).map(({ pid }) => pid).filter((pid) => pid > 0);
-    if (pids.length === 0) {
-      this.#followed = { ...before, hasEnded: hasRun };
+    const running = listed.filter(({ pid }) => pid > 0);
+    if (running.length === 0) {
+      this.#followed = { ...before, hasEnded: before.known.length > 0 };
       return;
     }
-    const isRestarted = hasRun && !pids.some((pid) => before.pids.includes(pid));
-    const restarts = before.restarts + (isRestarted ? 1 : 0);
-    this.#followed = { ...before, pids, restarts, hasEnded: false };
+    const isNewRun = before.known.some((earlier) => isRestarted(earlier, listed));
+    const restarts = before.restarts + (isNewRun ? 1 : 0);
+    this.#followed = { ...before, known: running, restarts, hasEnded: false };
   }
 }
