@@ -1,6 +1,7 @@
 import type { ChainConfig } from '../core/config/config.ts';
 import type { Distress } from '../core/guard/distress.ts';
 import type { ClientStatus, KeyMode } from '../core/guard/next-action.ts';
+import type { ClientTraits } from '../core/guard/outage-rule.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
@@ -66,13 +67,11 @@ export type InheritedClient =
   | { readonly kind: 'signing'; readonly term: Term; readonly run: string | null };
 
 /** How the guard starts and stops signing for one kind of validator. */
-export interface Driver {
+export interface Driver extends Partial<ClientTraits> {
   /** Default: `remote`. */
   readonly keyMode?: KeyMode;
   /** Each run of the client needs its own activation. Default: true in key mode `cold`. */
   readonly runsOnce?: boolean;
-  /** Each node has keys of its own, with which no other can sign. */
-  readonly hasDistinctKeys?: boolean;
   /**
    * After a demotion: the run that may have had the key, and must not get it again. Null if there is
    * none, and undefined if that is unknown.

@@ -46,6 +46,8 @@ export interface UnitStatus {
   readonly isRestartPending: boolean;
   /** Changes with each start of the unit. Null if it is unknown. */
   readonly invocation: string | null;
+  /** Changes with each attempt to start the unit, also one that is skipped. */
+  readonly attempt: string;
   /** Also changes when only the unit's container restarts. */
   readonly run: string | null;
   /** Null if systemd did not respond. */
@@ -139,6 +141,7 @@ export class UnitMonitor {
     else if (runState !== null && container?.hasEnded === true) runState = 'exited';
     return {
       invocation,
+      attempt: properties.get('ConditionTimestampMonotonic') ?? '',
       run: invocation && container?.restarts ? `${invocation}+${container.restarts}` : invocation,
       runState,
       state,

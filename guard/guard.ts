@@ -69,7 +69,12 @@ export class Guard {
     this.#pacer = new Pacer(options);
     const log = (message: string): void => this.#log(message);
     this.#gate = new Gate(this.#driver, { ...options, log });
-    this.#outage = this.#watchClient();
+    this.#outage = new OutageWatch({
+      ...options,
+      gate: this.#gate,
+      traits: this.#driver,
+      giveUp: (message) => this.#giveUpKey(message),
+    });
     this.#reconciler = new Reconciler({
       ...options,
       log,
@@ -84,21 +89,12 @@ export class Guard {
     });
   }
 
-  #watchClient(): OutageWatch {
-    const { client, clock, config } = this.#options;
-    return new OutageWatch({
-      client,
-      clock,
-      unit: config.unit,
-      gate: this.#gate,
-      hasDistinctKeys: this.#driver.hasDistinctKeys === true,
-      giveUp: (message) => {
-        this.#log(message);
-        this.#keptKey.wipe();
-        this.#hold = { ...this.#hold, term: null, deadlineMs: null };
-        this.#gate.close();
-      },
-    });
+  /** Only a successful read opens the gate again. */
+  #giveUpKey(message: string): void {
+    this.#log(message);
+    this.#keptKey.wipe();
+    this.#hold = { ...this.#hold, term: null, deadlineMs: null };
+    this.#gate.close();
   }
 
   // Under policy `hold`, a table outage does not close the gate. A read that shows a newer term

@@ -7,11 +7,12 @@ import {
   onGuardStop,
   onLeaseConfirmed,
   onSample,
+  type ClientTraits,
   type GiveUpReason,
   type RunHistory,
 } from '../core/guard/outage-rule.ts';
 import type { Term } from '../core/safety/ids.ts';
-import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
+import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import type { Gate } from './gate.ts';
 import type { GuardOptions, RunStatus } from './options.ts';
 
@@ -21,18 +22,15 @@ const pollMs = durationMs(500);
 const quietPollMs = 5_000;
 
 const explanations: Readonly<Record<GiveUpReason, string>> = {
-  StayedDown: `has been down for ${maxDownMs / 1_000} s`,
+  StayedDown: `has been down for at least ${maxDownMs / 1_000} s`,
   KeepsEnding: 'has ended more than once',
   EndedOnPurpose: 'was ended on purpose',
 };
 
 type LeaseState = 'confirmed' | 'unreadable' | 'given-up';
 
-interface OutageWatchOptions {
-  readonly unit: string;
-  readonly clock: Clock;
-  readonly hasDistinctKeys: boolean;
-  readonly client: GuardOptions['client'];
+interface OutageWatchOptions extends Pick<GuardOptions, 'config' | 'clock' | 'client'> {
+  readonly traits: Partial<ClientTraits>;
   readonly gate: Pick<Gate, 'phase' | 'startClient' | 'reserveStart'>;
   readonly giveUp: (message: string) => void;
 }
@@ -57,7 +55,7 @@ export class OutageWatch {
   }
 
   #createHistory(): RunHistory {
-    return createRunHistory(this.#options.clock.monotonicMs(), this.#options.hasDistinctKeys);
+    return createRunHistory(this.#options.clock.monotonicMs(), this.#options.traits);
   }
 
   #enter(lease: LeaseState): void {
@@ -136,13 +134,13 @@ export class OutageWatch {
   }
 
   #enforce(): void {
-    const { clock, unit, giveUp } = this.#options;
+    const { clock, config, giveUp } = this.#options;
     const reason = findGiveUpReason(this.#history, clock.monotonicMs());
     if (this.#lease !== 'unreadable' || reason === null) return;
     this.#enter('given-up');
     this.#isHeldDown = this.#history.state === 'stopped';
     giveUp(
-      `${reason}: ${unit} ${explanations[reason]}, and another node may have taken over. This guard gives up the key until it can read the lease again.`,
+      `${reason}: ${config.unit} ${explanations[reason]}, and another node may have taken over. This guard gives up the key until it can read the lease again.`,
     );
   }
 }

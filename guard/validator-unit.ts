@@ -65,8 +65,8 @@ export class ValidatorUnit extends Systemctl {
   readonly #options: ValidatorUnitOptions;
   readonly #monitor: UnitMonitor;
   readonly #containerRuns: ContainerRuns;
-  /** The run for which the stop sentinel is armed. */
-  #armedRun: string | null = null;
+  /** The start for which the stop sentinel is armed. */
+  #armedAttempt: string | null = null;
   #supervisor: UnitSupervisor | null = null;
   #workload: Workload | null = null;
   /** Why the last true result of `isDown` is not a proof. */
@@ -87,17 +87,20 @@ export class ValidatorUnit extends Systemctl {
     this.#supervisor = supervisor;
   }
 
-  /** Here a crash that an operator follows with a stop counts as that stop. */
+  /** Here a crash or a skipped start that an operator follows with a stop counts as that stop. */
   async readStatus(): Promise<UnitStatus> {
     const { stopSentinel } = this.#options.host;
     const status = await this.#monitor.read();
-    const { state, runState, invocation } = status;
-    if (!stopSentinel || invocation === null) return status;
-    if (invocation !== this.#armedRun) {
-      if (state === 'active' && (await stopSentinel.arm())) this.#armedRun = invocation;
+    const { state, runState, attempt, hasCrashed } = status;
+    if (!stopSentinel) return status;
+    if (attempt !== this.#armedAttempt) {
+      const isRequested = runState === 'start-requested';
+      if (state !== 'active' && !isRequested) return status;
+      if (await stopSentinel.arm()) this.#armedAttempt = attempt;
+      // A stop would go unseen, so it gets no more time than after a crash.
+      else if (isRequested) return { ...status, runState: 'crashed' };
       return status;
     }
-    const hasCrashed = status.hasCrashed && runState === 'crashed';
     const wasStopped = hasCrashed && (await stopSentinel.hasSeenStop());
     return wasStopped ? { ...status, runState: 'stopped' } : status;
   }
@@ -144,7 +147,7 @@ export class ValidatorUnit extends Systemctl {
 
   override async stop(unit: string): Promise<void> {
     await this.#supervisor?.beforeStop();
-    this.#armedRun = null;
+    this.#armedAttempt = null;
     const runtime = await this.#containers();
     if (runtime === null) return super.stop(unit);
     if (this.#options.host.observation.read() !== `right ${runtime.selector}`) await this.audit();

@@ -70,8 +70,12 @@ export class SystemdDriver implements Driver {
     this.#keyFolder = new KeyFolder(options.config.paths);
   }
 
+  get restMs(): number {
+    return this.#options.config.chain.restMs;
+  }
+
   #createDelay(): StartupDelay {
-    return new StartupDelay(this.#options.clock, durationMs(this.#options.config.chain.restMs));
+    return new StartupDelay(this.#options.clock, durationMs(this.restMs));
   }
 
   inherit(client: InheritedClient): void {

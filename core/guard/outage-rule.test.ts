@@ -7,15 +7,16 @@ import {
   onGuardStop,
   onLeaseConfirmed,
   onSample,
+  type ClientTraits,
   type GiveUpReason,
   type RunState,
 } from './outage-rule.ts';
 
 /** @param story what happens to a running client. A number is that many seconds without a sample. */
-const judge = (story: string, hasDistinctKeys = false): GiveUpReason | null => {
+const judge = (story: string, traits: Partial<ClientTraits> = {}): GiveUpReason | null => {
   let nowMs = monotonicMs(0);
   let run = 0;
-  let history = createRunHistory(nowMs, hasDistinctKeys);
+  let history = createRunHistory(nowMs, traits);
   for (const word of `new-run running ${story}`.split(' ')) {
     if (/^\d/.test(word)) nowMs = monotonicMs(nowMs + Number(word) * 1_000);
     else if (word === 'new-run') run += 1;
@@ -59,6 +60,20 @@ test.each<[string, GiveUpReason | null]>([
   expect(judge(story)).toBe(reason);
 });
 
+test.each([
+  [60, `start-requested 74 auto-start ${back}`, null],
+  [60, 'start-requested 75', 'StayedDown'],
+  [60, 'start-requested 20 stopped', 'EndedOnPurpose'],
+  [60, 'crashed 15', 'StayedDown'],
+  [3_600, 'start-requested 615', 'StayedDown'],
+])('with a rest of %i s, %s: %s', (seconds, story, reason) => {
+  expect(judge(story, { restMs: seconds * 1_000 })).toBe(reason);
+});
+
 test('a node with distinct keys may wait for finality after a crash, but not stay stopped', () => {
-  expect([judge('crashed 120', true), judge('stopped 15', true)]).toEqual([null, 'EndedOnPurpose']);
+  const traits = { hasDistinctKeys: true };
+  expect([judge('crashed 120', traits), judge('stopped 15', traits)]).toEqual([
+    null,
+    'EndedOnPurpose',
+  ]);
 });

@@ -8,6 +8,7 @@ import { elapsedMs, type MonotonicMs } from '../safety/time.ts';
  */
 
 export const maxDownMs = 15_000;
+const maxRestMs = 600_000;
 /** A run of this length earns another restart. */
 export const renewalMs = 600_000;
 /** A client that has run for this long has recovered, and its next crash counts as the first. */
@@ -35,7 +36,14 @@ export interface RunSample {
 
 export type GiveUpReason = 'StayedDown' | 'KeepsEnding' | 'EndedOnPurpose';
 
-export interface RunHistory {
+export interface ClientTraits {
+  /** No other node can sign with its keys, so the guard may keep it down for as long as it must. */
+  readonly hasDistinctKeys: boolean;
+  /** How long the guard keeps it down between two runs. */
+  readonly restMs: number;
+}
+
+export interface RunHistory extends ClientTraits {
   /** `idle`: the guard has stopped it, or has not seen it run. */
   readonly state: RunState | 'idle';
   readonly run: string | null;
@@ -51,11 +59,12 @@ export interface RunHistory {
   readonly crashes: number;
   /** Why the current run must not sign before the next read. */
   readonly fault: GiveUpReason | null;
-  /** No other node can sign with its keys, so the guard may keep it down for as long as it must. */
-  readonly hasDistinctKeys: boolean;
 }
 
-export const createRunHistory = (nowMs: MonotonicMs, hasDistinctKeys = false): RunHistory => ({
+export const createRunHistory = (
+  nowMs: MonotonicMs,
+  { hasDistinctKeys = false, restMs = 0 }: Partial<ClientTraits> = {},
+): RunHistory => ({
   state: 'idle',
   run: null,
   sinceMs: nowMs,
@@ -66,6 +75,7 @@ export const createRunHistory = (nowMs: MonotonicMs, hasDistinctKeys = false): R
   crashes: 0,
   fault: null,
   hasDistinctKeys,
+  restMs,
 });
 
 /** Only an operator may then restart it during an outage. */
@@ -77,7 +87,9 @@ export const findGiveUpReason = (history: RunHistory, nowMs: MonotonicMs): GiveU
   const { state, sinceMs, ends, guardStops, crashes, fault, hasDistinctKeys } = history;
   if (fault !== null) return fault;
   if (ends > 1 || (ends > 0 && crashes > 1) || guardStops > maxGuardStops) return 'KeepsEnding';
-  if (state === 'running' || elapsedMs(sinceMs, nowMs) < maxDownMs) return null;
+  // An operator who has asked for a start expects it back. After a crash, a rest looks like its end.
+  const restMs = state === 'start-requested' ? Math.min(history.restMs, maxRestMs) : 0;
+  if (state === 'running' || elapsedMs(sinceMs, nowMs) < maxDownMs + restMs) return null;
   if (isEndedOnPurpose(history)) return 'EndedOnPurpose';
   return hasDistinctKeys ? null : 'StayedDown';
 };
