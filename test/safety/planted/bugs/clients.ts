@@ -55,7 +55,7 @@ export const clientBugs: readonly Bug[] = [
     story:
       'A guard that cannot read the lease keeps its key for a client that an operator has stopped and attested.',
     edits: [edit('guard/outage-watch.ts', "this.#enter('unreadable')", "this.#enter('confirmed')")],
-    catchers: [sim('--driver', 'solana', '--from', '1', '--seeds', '5')],
+    catchers: [sim('--driver', 'systemd', '--seed', '27'), sim('--driver', 'near', '--seed', '46')],
   },
   {
     name: 'activation-allows-many-runs',
