@@ -1,3 +1,4 @@
+import type { Clock } from '../core/safety/time.ts';
 import type { DriverConfig, Health } from './driver.ts';
 import type { ClientLaunch, Invocation, Obstacle } from './launch.ts';
 import type { ForeignFile, InspectLayout } from './layout.ts';
@@ -29,6 +30,11 @@ export interface HandOverRules {
   readonly safeStart?: string;
   /** Each node has keys of its own, so none is searched for or moved. */
   keepsOwnKeys?(config: DriverConfig): boolean;
+  /** Records for the driver what only a running client can say. @returns a warning, or null. */
+  beforeStop?(
+    config: Pick<DriverConfig, 'chain' | 'paths' | 'unit'>,
+    clock: Clock,
+  ): Promise<string | null>;
   /** Tells the driver that the client is verified to have no key. */
   allowStart?(config: DriverConfig): void;
   /** Tells the driver which files it must leave where they are. */

@@ -1,8 +1,12 @@
+import { durationMs } from '../../core/safety/time.ts';
 import type { HandOverRules } from '../hand-over.ts';
 import { callRpc } from '../rpc.ts';
 import { parseNode } from './config.ts';
+import { KeyInspector } from './key-inspector.ts';
 import { inspectLayout, isNode } from './layout.ts';
 import { fetchHeader, fetchHealth } from './node-rpc.ts';
+
+const inspectionMs = durationMs(10_000);
 
 export const polkadotHandOver: HandOverRules = {
   readProgress: async ({ chain }, _, signal) => {
@@ -14,5 +18,15 @@ export const polkadotHandOver: HandOverRules = {
   inspectLayout,
   isClient: isNode,
   keepsOwnKeys: ({ chain }) => parseNode(chain).mode === 'distinct-keys',
+  // The guard starts a standby only if it knows which keys that has.
+  beforeStop: async ({ chain: settings, paths, unit }, clock) => {
+    const chain = parseNode(settings);
+    if (chain.mode !== 'distinct-keys') return null;
+    const keys = new KeyInspector({ chain, paths, clock });
+    const { distress } = await keys.inspect(() => false, clock.timeout(inspectionMs));
+    return keys.record.role === null
+      ? `${distress?.message}. On a standby, run this afterwards: systemctl start ${unit}`
+      : null;
+  },
   safeStart: 'finality is 10 blocks past the present head',
 };

@@ -15,15 +15,17 @@ export interface Inspection {
   readonly hasAnswered: boolean;
 }
 
+type InspectorOptions = Pick<PolkadotOptions, 'chain' | 'paths' | 'clock' | 'call'>;
+
 /** Compares the stash's keys on the chain with the keystore of a node in mode distinct-keys. */
 export class KeyInspector {
   readonly record: KeyRecord;
-  readonly #options: PolkadotOptions;
+  readonly #options: InspectorOptions;
   readonly #call: RpcCall;
   readonly #readers: Readonly<Record<'node' | 'witness', StashKeysReader>>;
   #witnessed: { readonly atMs: MonotonicMs; readonly keys: StashKeys | null } | null = null;
 
-  constructor(options: PolkadotOptions) {
+  constructor(options: InspectorOptions) {
     const { paths, clock, call = callRpc } = options;
     const { stash } = options.chain;
     this.record = new KeyRecord({ stateDir: paths.stateDir, stash, clock });

@@ -232,6 +232,11 @@ const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void
     writeRecord(stateDir, record);
     if (readMarker(stateDir) === null) writeMarker(stateDir, hasKey ? 'found' : 'unbound');
   };
+  const stop = async (): Promise<void> => {
+    const warning = await getHandOverRules(chain).beforeStop?.(config, machine.clock);
+    if (warning) machine.print(`Warning: ${warning}`);
+    await stopBoth(machine);
+  };
   const carryState = async (): Promise<void> =>
     carrier?.carry(toTransferContext(machine, inventory, stateFile), plan.state);
   const moveKey = (): void => {
@@ -247,7 +252,7 @@ const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void
   };
   await runSteps(machine, [
     ['Recording the plan', recordPlan],
-    [`Stopping ${unit}`, () => stopBoth(machine)],
+    [`Stopping ${unit}`, stop],
     ['Carrying the sign state over', carryState],
     ['Moving the key aside', moveKey],
     ['Connecting the client to its guard', () => setup.connect(machine, inventory, record)],

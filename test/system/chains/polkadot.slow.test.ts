@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { polkadotHandOver } from '../../../chains/polkadot/hand-over.ts';
 import { rules } from '../../../chains/polkadot/rules.ts';
 import { callRpc } from '../../../chains/rpc.ts';
 import { createSessionKeys } from './fakes/polkadot/server.ts';
@@ -125,6 +126,26 @@ test.each([
   await driver.start?.(harness.never);
   expect(stand.up).toBe(isStarted);
 });
+
+test.each([
+  { name: 'amber', isUp: true, mayStart: false },
+  { name: 'birch', isUp: true, mayStart: true },
+  { name: 'birch', isUp: false, mayStart: false },
+])(
+  'after the hand-over of $name (up: $isUp), its guard starts it: $mayStart',
+  async ({ name, isUp, mayStart }) => {
+    const side = await harness.side(name);
+    const config = {
+      unit: 'polkadot.service',
+      chain: { kind: 'polkadot', stash: harness.chain.stash, rpc: side.stand.url },
+      paths: { keyDir: side.keyDir, stateDir: join(harness.root, name, 'state') },
+    };
+    if (!isUp) await side.stand.stop();
+    const warning = await polkadotHandOver.beforeStop?.(config, systemClock);
+    await side.stand.stop();
+    expect([warning === null, await harness.mayStart(side.boot())]).toEqual([isUp, mayStart]);
+  },
+);
 
 describe('insert-key', () => {
   const mode = 'insert-key' as const;
