@@ -339,6 +339,8 @@ export const comeBack = async (excursion: Excursion): Promise<void> => {
     excursion.isInService && excursion.lease.phase === 'HELD' && excursion.holder.canSign();
   stack.isRepairing = true;
   for (let tries = 0; tries < maxReturnTries && !isBack(); tries += 1) {
+    // Most runs have no schedules, but a real stack's sweep ends the quarantine of a healthy node.
+    if (tries > 0) void stack.lambda.invoke('Rejoin', { sweep: true }, undefined);
     await operator.sleep(tries * retryMs);
     for (const node of nodes) node.heal();
     if (awaitsProof(excursion) && excursion.holder.destroyed) await typeAttest(excursion);
