@@ -66,8 +66,15 @@ describe('a run that needs an operator', () => {
   test('fails if no page arrives', async () => {
     const event: ClientEvent = {
       id: 'no-pages',
-      title: 'Every notice is lost',
-      begin: (_, { world }) => (world.topic.publish = () => ({ MessageId: '1' })),
+      title: 'No notice is urgent',
+      begin: (_, { world: { topic } }) => {
+        const publish = topic.publish.bind(topic);
+        const MessageAttributes = {
+          kind: { StringValue: 'trouble' },
+          severity: { StringValue: 'info' },
+        };
+        topic.publish = (input) => publish({ ...input, MessageAttributes });
+      },
     };
     const { findings } = await run('systemd', [{ ...holderLost, event }, holderLost], {
       setup: 'unanswered',
