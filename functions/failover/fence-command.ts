@@ -3,6 +3,7 @@ import { type CommandResult, explainCommand } from '../../adapters/aws/fencing/s
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
+import { mayBeDelivered } from '../../core/failover/fencing/late-command.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
@@ -95,16 +96,15 @@ const send = async (
   // The first command keeps the stored format that the first release reads.
   const intent = sent[attempt] ?? (attempt === 0 ? { nonce } : { nonce, waitedMs });
   const isNew = !sent[attempt];
-  if (isNew) {
-    await Promise.all([
-      records.writeFenceIntent(lease.validator, lease.term, intent, signal, attempt),
-      records.orders.addCommand(
-        { validator: lease.validator, node: lease.holder },
-        { term: lease.term, dueMs: deps.clock.epochMs() + commandLostMs },
-        signal,
-      ),
-    ]);
-  }
+  await Promise.all([
+    isNew && records.writeFenceIntent(lease.validator, lease.term, intent, signal, attempt),
+    // SSM may have refused the earlier tries, so the command's time begins anew.
+    records.orders.addCommand(
+      { validator: lease.validator, node: lease.holder },
+      { term: lease.term, dueMs: deps.clock.epochMs() + commandLostMs },
+      signal,
+    ),
+  ]);
   sent[attempt] = intent;
   const commandId = await fenceCommand.sendOnce(
     {
@@ -177,13 +177,13 @@ const checkCommand = async (
 };
 
 /** Whether SSM may still deliver the newest command. One whose reply was lost has no id. */
-export const isCommandUnderWay = (
-  { config, waitedMs }: FenceCommandContext,
+export const isCommandUnderWay = async (
+  { deps, lease, signal }: FenceCommandContext,
   { sent, ends }: SentCommands,
-): boolean => {
-  const last = sent.at(-1);
-  if (!last || ends.has(sent.length - 1)) return false;
-  return waitedMs < (last.waitedMs ?? config.timing.softFenceMs) + commandLostMs;
+): Promise<boolean> => {
+  if (sent.length === 0 || ends.has(sent.length - 1)) return false;
+  const key = { validator: lease.validator, node: lease.holder };
+  return mayBeDelivered(await deps.records.orders.readCommand(key, signal), deps.clock.epochMs());
 };
 
 /** When the next command may be sent, in milliseconds after TakeTerm. */

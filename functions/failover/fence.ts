@@ -99,7 +99,9 @@ const getDeadlineMs = (
  */
 const mayStillBeHit = async (search: ProofSearch, isReporting: boolean): Promise<boolean> => {
   const { deps, config, lease, pass, signal } = search;
-  if (!isReporting && pass.commands && isCommandUnderWay(search, pass.commands)) return true;
+  if (!isReporting && pass.commands && (await isCommandUnderWay(search, pass.commands))) {
+    return true;
+  }
   return (
     (await readPendingOrder(deps, { config, lease, node: lease.holder }, signal)) !== undefined
   );

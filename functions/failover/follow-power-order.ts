@@ -5,6 +5,7 @@ import { getPowerConfig, isProviderPower } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import type { Neighbour } from '../../core/failover/fencing/neighbours.ts';
 import {
+  hasExpired,
   isNewHolder,
   onPowerShown,
   type PowerOrder,
@@ -88,7 +89,8 @@ export const followPowerOrder = async (
   const shown = await getPowerSwitch(deps, power, findNodeSite(config, node))
     .follow({ validator: config.id, node, term: lease.term, power }, signal)
     .catch(logAndReturn(`Reading the power state of ${node}`, 'unknown' as const));
-  if (shown === 'off') {
+  // Nothing follows the order of a removed node, so it may be months old when the node is added again.
+  if (shown === 'off' && !hasExpired(order, power.kind, observedMs)) {
     for (const user of listRestorers(order, own, users)) await recordCut(deps, user, true, signal);
     if (order.mayRestart && config.policy.powerOn) await recordCut(deps, own, false, signal);
   }

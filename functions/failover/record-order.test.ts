@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
-import { orderTimesMs } from '../../core/failover/fencing/power-order.ts';
+import { maxEffectMs, orderTimesMs } from '../../core/failover/fencing/power-order.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
@@ -10,6 +10,7 @@ import {
   driven,
   fencing,
   makeConfig,
+  makeLease,
   proof,
   t,
   v,
@@ -18,6 +19,7 @@ import { FakeWorld, never } from '../../test/support/deps.ts';
 import { call, fenceInput } from '../../test/support/failover.ts';
 import { readPendingOrder } from '../queries/power-orders.ts';
 import { fence } from './fence.ts';
+import { followPowerOrder } from './follow-power-order.ts';
 import { createAnnouncer, type Announcement } from './record-order.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
@@ -134,3 +136,33 @@ test('a fence that gives up on a living holder sends no more orders, and waits f
   expect(await pass(300_000)).toMatchObject({ state: 'exhausted', holderAlive: true });
   expect(world.powerOffs).toBe(1);
 });
+
+test('a fence command counts from when SSM accepts it, not from the first try', async () => {
+  const world = createFencing();
+  world.config = makeConfig({ policy: { approvers: ['role/approver'], evidence: ['stopped'] } });
+  const refusing = world.deps();
+  refusing.fenceCommand.sendOnce = () => Promise.reject(new Error('throttled'));
+  await call(world, fence, { ...fenceInput, waitedMs: 2_000 }, refusing);
+  await wait(world, 100_000);
+  await call(world, fence, { ...fenceInput, waitedMs: 110_000 });
+  world.lease = makeLease({ holder: birch, candidate: birch });
+  expect([world.sent.length > 0, await isBlocked(world, amber)]).toEqual([true, true]);
+});
+
+test.each([
+  [0, true],
+  [maxEffectMs, false],
+])(
+  'an "off" that is first read %i ms after an order is due is undone: %s',
+  async (lateMs, expected) => {
+    const world = new FakeWorld();
+    await announce(world, amber);
+    await wait(world, orderTimesMs.ec2 + lateMs);
+    world.powerState = 'stopped';
+    for (const node of world.config.nodes) {
+      await followPowerOrder(world.deps(), world.config, node, never);
+    }
+    expect((await world.records.machines.readCut(v, amber, never)) !== undefined).toBe(expected);
+    expect(await world.records.orders.readPower(amber)).toMatchObject({ status: 'closed' });
+  },
+);

@@ -1,3 +1,4 @@
+import { decideLateCommand } from '../../core/failover/fencing/late-command.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
 import { isEnded } from '../../core/safety/lease.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
@@ -5,14 +6,6 @@ import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readVerdict } from '../queries/reading.ts';
 import { startUnits, type RejoinAttempt, type RejoinNeed } from './rejoin-node.ts';
-
-/**
- * An SSM agent can run a command that it has accepted at any later time. If a fence of an earlier
- * term runs before the guard has stored its new term, it stops the holder and masks its units.
- */
-
-/** By then a command that had already begun has ended, and Watch has seen what it did. */
-const effectMs = 120_000;
 
 /**
  * Starts the units of a holder that does not sign, if a fence command may be why. That gives it no
@@ -37,13 +30,9 @@ export const undoLateFence = async (
     readFreeze(deps, signal),
   ]);
   const nowMs = clock.epochMs();
-  if (report?.signing && verdict !== 'failing' && verdict !== 'halted') {
-    if ((report.armedTerm ?? 0) <= command.term) return;
-    const { supersededMs = nowMs } = command;
-    const isClosed = nowMs - supersededMs >= effectMs;
-    await records.orders.updateCommand(key, { ...command, supersededMs, isClosed }, signal);
-    return;
-  }
-  if (frozen || getActivePause(pause, nowMs)) return;
+  const decision = decideLateCommand({ command, report, verdict, nowMs });
+  if (decision.action === 'record')
+    await records.orders.updateCommand(key, decision.command, signal);
+  if (decision.action !== 'start-units' || frozen || getActivePause(pause, nowMs)) return;
   await startUnits(deps, { ...attempt, lease }, signal);
 };

@@ -1,5 +1,6 @@
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { mayBeDelivered } from '../../core/failover/fencing/late-command.ts';
 import {
   explainPendingOrder,
   isUnderWay,
@@ -34,9 +35,8 @@ export const readPendingOrder = async (
   ]);
   const nowMs = clock.epochMs();
   if (order && isUnderWay(order, nowMs)) return order;
-  const dueMs = command?.isClosed === false ? command.dueMs : undefined;
-  return dueMs !== undefined && nowMs < dueMs
-    ? { validator, purpose: 'command', dueMs }
+  return mayBeDelivered(command, nowMs)
+    ? { validator, purpose: 'command', dueMs: command.dueMs }
     : undefined;
 };
 

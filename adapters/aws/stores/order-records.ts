@@ -1,20 +1,13 @@
-import * as z from 'zod';
+import type * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
+import {
+  lastFenceCommand,
+  type LastFenceCommand,
+} from '../../../core/failover/fencing/late-command.ts';
 import { powerOrder, type PowerOrder } from '../../../core/failover/fencing/power-order.ts';
-import { term, type NodeId, type Term, type ValidatorId } from '../../../core/safety/ids.ts';
+import type { NodeId, Term, ValidatorId } from '../../../core/safety/ids.ts';
 import { logFailure } from '../../os/failure-log.ts';
 import { absent, itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
-
-const lastFenceCommand = z.object({
-  term,
-  /** Until then SSM may deliver it. */
-  dueMs: z.number().optional(),
-  /** When the node was first seen to hold a later term, which makes it refuse the command. */
-  supersededMs: z.number().optional(),
-  /** It can no longer stop the node, and has not left it stopped. */
-  isClosed: z.boolean(),
-});
-export type LastFenceCommand = z.infer<typeof lastFenceCommand>;
 
 interface NodeKey {
   readonly validator: ValidatorId;

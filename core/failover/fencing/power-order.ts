@@ -69,6 +69,9 @@ export type ShownPower = 'on' | 'stopping' | 'off' | 'unknown';
 export const isUnderWay = (order: PowerOrder | undefined, nowMs: number): boolean =>
   order !== undefined && order.status !== 'closed' && nowMs < order.dueMs;
 
+export const hasExpired = (order: PowerOrder, kind: PowerConfig['kind'], nowMs: number): boolean =>
+  nowMs >= order.lastMs + orderTimesMs[kind] + maxEffectMs;
+
 const purposes = {
   fence: 'a failover',
   test: 'a fence test',
@@ -133,9 +136,7 @@ export const onPowerShown = (
   nowMs: number,
 ): PowerOrder => {
   const { kind, shown } = reading;
-  if (nowMs >= order.lastMs + orderTimesMs[kind] + maxEffectMs) {
-    return { ...order, status: 'closed' };
-  }
+  if (hasExpired(order, kind, nowMs)) return { ...order, status: 'closed' };
   if (shown === 'stopping') return { ...order, dueMs: nowMs + orderTimesMs[kind] };
   if (shown === 'unknown') return order;
   let next = order;

@@ -100,6 +100,8 @@ const cheap = [
   'reboot-identity',
   'ask-not-asked',
   'ask-instants',
+  'commands-unread',
+  'commands-stale-report',
   'cut-off-kept-key',
   'cut-off-undone-exit',
 ];

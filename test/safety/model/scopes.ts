@@ -13,6 +13,7 @@ import { retireModel } from './fence/retire.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
 import { memberTableModel, type MemberTableScope } from './member-table.ts';
 import { isVoteLost, neededModel, countStepsToBlock, type NeededScope } from './needed.ts';
+import { commandBreaks, commandsModel, type CommandBreak } from './commands.ts';
 import { orderBreaks, ordersModel, type OrderBreak } from './orders.ts';
 import { providerBreaks, providerModel, type ProviderBreak } from './provider.ts';
 import { tableModel, type TableScope } from './table.ts';
@@ -340,6 +341,12 @@ export const scopes: readonly Scope[] = [
     maxStates: defaultMaxStates,
   },
   {
+    name: 'commands',
+    about: 'a node gets the key while a fence command of an earlier term is under way',
+    model: () => erase(commandsModel('commands', null)),
+    maxStates: defaultMaxStates,
+  },
+  {
     name: 'cut-off',
     about:
       'an operator attests a holder that is cut off: by either fact, or only its stopped client',
@@ -632,6 +639,12 @@ export const controls: readonly Control[] = [
     name: `orders-${broken}`,
     about,
     model: () => erase(ordersModel(`orders-${broken}`, broken as OrderBreak)),
+    maxStates: defaultMaxStates,
+  })),
+  ...Object.entries(commandBreaks).map(([broken, about]) => ({
+    name: `commands-${broken}`,
+    about,
+    model: () => erase(commandsModel(`commands-${broken}`, broken as CommandBreak)),
     maxStates: defaultMaxStates,
   })),
   ...Object.entries(attestationBreaks).map(([broken, about]) => ({
