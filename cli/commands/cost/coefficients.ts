@@ -22,8 +22,29 @@ export const coefficients = {
   },
   round: { defaultMs: 5000, reads: 1.5, writes: 1.167, metricLines: 1.167 },
   validators: {
-    release: { reads: 7.5, readsPerNode: 3.5, readsPerConfigUnit: 3.5, healthWrites: 1 },
-    gate: { reads: 6.5, readsPerNode: 1.5, readsPerConfigUnit: 3.5, healthWrites: 1 },
-    monitored: { reads: 2, readsPerNode: 0, readsPerConfigUnit: 1.5, healthWrites: 1 },
+    release: {
+      reads: 7.5,
+      readsPerNode: 3.5,
+      readsPerSwitch: 2,
+      readsPerProviderSwitch: 4.5,
+      readsPerConfigUnit: 3.5,
+      healthWrites: 1,
+    },
+    gate: {
+      reads: 6.5,
+      readsPerNode: 1.5,
+      readsPerSwitch: 0,
+      readsPerProviderSwitch: 0.5,
+      readsPerConfigUnit: 3.5,
+      healthWrites: 1,
+    },
+    monitored: {
+      reads: 2,
+      readsPerNode: 0,
+      readsPerSwitch: 0,
+      readsPerProviderSwitch: 0,
+      readsPerConfigUnit: 1.5,
+      healthWrites: 1,
+    },
   },
 };

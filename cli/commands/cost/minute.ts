@@ -3,6 +3,7 @@ import {
   type MonitoredConfig,
   type ValidatorConfig,
 } from '../../../core/config/config.ts';
+import { getPowerConfig, isProviderPower } from '../../../core/config/power.ts';
 import { getNoteShard, type SurveyNote } from '../../../core/fleet/survey-notes.ts';
 import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../../core/guard/pace.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
@@ -105,12 +106,17 @@ export const estimateMinute = (
   const stack = withNodes.length > 0 ? stacks.withNodes : stacks.monitored;
   const extraRounds = countRounds(withNodes) - 60_000 / round.defaultMs;
   const estimateValidator = (config: MonitoredConfig): ValidatorMinute => {
-    const { reads, readsPerNode, readsPerConfigUnit, healthWrites } =
-      validators[hasNodes(config) ? config.custody : 'monitored'];
-    const nodes = hasNodes(config) ? config.nodes.length : 0;
+    const rates = validators[hasNodes(config) ? config.custody : 'monitored'];
+    const nodeReads = (hasNodes(config) ? config.nodes : []).reduce((sum, node) => {
+      const power = getPowerConfig(node);
+      const switchReads = isProviderPower(power)
+        ? rates.readsPerProviderSwitch
+        : rates.readsPerSwitch;
+      return sum + rates.readsPerNode + (power ? switchReads : 0);
+    }, 0);
     return {
-      watchReads: reads + nodes * readsPerNode + countConfigUnits(config) * readsPerConfigUnit,
-      healthWrites,
+      watchReads: rates.reads + nodeReads + countConfigUnits(config) * rates.readsPerConfigUnit,
+      healthWrites: rates.healthWrites,
       guards: hasNodes(config) ? countGuardUnits(config) : { reads: 0, writes: 0 },
     };
   };

@@ -25,6 +25,7 @@ import {
 import { defaultFilter } from '../../../functions/console/search-form.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { hasNodes, type MonitoredConfig } from '../../../core/config/config.ts';
+import { getPowerConfig } from '../../../core/config/power.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { LastHeads } from '../../../functions/cache/last-heads.ts';
@@ -71,7 +72,9 @@ interface Counts {
 /** Validators of the same shape make the same calls, so one of them is counted for all. */
 const getShapeKey = (config: MonitoredConfig): string =>
   [
-    ...(hasNodes(config) ? [config.custody, config.nodes.length] : [config.vantages.length]),
+    ...(hasNodes(config)
+      ? [config.custody, ...config.nodes.map((node) => getPowerConfig(node)?.kind)]
+      : [config.vantages.length]),
     config.timing.probeMs,
     countConfigUnits(config),
   ].join();
@@ -120,7 +123,12 @@ const createCountingTable = (
   const add = (totals: Record<string, number>, pk: string, units: number): void => {
     // countNoteShardUnits counts these for the whole fleet.
     if (pk.startsWith('survey#')) return;
-    totals[pk] = (totals[pk] ?? 0) + units;
+    // The items of a machine count for the validators on it, because they grow with the fleet.
+    const users = [...fleet.values()]
+      .filter(hasNodes)
+      .filter(({ nodes }) => pk.startsWith('config##') && nodes.some(({ id }) => pk.endsWith(id)));
+    const keys = users.length > 0 ? users.map(({ id }) => itemKeys.config(id)) : [pk];
+    for (const key of keys) totals[key] = (totals[key] ?? 0) + units / keys.length;
   };
   const respond = (command: unknown): unknown => {
     atMs = tick();
@@ -139,7 +147,7 @@ const createCountingTable = (
       const { Item: item = {} } = command.input;
       const pk = String(item['pk']?.S);
       const health = item['deflated']?.B;
-      if (health || pk.startsWith('survey#')) written.set(pk, item);
+      if (health || /^(survey|fence)#/.test(pk)) written.set(pk, item);
       const bytes = `pk${pk}deflated`.length + (health?.length ?? 0);
       add(counts.writes, pk, Math.ceil(bytes / writeUnitBytes));
     }
@@ -184,6 +192,7 @@ const perValidatorKinds = [
   'approvals',
   'history',
   'watch',
+  'fence',
   'fence-test',
   'quarantine',
 ];

@@ -38,8 +38,18 @@ const measureValidator = async (kind: SampleKind) => {
     (await countValidator(config)).watchReads - watchReads;
   const readsPerNode = await countExtraReads(buildVariant(kind, { nodes: 3 }));
   const readsPerConfigUnit = await countExtraReads(buildVariant(kind, { extraUnits: 1 }));
+  const readsPerSwitch = (await countExtraReads(buildVariant(kind, { power: 'ec2' }))) / 2;
+  const readsPerProviderSwitch =
+    (await countExtraReads(buildVariant(kind, { power: 'provider' }))) / 2;
   const reads = watchReads - 2 * readsPerNode - readsPerConfigUnit;
-  return { reads, readsPerNode, readsPerConfigUnit, healthWrites };
+  return {
+    reads,
+    readsPerNode,
+    readsPerSwitch,
+    readsPerProviderSwitch,
+    readsPerConfigUnit,
+    healthWrites,
+  };
 };
 
 export const measureCoefficients = async (): Promise<typeof coefficients> => {

@@ -2,6 +2,7 @@ import type { Chains } from '../../../chains/index.ts';
 import {
   validatorConfig,
   type MonitoredConfig,
+  type NodeConfig,
   type ValidatorConfig,
 } from '../../../core/config/config.ts';
 import { readUnitBytes } from '../../../cli/commands/cost/minute.ts';
@@ -51,20 +52,31 @@ export const buildSampleFleet = (validators: number, chains = 1): ValidatorConfi
 
 interface Shape {
   readonly nodes?: number;
+  /** The switch of every node. */
+  readonly power?: 'ec2' | 'provider';
   readonly probeMs?: number;
   /** Read units by which the configuration is larger, as one with many keys is. */
   readonly extraUnits?: number;
 }
 
+const toRented = (node: NodeConfig, index: number): object => {
+  const id = `mi-${String(index).padStart(17, '0')}`;
+  const power = { kind: 'latitude', server: `sv_${index}`, parameter: 'latitude' };
+  return { ...node, id, principal: node.principal.replaceAll(node.id, id), power };
+};
+
 export type SampleKind = ValidatorConfig['custody'] | 'monitored';
 
 export const buildVariant = (
   kind: SampleKind,
-  { nodes: length = 2, probeMs, extraUnits = 0 }: Shape = {},
+  { nodes: length = 2, power, probeMs, extraUnits = 0 }: Shape = {},
 ): MonitoredConfig => {
   const plain = buildConfig(`${kind}-1`, length);
   const config = validatorConfig.parse({
     ...plain,
+    nodes: plain.nodes.map((node, index) =>
+      power === 'provider' ? toRented(node, index) : { ...node, power: power === 'ec2' },
+    ),
     custody: kind === 'gate' ? kind : 'release',
     chain: { ...plain.chain, padding: 'x'.repeat(extraUnits * readUnitBytes) },
     timing: { probeMs },

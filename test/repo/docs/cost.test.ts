@@ -37,7 +37,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
     startupMetrics: 10,
     metricLines: 13,
     essentialMetrics: { oneWatcher: 2, sharded: 4 },
-    pageOwnReads: 13,
+    pageOwnReads: 11,
     pageSeconds: expect.closeTo(0, 0) as number,
   });
   expect([...validators.values()]).toEqual(
@@ -45,7 +45,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
       // Duty health adds 1.5 reads and the write: $0.036 a month.
       watchReads: 18,
       healthWrites: 1,
-      pageReads: 14,
+      pageReads: 16,
       guards: { reads: 31, writes: 14 },
     })),
   );
@@ -58,6 +58,8 @@ test('the shipped coefficients are those from `npm run cost -- --write`', async 
 test.each([
   ['one node', [buildVariant('release', { nodes: 1 })]],
   ['twenty nodes', [buildVariant('release', { nodes: 20 })]],
+  ['twenty EC2 switches', [buildVariant('release', { nodes: 20, power: 'ec2' })]],
+  ['twenty rented servers', [buildVariant('release', { nodes: 20, power: 'provider' })]],
   ['five members with many keys', [buildVariant('gate', { nodes: 5, extraUnits: 12 })]],
   ['no nodes', [buildVariant('monitored', { probeMs: 1_000, extraUnits: 3 })]],
   ['fast probes', [buildVariant('release', { probeMs: 500 })]],
