@@ -11,6 +11,7 @@ import { PowerSightings } from '../aws/stores/power-sightings.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
+import type { Announce } from './switch.ts';
 
 /** The real client against a real TLS server that speaks Redfish, and can also misbehave. */
 
@@ -83,6 +84,48 @@ const expectNoSecret = (text: string): void => {
     expect(text).not.toContain(item);
   }
 };
+
+describe('an order', () => {
+  test.each([
+    [204, false],
+    [500, false],
+    [400, true],
+  ])(
+    'is announced before it is sent, and after status %i withdrawn: %s',
+    async (status, expected) => {
+      bmc.resetStatus = status;
+      const announced: object[] = [];
+      let isWithdrawn = false;
+      const announce: Announce = async (isOn) => {
+        announced.push({ isOn, isSent: bmc.heard.includes(order) });
+        return async () => {
+          isWithdrawn = true;
+        };
+      };
+      await Promise.allSettled([client().off(powerRequest(), never, undefined, announce)]);
+      expect([announced, isWithdrawn]).toEqual([[{ isOn: true, isSent: false }], expected]);
+    },
+  );
+  test('is not sent if it cannot be announced', async () => {
+    const announce: Announce = () => Promise.reject(new Error('throttled'));
+    await expect(client().off(powerRequest(), never, undefined, announce)).rejects.toMatchObject({
+      code: 'PowerFailed',
+    });
+    expect(bmc.heard).not.toContain(order);
+  });
+  test.each([
+    ['On', 'on'],
+    ['PoweringOn', 'on'],
+    ['Paused', 'on'],
+    ['PoweringOff', 'stopping'],
+    ['Off', 'off'],
+    ['Hibernating', 'unknown'],
+  ])('is followed without a reset or a leftover session: %s is %s', async (state, shown) => {
+    bmc.states = [state];
+    expect(await client().follow(powerRequest(), never)).toBe(shown);
+    expect([bmc.heard.includes(order), bmc.tokens.size]).toEqual([false, 0]);
+  });
+});
 
 describe('a fence', () => {
   const lease = fencing({ holder: cedar });

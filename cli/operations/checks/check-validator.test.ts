@@ -299,6 +299,21 @@ describe('a guard', () => {
       ),
     ).toBe('fail');
   });
+  test.each<[string, Partial<StoredState>, string]>([
+    [
+      'a power order',
+      { pendingOrders: { [birch]: { validator: v, purpose: 'test', dueMs: now } } },
+      'fail',
+    ],
+    [
+      'a fence command',
+      { pendingOrders: { [birch]: { validator: v, purpose: 'command', dueMs: now } } },
+      'fail',
+    ],
+    ['an order that cannot be read', { unknown: { pendingOrders: unreadable } }, 'unknown'],
+  ])('that may be stopped by %s', (_, stored, expected) => {
+    expect(diagnosisFor({ stored }, 'ready', 'birch')).toBe(expected);
+  });
   test('that lags behind the highest other node', () => {
     expect(diagnosisFor({ stored: { quarantined: [birch] } }, 'ready', 'birch')).toBe('fail');
     expect(diagnosisFor({ stored: { quarantined: [birch] } }, 'ready', 'amber')).toBe('ok');

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { addOrder } from '../../../core/failover/fencing/power-order.ts';
 import type { Observation } from '../../../core/watch/verdict.ts';
 import {
   baton,
@@ -15,6 +16,7 @@ import {
   typed,
   useCli,
   leases,
+  members,
   arbiter,
   writeValidators,
   expectError,
@@ -60,6 +62,36 @@ const advancingChain = (observe: (head: number) => Observation) => {
   set({ onProbe });
   return onProbe;
 };
+
+describe('a machine that may yet lose its power', () => {
+  const order = addOrder(
+    undefined,
+    { revision: 'a', validator: hub, purpose: 'test', tenures: [], mayRestart: true },
+    { kind: 'ovh', nowMs: 1_700_000_000_000 },
+  );
+  test.each([
+    {
+      role: 'the first holder',
+      prepare: () => seal(),
+      run: () => baton('apply', writeValidators(), ...enrolling),
+      read: async () => (await lease()) ?? records().readConfig(hub),
+    },
+    {
+      role: 'a member',
+      prepare: () => enrolled((item) => Object.assign(item, { custody: 'gate' })),
+      run: () => baton('gate', 'add', 'hub-1', 'amber'),
+      read: () => members().read(hub, amber),
+    },
+  ])('becomes $role only after the order has ended', async ({ prepare, run, read }) => {
+    await prepare();
+    await records().orders.replacePower(amber, undefined, order);
+    await run();
+    expectError({ code: 'MachineUnavailable' });
+    expect(await read()).toBeUndefined();
+    await records().orders.replacePower(amber, order, { ...order, status: 'closed' });
+    expect(await run()).toBe(0);
+  });
+});
 
 describe('an enrolment', () => {
   test('is refused while something signs with the key, and nothing is written', async () => {
