@@ -23,6 +23,8 @@ export interface PowerTest {
   readonly code: PowerTestCode;
   /** A one-line description, without secrets. */
   readonly how: string;
+  /** A risk that does not keep the switch from working. */
+  readonly warning?: string;
 }
 
 export const powerTestCodes = ['works', ...powerErrorCodes] as const;
@@ -50,6 +52,8 @@ export const fenceResult = z.strictObject({
   code: z.enum(fenceTestCodes),
   /** A one-line description. */
   how: z.string().overwrite(toOneLine).min(1).max(600),
+  /** A risk that does not fail the test. */
+  warning: z.string().overwrite(toOneLine).min(1).max(600).optional(),
   /** The tester's wall clock, for display and for the age of the result. */
   atMs: z.number().int().min(0),
   /** When the fence last passed. Absent if it never has. */
@@ -89,6 +93,7 @@ export const listRequiredFences = ({
 export interface FenceVerdict {
   readonly code: FenceTestCode;
   readonly how: string;
+  readonly warning?: string;
 }
 
 /** The line that the SSM document `inspect` prints. A later version may add fields. */
@@ -165,6 +170,7 @@ export const buildFenceTestRecord = (options: {
         kind: fence.kind,
         code: current.code,
         how: current.how.slice(0, 600),
+        ...(current.warning === undefined ? {} : { warning: current.warning }),
         atMs: options.atMs,
         ...(workedAtMs === undefined ? {} : { workedAtMs }),
       },

@@ -72,6 +72,14 @@ describe('fence-test', () => {
     expect(sentence).toEqual(wording(v, amber, code));
     expect(world.clock.monotonicMs()).toBeLessThanOrEqual(76_000);
   });
+  test("a switch's warning is recorded, and ends with its cause", async () => {
+    const world = createWorld();
+    for (const risk of [{ warning: 'A risk.' }, undefined]) {
+      world.fences.powerTest = { works: true, code: 'works', how: 'So.', ...risk };
+      expect(await call(world)).toMatchObject({ failed: 0 });
+      expect((await readRecord(world))?.results.at(-1)?.warning).toBe(risk?.warning);
+    }
+  });
   test('a power switch that would not work is a failure', async () => {
     const world = createWorld();
     world.fences.powerTest = {

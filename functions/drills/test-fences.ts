@@ -82,21 +82,23 @@ const testPowerSwitch = async ({
   const nodeConfig = config.nodes.find(({ id }) => id === node);
   const power = nodeConfig && getPowerConfig(nodeConfig);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
-  const { works, code, how } = await getPowerSwitch(deps, power, findNodeSite(config, node)).test(
-    { validator: config.id, node, term, power },
-    signal,
-  );
+  const { works, code, ...details } = await getPowerSwitch(
+    deps,
+    power,
+    findNodeSite(config, node),
+  ).test({ validator: config.id, node, term, power }, signal);
   if (
     works &&
     isProviderPower(power) &&
     !(await deps.records.servers.isConfirmed(node, power, signal))
   ) {
     return {
+      ...details,
       code: 'PowerUnconfirmed',
-      how: `${how} ${describeUnconfirmed(config.id, nodeConfig.name)}`,
+      how: `${details.how} ${describeUnconfirmed(config.id, nodeConfig.name)}`,
     };
   }
-  return { code: works || code !== 'works' ? code : 'PowerUnusable', how };
+  return { ...details, code: works || code !== 'works' ? code : 'PowerUnusable' };
 };
 
 const testFence = async (

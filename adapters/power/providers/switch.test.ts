@@ -193,14 +193,13 @@ test.each([
   'ovh: monitoring %s with noIntervention %s adds a warning: %s',
   async (monitoring, noIntervention, warns) => {
     const { provider, check } = setUp('ovh');
-    const plain = await check();
     provider.rewrite = (body) =>
       body.replace(
         '"state"',
         `"monitoring":${monitoring},"noIntervention":${noIntervention},"state"`,
       );
-    const { works, how } = await check();
-    expect([works, how !== plain.how]).toEqual([true, warns]);
+    const { works, warning } = await check();
+    expect([works, warning !== undefined]).toEqual([true, warns]);
   },
 );
 

@@ -269,8 +269,8 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     if (read.error) return { works: false, code: read.error.code, how: `${read.error.message}.` };
     try {
       const warning = await api.check?.(power, this.#withTimeout(signal));
-      const shown = `${api.name} (preview) shows server ${power.server} as ${read.state}.`;
-      return { works: true, code: 'works', how: warning ? `${shown} ${warning}` : shown };
+      const how = `${api.name} (preview) shows server ${power.server} as ${read.state}.`;
+      return { works: true, code: 'works', how, ...(warning ? { warning } : {}) };
     } catch (error) {
       const { code, message } = toPowerError(error, 'it');
       return { works: false, code, how: `${api.name}: ${message}.` };

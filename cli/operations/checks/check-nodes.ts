@@ -11,7 +11,7 @@ import { checkKeyFiles } from './check-key-files.ts';
 import { checkMachineLoss } from './check-machine-loss.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
-import { checkSwitches } from './check-switches.ts';
+import { checkSwitches, checkSwitchWarnings } from './check-switches.ts';
 import { checkValidatorReading, type ValidatorReading, toWatchedState } from './check-validator.ts';
 import { observedValue, type Observed } from '../../../core/observed.ts';
 import type { Finding } from './finding.ts';
@@ -63,6 +63,7 @@ export const checkValidators = async (
       ...checkOutage(config, isHomeRegion),
       checkMachineLoss(state, tests),
       ...checkSwitches(state),
+      ...checkSwitchWarnings(config, tests),
       ...checkMachines(facts, config),
       ...checkClients(config, clients),
       ...checkCompanions(config, companions),

@@ -1,11 +1,15 @@
-import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { nodeName, type ValidatorConfig } from '../../../core/config/config.ts';
 import {
   formatConfirmCommand,
   getPowerConfig,
   isProviderPower,
 } from '../../../core/config/power.ts';
 import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';
-import type { FenceTestRecord } from '../../../core/fleet/fence-test.ts';
+import {
+  listRequiredFences,
+  type FenceResult,
+  type FenceTestRecord,
+} from '../../../core/fleet/fence-test.ts';
 import { acceptsEvidence } from '../../../core/safety/proofs.ts';
 import { diagnose, type Finding } from './finding.ts';
 
@@ -41,3 +45,20 @@ export const checkSwitches = ({
       ...diagnose('warn', message, formatConfirmCommand(config.id, name)),
     }));
 };
+
+/** These too stay out of the check `fences`, so that they do not hold up the hand-over. */
+export const checkSwitchWarnings = (
+  config: ValidatorConfig,
+  results: readonly FenceResult[],
+): Finding[] =>
+  listRequiredFences(config).flatMap(({ node, kind }) => {
+    const result = results.find((tested) => tested.node === node && tested.kind === kind);
+    if (result?.warning === undefined) return [];
+    const next = `Change that setting, then: baton fence-test ${config.id}`;
+    return {
+      check: 'switch',
+      validator: config.id,
+      node: nodeName(config, node),
+      ...diagnose('warn', result.warning, next),
+    };
+  });

@@ -43,9 +43,10 @@ const summarize = async (context: Context, validator: ValidatorId): Promise<Fenc
   ]);
   const { ok, sentence } = describeFences({ config, record }, context.clock.epochMs());
   const results = record?.results ?? [];
-  const lines = results.map(({ node, kind, code, how, atMs }) => {
+  const lines = results.flatMap(({ node, kind, code, how, warning, atMs }) => {
     const result = code === 'works' ? 'works' : `FAILED ${code}`;
-    return `  ${nodeLabel(config, node)} ${kind}: ${result} at ${formatUtc(atMs)}. ${how}`;
+    const line = `  ${nodeLabel(config, node)} ${kind}: ${result} at ${formatUtc(atMs)}. ${how}`;
+    return warning === undefined ? [line] : [line, `    Warning: ${warning}`];
   });
   const failed = listFailedFences(listRequiredFences(config), record).length > 0;
   return {

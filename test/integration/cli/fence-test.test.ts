@@ -7,6 +7,7 @@ import {
 } from '../../../core/fleet/fence-test.ts';
 import {
   baton,
+  batonText,
   client,
   enrolled,
   fenceTestRequests,
@@ -24,12 +25,17 @@ useCli();
 
 const nowMs = 1_700_000_000_000;
 /** Writes what the FenceTest function would record. */
-const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> => {
+const recordResults = async (
+  code: FenceTestCode = 'works',
+  atMs = nowMs,
+  warning?: string,
+): Promise<void> => {
   const fence = listRequiredFences(makeConfig());
   const tested = fence.map((fence) => ({
     ...fence,
     code: fence.kind === 'stopped' ? ('works' as const) : code,
     how: 'So.',
+    ...(warning && fence.kind === 'powered-off' ? { warning } : {}),
   }));
   await new FenceTests({ client, table: 'baton' }).write(
     buildFenceTestRecord({
@@ -75,6 +81,21 @@ test('a failed fence exits with 7 and names the runbook, and status and doctor r
     sentence: message,
     next: 'baton fence-test hub-1',
   });
+});
+test("a switch's warning shows in the test and in doctor, and fails no fence", async () => {
+  await enrolled();
+  const warning = 'A technician may start it.';
+  recordOnRun('works', nowMs, warning);
+  await batonText('fence-test', 'hub-1');
+  expect(text).toMatchSnapshot();
+  expect(await baton('fence-test', 'hub-1')).toBe(0);
+  await baton('doctor', 'hub-1');
+  const findings = printedJson['findings'] as { check: string }[];
+  expect(findings.filter(({ check }) => ['fences', 'switch'].includes(check))).toMatchObject([
+    { check: 'fences', state: 'ok' },
+    { node: 'amber', state: 'warn', sentence: warning },
+    { node: 'birch', state: 'warn', sentence: warning },
+  ]);
 });
 test('an old or missing test is a warning', async () => {
   await enrolled();
