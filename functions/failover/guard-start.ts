@@ -11,22 +11,17 @@ import type { Deps } from '../middleware/deps.ts';
 
 type StartDeps = Pick<Deps, 'records' | 'clock'>;
 
-/**
- * A lower bound on the time since this report's guard replaced another.
- * @param firstSinceMs what to note if no guard of the node has been noted yet.
- */
+/** A lower bound on the time since this report's guard started. */
 export const readGuardAgeMs = async (
   { records, clock }: StartDeps,
   { validator, node, writer = '' }: NodeReport,
   signal: AbortSignal,
-  firstSinceMs?: number,
 ): Promise<number> => {
   const nowMs = clock.epochMs();
   const noted = await records.servers.readGuardStart(validator, node, signal);
   if (noted?.writer === writer) return nowMs - noted.sinceMs;
-  const sinceMs = noted ? nowMs : (firstSinceMs ?? nowMs);
-  await records.servers.writeGuardStart(validator, node, { writer, sinceMs }, signal);
-  return nowMs - sinceMs;
+  await records.servers.writeGuardStart(validator, node, { writer, sinceMs: nowMs }, signal);
+  return 0;
 };
 
 /** Called every minute, so that the fence of a guard that has run for long need not wait. */
@@ -38,5 +33,5 @@ export const noteGuardStart = async (
 ): Promise<void> => {
   if (!isProviderPower(getPowerConfig(node))) return;
   const report = await deps.records.readReport(validator, node.id, signal);
-  if (report) await readGuardAgeMs(deps, report, signal, 0);
+  if (report) await readGuardAgeMs(deps, report, signal);
 };

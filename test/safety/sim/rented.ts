@@ -1,4 +1,5 @@
 import { marshall } from '@aws-sdk/util-dynamodb';
+import type { Item } from '../../../adapters/aws/stores/batch.ts';
 import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -30,6 +31,24 @@ export const toRentedConfig = (
   },
 });
 
+/** A run stands for a fleet that has been up for long, so the sweep has noted its first guards. */
+const noteFirstGuards = ({ table, writeListeners }: World): void => {
+  const noted = new Set<string>();
+  const note = (item: Item | undefined): void => {
+    const [validator, node, writer] = ['validator', 'node', 'writer'].map(
+      (name) => item?.[name]?.S,
+    );
+    if (!validator || !node || !writer || item?.['pk']?.S !== itemKeys.node(validator, node))
+      return;
+    const pk = itemKeys.guardStart(validator, node);
+    if (noted.has(pk)) return;
+    noted.add(pk);
+    table.items.set(pk, marshall({ pk, writer, sinceMs: 0 }));
+  };
+  for (const item of table.items.values()) note(item);
+  writeListeners.push(({ after }) => note(after));
+};
+
 /** `servers` of the result are in the order of the first validator's nodes. */
 export const rentServers = (
   world: World,
@@ -40,6 +59,7 @@ export const rentServers = (
   const nowMs = (): number => scheduler.nowMs;
   const provider = new FakeProvider(kind, nowMs);
   world.lambda.provider = provider;
+  noteFirstGuards(world);
   for (const node of world.config.nodes) {
     const power = getPowerConfig(node);
     if (!isProviderPower(power)) throw new Error(`${node.name} has no provider's switch`);
