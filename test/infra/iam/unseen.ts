@@ -82,8 +82,6 @@ export const unseen: Readonly<Record<string, string>> = {
   'RequesterPolicy ReadItems dynamodb:GetItem member#*': gate,
   'FailoverRole DeliverLog ':
     'Step Functions uses these when an update removes or restores the log of an earlier release',
-  'FenceRole FollowCommands ssm:ListCommands':
-    'used after a send whose response was lost; see functions/failover/fence-command.test.ts',
   'FenceTestRole FollowCommands ssm:ListCommands': searchesFirst,
   'WatchRole FindPing ': searchesFirst,
   'AssessRole ReadItems dynamodb:GetItem planned#*':
