@@ -215,5 +215,7 @@ test.each([
     nodePath('etc/baton/hub-1.env'),
     formatFacts({ validator: 'hub-1', unit: 'x.service', standbyRuns: true }),
   );
-  expect(run('rejoin', 4).last).toMatchObject({ ok });
+  expect(run('rejoin', 4, { SSM_Most: 'slot-99' }).last).toMatchObject(
+    ok ? { ok } : { ok, code: 'Refused' },
+  );
 });
