@@ -58,7 +58,7 @@ export class Guard {
   #lastMessage = '';
   #lastReason = '';
   #readFailed = false;
-  #backgroundReport: Promise<unknown> | null = null;
+  #isReportingInBackground = false;
   /** The last term that this guard process declared, unless the client may have lost its record. */
   #declaredTerm: Term | null = null;
 
@@ -523,7 +523,10 @@ export class Guard {
       isAcknowledged(this.#report({}, signal), (reason) => this.#logReason(reason));
     if (!this.#readFailed || this.#keptKey.term === null) return send();
     // A restart during an outage must be quick, and cannot wait for the table's timeouts.
-    this.#backgroundReport ??= send().finally(() => (this.#backgroundReport = null));
+    if (!this.#isReportingInBackground) {
+      this.#isReportingInBackground = true;
+      void send().finally(() => (this.#isReportingInBackground = false));
+    }
     return false;
   }
 
