@@ -38,7 +38,7 @@ const pollMs = 50;
 
 export class ClientMachine extends Machine implements Daemon {
   readonly process: ClientProcess;
-  readonly guardFile: Daemon['guardFile'];
+  readonly guardFile: Daemon['guardFile'] & { readonly paths: { readonly stateDir: string } };
   readonly createDriver: CreateDriver | undefined;
   /** Loading takes minutes. A run checks at its end that somebody signs. */
   override readonly maxSilentMs = Infinity;
