@@ -1,3 +1,4 @@
+import { systemClock } from '../adapters/os/clock.ts';
 import { scenarioNames, scenarios } from '../cli/operations/sandbox/scenarios.ts';
 import { controls, scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
@@ -30,7 +31,8 @@ const simControl = (args: string, violation: RegExp): CiJob => ({
 });
 
 /** Each day has seeds of its own, which begin with its UTC date. A failure prints its seed. */
-const firstSeedOfToday = Number(new Date().toISOString().slice(2, 10).replaceAll('-', '')) * 1_000;
+const firstSeedOfToday =
+  Number(new Date(systemClock.epochMs()).toISOString().slice(2, 10).replaceAll('-', '')) * 1_000;
 const simToday = (args: string, offset = 0): CiJob =>
   sim(`${args} --from ${firstSeedOfToday + offset}`);
 
@@ -385,6 +387,7 @@ export const requestParts: readonly CiPart[] = [
       alone(npm('bench:gate-chain', '--control')),
       alone(npm('bench:gate', '--quick')),
       alone(npm('bench:lambda', '--runs 4 --check')),
+      alone(npm('bench:history', '--days 2')),
       alone(npm('bench:status')),
       alone(npm('bench:survey')),
       alone(npm('bench:capacity', '--only slow,fast,many')),
