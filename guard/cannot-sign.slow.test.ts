@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { createRecords } from '../adapters/aws/stores/records.ts';
-import { bundledBlstNames } from '../chains/ethereum/signer/bls.ts';
+import { bundledBlstNames } from '../adapters/os/native-libraries.ts';
 import { parseDistressCode, reportsCannotSign } from '../core/compat/legacy-text.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { bundleGuard } from '../infra/build/bundle-guard.ts';

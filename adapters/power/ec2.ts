@@ -1,4 +1,3 @@
-import type { EC2ServiceException } from '@aws-sdk/client-ec2';
 import type { NamedSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ShownPower } from '../../core/failover/fencing/power-order.ts';
@@ -42,10 +41,13 @@ const shownPower: Readonly<Record<string, ShownPower>> = {
   terminated: 'off',
 };
 
+interface SdkError {
+  readonly $metadata?: { readonly httpStatusCode?: number; readonly attempts?: number };
+}
+
 /** If the SDK has retried, an earlier attempt may have worked. */
 const wasRefused = ({ cause }: Error): boolean => {
-  const { httpStatusCode = 0, attempts = 1 } =
-    (cause as Partial<EC2ServiceException> | undefined)?.$metadata ?? {};
+  const { httpStatusCode = 0, attempts = 1 } = (cause as SdkError | undefined)?.$metadata ?? {};
   return isRefusalStatus(httpStatusCode) && attempts === 1;
 };
 

@@ -1,7 +1,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { AdminCommand } from '../../chains/client-check.ts';
 import type { RunProgram } from '../../chains/node.ts';
-import { bundledBlstNames } from '../../chains/ethereum/signer/bls.ts';
+import { bundledBlstNames } from '../../adapters/os/native-libraries.ts';
 import { registry } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
 import { runCommand, Systemctl } from '../../adapters/os/commands.ts';

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { extract } from 'tar';
 import { root } from '../../adapters/os/installation.ts';
-import { bundledBlstNames } from '../../chains/ethereum/signer/bls.ts';
+import { bundledBlstNames } from '../../adapters/os/native-libraries.ts';
 import { readLock, type LockFile } from './lock.ts';
 
 /**

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { SecretKey } from '@chainsafe/blst';
+import { bundledBlstNames } from '../../../adapters/os/native-libraries.ts';
 
 /** BLS12-381 through blst. It is native code, so it is loaded only where keys are used. */
 
@@ -19,12 +20,6 @@ let loaded: Blst | null = null;
 
 // Not a string literal, so that bundlers leave the native code out. The guard ships its own copy.
 const library = ['@chainsafe', 'blst'].join('/');
-
-/** The libraries that the build puts beside the guard, by the architecture of a Linux node. */
-export const bundledBlstNames: Readonly<Record<string, string>> = {
-  x64: 'blst.node',
-  arm64: 'blst-arm64.node',
-};
 
 /** The library for this machine beside one of the programs, or null. */
 export const findBundledBlst = (

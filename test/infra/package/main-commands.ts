@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { bundledBlstNames } from '../../../chains/ethereum/signer/bls.ts';
+import { bundledBlstNames } from '../../../adapters/os/native-libraries.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { cliJson } from '../../../cli/program/json.ts';
