@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
+import { systemClock } from '../adapters/os/clock.ts';
 import { HistoryStore } from '../chains/ethereum/signer/store.ts';
 import { parseWith } from '../core/parse.ts';
 import { makeKeys, votedIn, writeLongHistory } from '../test/support/chains/long-history.ts';
@@ -31,13 +32,13 @@ const floor = { kind: 'eip3076', slot: 0, source: 0, target: 0 } as const;
 const measure = async (action: () => Promise<void>) => {
   const delays = monitorEventLoopDelay();
   delays.enable();
-  const startedMs = performance.now();
+  const startedMs = systemClock.monotonicMs();
   const cpuBefore = process.cpuUsage();
   await action();
   delays.disable();
   const { user, system } = process.cpuUsage(cpuBefore);
   return {
-    seconds: (performance.now() - startedMs) / 1e3,
+    seconds: (systemClock.monotonicMs() - startedMs) / 1e3,
     cpuSeconds: (user + system) / 1e6,
     stallMs: delays.max / 1e6,
     peakMb: process.resourceUsage().maxRSS / 1_024,
@@ -59,9 +60,9 @@ const measureVotes = (store: HistoryStore, file: string) => {
     const history = votedIn(epoch);
     for (const key of keys) {
       const { size } = statSync(file);
-      const startedMs = performance.now();
+      const startedMs = systemClock.monotonicMs();
       store.advance(key, history);
-      const tookMs = performance.now() - startedMs;
+      const tookMs = systemClock.monotonicMs() - startedMs;
       (statSync(file).size < size ? compacting : usual).push(tookMs);
       largestBytes = Math.max(largestBytes, size);
     }

@@ -227,12 +227,17 @@ describe("TakeTerm's reservation", () => {
     expect(await reserve(first)).toBe('reserved');
   });
 
-  test('reads only the drains for a node without a capacity', async () => {
+  test('reads only the orders and drains for a node without a capacity', async () => {
     const [first] = await storeFleet({ a: spare(1), b: spare(1) });
     const send = vi.spyOn(client, 'send');
     expect(await reserve(first, { candidate: cedar })).toBe('reserved');
     const keys = send.mock.calls.map(([{ input }]) => (input as { Key: { pk: object } }).Key.pk);
-    expect(keys).toEqual([{ S: itemKeys.lease('a') }, { S: itemKeys.drains() }]);
+    expect(keys).toEqual([
+      { S: itemKeys.lease('a') },
+      { S: itemKeys.powerOrder(cedar) },
+      { S: itemKeys.lastFenceCommand('a', cedar) },
+      { S: itemKeys.drains() },
+    ]);
   });
 
   test('refuses a machine that was drained after the plan, but never the holder', async () => {
