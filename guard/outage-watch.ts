@@ -42,6 +42,8 @@ export class OutageWatch {
   #history: RunHistory;
   #lease: LeaseState = 'confirmed';
   #isHeldDown = false;
+  /** The run whose job the guard's own stop has replaced. That job may have been a restart. */
+  #preemptedRun: string | null | undefined;
   /** Samples are taken in turn, so that an older one never follows a newer one. */
   #sampling: Promise<unknown> = Promise.resolve();
 
@@ -100,7 +102,8 @@ export class OutageWatch {
   /** A stop that is already under way is somebody else's. */
   async #beforeStop(): Promise<void> {
     const status = await this.#sample();
-    if (status && status.state !== 'deactivating') this.#history = onGuardStop(this.#history);
+    if (status?.state === 'deactivating') this.#preemptedRun = status.run;
+    else if (status) this.#history = onGuardStop(this.#history);
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -138,7 +141,8 @@ export class OutageWatch {
     const reason = findGiveUpReason(this.#history, clock.monotonicMs());
     if (this.#lease !== 'unreadable' || reason === null) return;
     this.#enter('given-up');
-    this.#isHeldDown = this.#history.state === 'stopped';
+    const { state, run } = this.#history;
+    this.#isHeldDown = state === 'stopped' && run !== this.#preemptedRun;
     giveUp(
       `${reason}: ${config.unit} ${explanations[reason]}, and another node may have taken over. This guard gives up the key until it can read the lease again.`,
     );

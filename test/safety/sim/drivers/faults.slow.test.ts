@@ -51,6 +51,27 @@ test.each(['powers-off', 'fences', 'careless'] as const)(
   },
 );
 
+test("a restart that a cut-off guard's own stop cancels does not keep the client down", async () => {
+  const restart = step('operator-kill-restart');
+  const event: ClientEvent = {
+    ...restart.event,
+    begin: (machine, deployment) => {
+      // The guard is then still importing the keys.
+      if (machine.process.stage === 'running') {
+        deployment.after(2_500, () => restart.event.begin(machine, deployment));
+      } else deployment.after(100, () => event.begin(machine, deployment));
+    },
+  };
+  const steps = [
+    step('isolation'),
+    { ...restart, afterMs: 20_000 },
+    { ...restart, event, afterMs: 0 },
+  ];
+  const pace = { loadMs: 40, replayMs: 0, stopMs: 600, adminMs: 800 };
+  const { findings } = await run('ethereum-keymanager', steps, { setup: 'unanswered', pace });
+  expect(findings).toEqual([]);
+});
+
 describe('a run that needs an operator', () => {
   const [holderLost, standbyLost] = [step('machine-lost'), step('machine-lost', 'standby')];
 
