@@ -76,6 +76,16 @@ const getWatermarkBounds = (
   };
 };
 
+/** Also needed after its units have started, because a slow order may cut the power only then. */
+const tryRestorePower = (
+  deps: RejoinDeps,
+  { config, node }: Pick<RejoinAttempt, 'config' | 'node'>,
+  signal: AbortSignal,
+): Promise<string | null> =>
+  restorePower(deps, config, node, signal).catch(
+    logAndReturn(`Restoring the power of ${node}`, null),
+  );
+
 /** Runs the rejoin document. A command that cannot be sent is a failure without a code. */
 export const startUnits = async (
   deps: RejoinDeps,
@@ -84,9 +94,7 @@ export const startUnits = async (
 ): Promise<CommandResult> => {
   const { validator, term } = lease;
   const site = findNodeSite(config, node);
-  const powerObstacle = await restorePower(deps, config, node, signal).catch(
-    logAndReturn(`Restoring the power of ${node}`, null),
-  );
+  const powerObstacle = await tryRestorePower(deps, { config, node }, signal);
   if (powerObstacle !== null) return { outcome: 'failed', reason: powerObstacle };
   const isSwitched = config.nodes.some((entry) => entry.id === node && entry.power === true);
   if (isSwitched && downInstanceStates.includes(await deps.power.state(node, signal, site))) {
@@ -193,7 +201,10 @@ export const startReadmitted = async (
 ): Promise<boolean> => {
   const { config, node, record } = attempt;
   const notes = await deps.records.readQuarantineNotes(config.id, node, signal);
-  if (notes?.rejoin?.term === record.term && notes.rejoin.isStarted) return false;
+  if (notes?.rejoin?.term === record.term && notes.rejoin.isStarted) {
+    await tryRestorePower(deps, attempt, signal);
+    return false;
+  }
   if ((await startUnits(deps, attempt, signal)).outcome !== 'done') return false;
   const rejoin = { term: record.term, isStarted: true, refusals: 0, obstacle: '' };
   await deps.records.writeQuarantineNotes(config.id, node, { ...notes, rejoin }, signal);
@@ -233,7 +244,10 @@ export const tryEndQuarantine = async (
   // Without the other nodes' heights: an idle standby reports rarely, so it would always seem behind.
   const unfit = explainUnfit(attempt, { [node]: report });
   const wasStarted = isStarted;
-  if (!isStarted) {
+  if (isStarted) {
+    const powerObstacle = await tryRestorePower(deps, attempt, signal);
+    if (powerObstacle !== null) return retryLater(powerObstacle);
+  } else {
     // The document starts the units, which must not disturb a repair. Ready units run already.
     if (before && refusals >= maxBlindRefusals && unfit !== null) return before.obstacle;
     const result = await startUnits(deps, attempt, signal);

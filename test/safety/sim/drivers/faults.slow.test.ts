@@ -72,6 +72,22 @@ test("a restart that a cut-off guard's own stop cancels does not keep the client
   expect(findings).toEqual([]);
 });
 
+test('a server that a slow order cuts in quarantine, after its units have started, gets its power back', async () => {
+  const event: ClientEvent = {
+    id: 'late-cut',
+    title: 'The holder returns before the order takes effect, but its client needs longer',
+    begin: (machine, deployment) => {
+      machine.crash('a power cut');
+      machine.process.pace = { ...machine.process.pace, loadMs: 150_000 };
+      deployment.after(60_000, () => machine.boot());
+    },
+  };
+  const { findings } = await run('cometbft', [{ event, target: 'holder', afterMs: 0 }], {
+    hosting: 'ovh',
+  });
+  expect(findings).toEqual([]);
+});
+
 describe('a run that needs an operator', () => {
   const [holderLost, standbyLost] = [step('machine-lost'), step('machine-lost', 'standby')];
 
