@@ -7,9 +7,11 @@ import { nextTerm } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { isSameReport } from '../../core/watch/holder-health.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
 
-const writeTimeoutMs = durationMs(1_500);
+const timeoutMs = durationMs(1_500);
 
 /**
  * Records how the holder failed, for Rejoin. Only the report from before the fence shows that: a
@@ -27,17 +29,26 @@ export const recordFault = async (
 ): Promise<void> => {
   const { config, plan, lease, reports } = move;
   if (lease.term !== plan.term || lease.phase !== plan.phase) return;
-  const fault = findHolderFault(plan, {
-    report: reports.find((report) => report?.node === plan.holder),
+  const report = reports.find((candidate) => candidate?.node === plan.holder);
+  let fault = findHolderFault(plan, {
+    report,
     runsOnlyWithKey: getChain(config).runsOnlyWithKey === true,
   });
   if (fault === null) return;
+  const withTimeout = (): AbortSignal => AbortSignal.any([signal, clock.timeout(timeoutMs)]);
+  if (fault.kind === 'unexplained') {
+    // A lost machine explains it, even if that returns in time to relinquish.
+    const silence = await records.journal
+      .readSilence(config.id, homeVantage, withTimeout())
+      .catch(logAndReturn("Reading the holder's silence", undefined));
+    if (isSameReport(silence, report)) fault = { kind: 'visible', message: 'its guard was silent' };
+  }
   await records
     .writeQuarantineNotes(
       config.id,
       plan.holder,
       { fault: { ...fault, term: nextTerm(plan.term) } },
-      AbortSignal.any([signal, clock.timeout(writeTimeoutMs)]),
+      withTimeout(),
     )
     .catch(logAndReturn("Recording the holder's fault", undefined));
 };

@@ -88,6 +88,14 @@ test('a server that a slow order cuts in quarantine, after its units have starte
   expect(findings).toEqual([]);
 });
 
+test('a daemon whose machine returns from a power cut in time to relinquish needs no readmission', async () => {
+  expect(await simulateDriver(drawPlan(models.systemd, 9_019))).toMatchObject({
+    findings: [],
+    exemption: null,
+    proofs: ['relinquished'],
+  });
+});
+
 describe('a run that needs an operator', () => {
   const [holderLost, standbyLost] = [step('machine-lost'), step('machine-lost', 'standby')];
 
