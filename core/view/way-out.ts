@@ -1,4 +1,5 @@
 import { describeFacts } from '../approvals/attestation.ts';
+import { reportsNodeFault } from '../compat/legacy-text.ts';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { predictFailover } from '../failover/assess/predict.ts';
 import { uncheckedFences } from '../failover/fencing/proof-outlook.ts';
@@ -13,6 +14,19 @@ import type { ValidatorSnapshot } from './snapshot.ts';
 export const acceptAttestations =
   'add attested to policy.evidence, with policy.assumptions.attested and policy.approvers';
 
+/** A fence without proof gives the term back to a guard that reports, even if its client is dead. */
+const isReinstatedInVain = (
+  { reports }: ValidatorSnapshot,
+  { policy }: ValidatorConfig,
+  lease: Lease,
+): boolean => {
+  const report = reports[lease.holder];
+  if (lease.phase !== 'RELEASED' || lease.evidence || !report) return false;
+  const gaveProof =
+    policy.evidence.includes('relinquished') && report.relinquished?.term === lease.term - 1;
+  return !gaveProof && reportsNodeFault(report);
+};
+
 const isUnfenceable = (
   snapshot: ValidatorSnapshot,
   config: ValidatorConfig,
@@ -21,6 +35,7 @@ const isUnfenceable = (
   const outage = getOngoingOutage(snapshot.outage) ?? null;
   if (lease.phase !== 'FENCING') {
     if (outage?.state !== 'failing') return false;
+    if (isReinstatedInVain(snapshot, config, lease)) return true;
     const state = toPredictionState(snapshot, config, 'failing');
     return predictFailover(state, uncheckedFences).code === 'EvidenceImpossible';
   }

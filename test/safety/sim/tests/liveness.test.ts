@@ -72,6 +72,7 @@ test.each<[string, Scenario]>([
 test.each([
   ['the advice names a fenced holder whose guard a copy has displaced', 7_300_054],
   ['the same, after other faults', 7_300_063],
+  ['the advice names a way out if no fence works on a holder whose client is dead', 261_231_084],
   ['a write that the network delays may take a term after the breaker has opened', 7_300_048],
 ])('%s', async (_, seed) => {
   expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
