@@ -184,6 +184,9 @@ test.each<[string, string | Error, boolean]>([
   ['running', 'stopped', false],
   ['stopping', 'stopping', false],
   ['stopped', 'stopped', false],
+  ['stopped', 'stopping', true],
+  ['unknown', 'stopping', true],
+  ['unknown', 'stopped', false],
 ])(
   'an instance described as %s, whose order returns %s, was on: %s',
   async (view, answer, wasOn) => {

@@ -51,9 +51,11 @@ const wasRefused = ({ cause }: Error): boolean => {
   return isRefusalStatus(httpStatusCode) && attempts === 1;
 };
 
-/** The description may be stale, but the response is not. */
+/** The description may be stale or missing, but the response is not. */
 const foundRunning = (describedState: string, response: Order['response']): boolean =>
-  runningStates.includes(describedState) && response !== 'stopped';
+  runningStates.includes(describedState)
+    ? response !== 'stopped'
+    : response === 'stopping' && describedState !== 'stopping';
 
 /** If `stopped` would prove nothing, cutting the power would only cost signatures. */
 const hibernationError = ({ validator, node }: PowerRequest): BatonError =>
