@@ -114,12 +114,14 @@ describe('activation', () => {
     expect(readdirSync(keyDir())).toEqual([]);
   });
   test('closing the gate during start-up kills the start', async () => {
+    const polled = join(node.root, 'polled');
+    const readinessCommand = ['sh', '-c', 'touch "$0"; false', polled];
     const driver = createDriver({
-      chain: { ...(json()['chain'] as object), readinessCommand: ['false'] },
+      chain: { ...(json()['chain'] as object), readinessCommand },
     });
     const activating = driver.activate({ key: key(), floor: startingWatermark }, never);
     activating.catch(() => undefined);
-    await systemClock.sleep(100 as never);
+    await expect.poll(() => existsSync(polled), { timeout: 30_000 }).toBe(true);
     driver.closeGate();
     await expect(activating).rejects.toThrow(wording());
     await driver.demote();

@@ -284,7 +284,7 @@ test.each([...runnable.values()].map((args) => [args.join(' '), args] as const))
       ? 'attestation'
       : purposeByCommand[args[0] ?? ''];
     if (purpose !== undefined) await seedPendingApproval(purpose);
-    if (args[0] === 'attest') typed.lines = ['I pulled both of its power cords.', 'amber'];
+    if (args[0] === 'attest') typed.lines = ['off', 'amber'];
     if (args[0] === 'breaker') typed.lines = ['birch ran from an old image; it is wiped.'];
     if (args[0] === 'verify-bundle') {
       await seedIncident();
