@@ -1,9 +1,8 @@
-import { NotReadyError, type Distress } from '../core/guard/distress.ts';
+import type { Distress } from '../core/guard/distress.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import { stoppedByOperator } from '../chains/client-unit.ts';
-import { untilAborted, type Activation, type Driver } from '../chains/driver.ts';
+import { untilAborted, type Driver } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
-import type { Lease } from '../core/safety/lease.ts';
 import {
   maySign,
   createHoldState,
@@ -21,8 +20,8 @@ import type { GateState } from './companions/supervisor.ts';
 import { Gate } from './gate.ts';
 import { KeptKey } from './kept-key.ts';
 import type { GuardStatus } from './reporting/metrics.ts';
-import { describeOpenFailure, type OpenFailure } from './open-failure.ts';
 import { checkOpening } from './open-checks.ts';
+import { Opener } from './opener.ts';
 import { readHandover, type GuardOptions } from './options.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { Reconciler, type TermAction } from './reconciler.ts';
@@ -50,17 +49,15 @@ export class Guard {
   readonly #keptKey = new KeptKey();
   readonly #gate: Gate;
   readonly #reconciler: Reconciler;
+  readonly #opener: Opener;
   readonly #outage: OutageWatch;
   #hold: HoldState;
-  #openFailure: OpenFailure | null = null;
   #readMs: number | null = null;
   #termToRelinquish: Term | null = null;
   #lastMessage = '';
   #lastReason = '';
   #readFailed = false;
   #isReportingInBackground = false;
-  /** The last term that this guard process declared, unless the client may have lost its record. */
-  #declaredTerm: Term | null = null;
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -86,6 +83,18 @@ export class Guard {
       }),
       awaitsOperator: () => this.#outage.awaitsOperator,
       perform: (action, signal) => this.#perform(action, signal),
+    });
+    this.#opener = new Opener({
+      options,
+      log,
+      driver: this.#driver,
+      gate: this.#gate,
+      keptKey: this.#keptKey,
+      getBackoff: () => this.#reconciler.backoff,
+      maySignIn: (term) => this.#hold.term === term && this.#maySignNow(),
+      dropTerm: (term) => this.#dropTerm(term),
+      report: (changes) => this.#report(changes),
+      tryReport: () => this.#tryReport(),
     });
   }
 
@@ -360,7 +369,7 @@ export class Guard {
     const { term } = this.#hold;
     const { lease } = this.#pacer;
     if (action === 'demote') return this.#close();
-    if (action === 'open' && term !== null && lease) return this.#open(term, lease, signal);
+    if (action === 'open' && term !== null && lease) return this.#opener.open(term, lease, signal);
     if (action === 'relinquish' && this.#termToRelinquish !== null) {
       return this.#relinquish(this.#termToRelinquish, signal);
     }
@@ -379,92 +388,12 @@ export class Guard {
     await this.#tryReport();
   }
 
-  async #open(term: Term, lease: Lease, signal: AbortSignal): Promise<void> {
-    const { reporter } = this.#options;
-    const { backoff } = this.#reconciler;
-    const isCold = this.#driver.keyMode === 'cold';
-    try {
-      const { declaration, startingWatermark } = await checkOpening(this.#options, this.#driver, {
-        term,
-        lease,
-      });
-      const isReopening = reporter.lastReport?.armedTerm === term && this.#declaredTerm !== term;
-      if (!isReopening) this.#declaredTerm = term;
-      const keptKey = this.#keptKey.copy(term);
-      const key = keptKey ?? (await this.#options.openKey(lease, signal));
-      try {
-        this.#options.persistTerm?.(term);
-        this.#driver.prepare(startingWatermark, term);
-        // The table must have this guard's declaration for the term before the first signature. A
-        // key is kept only after that.
-        if (keptKey === null) await this.#report({ ...declaration, signing: false });
-        if (this.#hold.term !== term || !this.#maySignNow()) {
-          this.#dropTerm(term);
-          return;
-        }
-        // A guard that is the signer has the key anyway, whatever its node does.
-        if (reporter.isUnarmed && this.#options.unit) this.#keptKey.keep(term, key);
-        const handover = lease.sealed?.handover;
-        await this.#activate(
-          {
-            key,
-            floor: startingWatermark,
-            term,
-            isResumed: isReopening,
-            handover: handover === undefined ? null : Buffer.from(handover, 'base64'),
-          },
-          signal,
-        );
-      } finally {
-        key.fill(0);
-      }
-      if (isCold) backoff.onStarted();
-      if (this.#gate.phase !== 'opening' || this.#hold.term !== term || !this.#maySignNow()) {
-        this.#dropTerm(term);
-        this.#gate.close();
-        return;
-      }
-      this.#gate.confirmOpen(term, { mayOutliveGuard: reporter.isUnarmed });
-      this.#openFailure = null;
-      void this.#options.unit?.audit();
-      this.#log(`The gate is open in term ${term}.`);
-      await this.#tryReport();
-    } catch (error) {
-      this.#dropTerm(term);
-      // A failed restart is reported only during this term. After a failover, quarantine decides.
-      if (isCold && backoff.isDown && !(error instanceof NotReadyError)) {
-        backoff.onFailedStart((error as Error).message);
-      } else {
-        const isRechecked = this.#gate.phase !== 'closed' && this.#driver.keyMode === 'hot';
-        const wasInterrupted = this.#gate.phase === 'closing';
-        this.#openFailure = describeOpenFailure(error, isRechecked || wasInterrupted);
-      }
-      this.#gate.onOpenFailed(error);
-      throw error;
-    }
-  }
-
-  /**
-   * A client that is started with the key may lose its record at any later end, which no health check
-   * need see. So the term then continues as a resumed one. The other drivers track that themselves.
-   */
-  async #activate(activation: Activation, signal: AbortSignal): Promise<void> {
-    const declaredTerm = this.#declaredTerm;
-    if (this.#driver.keyMode === 'cold') this.#declaredTerm = null;
-    try {
-      await this.#gate.activate(activation, signal);
-    } catch (error) {
-      if (error instanceof NotReadyError) this.#declaredTerm = declaredTerm;
-      throw error;
-    }
-  }
-
   #getRefusal(): Distress | null {
     const { lease } = this.#pacer;
     const isReplaced = lease !== undefined && lease.holder !== this.#options.config.node;
-    if (isReplaced && this.#openFailure?.isTemporary === true) this.#openFailure = null;
+    if (isReplaced) this.#opener.onReplaced();
     if (this.#outage.isHeldDown) return stoppedByOperator(this.#options.config.unit);
-    return this.#openFailure?.distress ?? null;
+    return this.#opener.distress;
   }
 
   async #relinquish(term: Term, signal: AbortSignal): Promise<void> {
