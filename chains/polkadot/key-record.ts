@@ -1,8 +1,8 @@
-import { readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { replaceDurably } from '../../adapters/os/durable.ts';
+import { replaceDurably, syncFolder } from '../../adapters/os/durable.ts';
 import { logFailure, logUnlessMissing } from '../../adapters/os/failure-log.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { listCurrent, listRegistered, type KeyName, type StashKeys } from './stash-keys.ts';
@@ -34,6 +34,42 @@ export type Standing = KeyStatus | 'partly-leased' | 'changed' | 'unknown';
 const validForMs = 50 * 60_000;
 const refreshMs = 60_000;
 
+const load = <T>(file: string, schema: z.ZodType<T>): T | null => {
+  try {
+    return schema.parse(JSON.parse(readFileSync(file, 'utf8')));
+  } catch (error) {
+    logUnlessMissing(`Reading ${file}`, error);
+    return null;
+  }
+};
+
+/** Null deletes the file. */
+const store = (file: string, value: Stored | number | null): void => {
+  if (value !== null) {
+    const text = JSON.stringify(value);
+    replaceDurably({ file, temporary: `${file}.tmp`, text, description: file });
+  } else if (existsSync(file)) {
+    rmSync(file);
+    syncFolder(dirname(file));
+  }
+};
+
+/**
+ * All that guards up to 0.4.0 store: when the chain last listed none of a standby's keys, or 0 once
+ * it does. Only a standby has this marker.
+ */
+const toMarker = ({ role, keys, seenMs }: Stored): number | null => {
+  if (role !== 'standby') return null;
+  return Object.values(keys).every((status) => status === 'absent') ? seenMs : 0;
+};
+
+/** They differ after a rollback, or a power cut between their writes. The marker is then the newer. */
+const applyMarker = (record: Stored, marker: number | null): Stored => {
+  if (marker === toMarker(record)) return record;
+  const role = marker === null ? 'leased' : 'standby';
+  return { ...record, role, seenMs: marker ?? 0, keys: role === record.role ? record.keys : {} };
+};
+
 interface KeyRecordOptions {
   readonly stateDir: string;
   readonly stash: string;
@@ -42,30 +78,19 @@ interface KeyRecordOptions {
 
 export class KeyRecord {
   readonly file: string;
-  /** Up to 0.4.0, a standby stored only when the chain last listed none of its keys. */
-  readonly #legacyFile: string;
+  readonly #markerFile: string;
   readonly #clock: KeyRecordOptions['clock'];
   readonly #blank: Stored;
   #stored: Stored | null;
 
   constructor({ stateDir, stash, clock }: KeyRecordOptions) {
     this.file = join(stateDir, 'session-keys.json');
-    this.#legacyFile = join(stateDir, 'unnamed');
+    this.#markerFile = join(stateDir, 'unnamed');
     this.#clock = clock;
     this.#blank = { stash, role: 'unasked', session: 0, seenMs: 0, keys: {} };
-    this.#stored =
-      this.#load(this.file, (value) => value) ??
-      this.#load(this.#legacyFile, (seenMs) => ({ ...this.#blank, role: 'standby', seenMs }));
-  }
-
-  #load(file: string, convert: (value: unknown) => unknown): Stored | null {
-    try {
-      const record = stored.parse(convert(JSON.parse(readFileSync(file, 'utf8'))));
-      return record.stash === this.#blank.stash ? record : null;
-    } catch (error) {
-      logUnlessMissing(`Reading ${file}`, error);
-      return null;
-    }
+    const marker = load(this.#markerFile, z.number());
+    const record = load(this.file, stored) ?? (marker === null ? null : this.#blank);
+    this.#stored = record?.stash === stash ? applyMarker(record, marker) : null;
   }
 
   /** Null without a record. */
@@ -147,15 +172,13 @@ export class KeyRecord {
   }
 
   #save(record: Stored): void {
-    const { file } = this;
-    const text = JSON.stringify(record);
     this.#stored = record;
     try {
-      rmSync(this.#legacyFile, { force: true });
-      replaceDurably({ file, temporary: `${file}.tmp`, text, description: file });
+      store(this.#markerFile, toMarker(record));
+      store(this.file, record);
     } catch (error) {
-      logFailure(`Saving ${file}`, error);
-      this.#discardFile();
+      logFailure(`Saving ${this.file}`, error);
+      if (record.role !== 'standby') this.#discardFile();
     }
   }
 

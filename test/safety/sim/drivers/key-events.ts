@@ -29,7 +29,9 @@ const events: readonly ClientEvent[] = [
       const { standby, network } = deployment;
       if (!standby) return;
       deployment.after(network.setKeys?.(standby.name) ?? 0, () => {
-        rmSync(join(standby.guardFile.paths.stateDir, 'session-keys.json'), { force: true });
+        for (const name of ['session-keys.json', 'unnamed']) {
+          rmSync(join(standby.guardFile.paths.stateDir, name), { force: true });
+        }
         if (standby.up) standby.killGuard();
         deployment.after(10_000, () => deployment.moveTo(standby, 'failover'));
       });
