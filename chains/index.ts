@@ -9,6 +9,7 @@ import { createConnect, type Connect, type ConnectOptions } from './connect.ts';
 import { findNetworkMismatch, type NetworkMismatch } from './network.ts';
 import {
   unobservable,
+  type ActiveKey,
   type PreviousProbe,
   type ChainProbe,
   type SignatureSearch,
@@ -69,8 +70,8 @@ export interface Chains {
   ): Promise<number | null>;
   /** What a planned move may miss, for operators. Null on chains whose plans do not say. */
   describeMissedDuties?(config: MonitoredConfig, signal: AbortSignal): Promise<string | null>;
-  /** The key that now authors the validator's blocks. Null unless all vantages that show one agree. */
-  getActiveKey?(config: MonitoredConfig, signal: AbortSignal): Promise<string | null>;
+  /** Null unless all vantages that show one agree. */
+  getActiveKey?(config: MonitoredConfig, signal: AbortSignal): Promise<ActiveKey | null>;
   /** Whether any vantage shows that the chain has scheduled an upgrade for this height. */
   isUpgradeHeight?(config: MonitoredConfig, height: number, signal: AbortSignal): Promise<boolean>;
   /** For duty health. Absent if the vantages are not real endpoints. */
@@ -203,8 +204,10 @@ export const createChains = (
       const results = await queryAll(config, signal, async (probe, endpoint) =>
         probe.getActiveKey?.(config, endpoint),
       );
-      const [key = null, ...others] = new Set(results.filter(Boolean));
-      return others.length === 0 ? key : null;
+      const keys = results.flatMap((key) => key ?? []);
+      const [publicKey, ...others] = new Set(keys.map((key) => key.publicKey));
+      if (publicKey === undefined || others.length > 0) return null;
+      return { publicKey, isLastSet: keys.every((key) => key.isLastSet) };
     },
     isUpgradeHeight: async (config, height, signal) => {
       const results = await queryAll(config, signal, async (probe, endpoint) =>

@@ -77,6 +77,13 @@ export interface SignatureSearch {
   readonly isEarly?: boolean;
 }
 
+/** The key that authors a validator's blocks, or with which a waiting one will enter the set. */
+export interface ActiveKey {
+  readonly publicKey: string;
+  /** False if its owner has since registered another, which is not active yet. */
+  readonly isLastSet: boolean;
+}
+
 export interface ChainProbe<Config = MonitoredConfig> {
   /** @param previous the previous probe's memory and age, or null. */
   observe(
@@ -92,8 +99,8 @@ export interface ChainProbe<Config = MonitoredConfig> {
    * or if this vantage does not know.
    */
   findAwaitedDuty?(config: Config, endpoint: Endpoint): Promise<Watermark | null>;
-  /** Where each node has its own keys: the one that now authors the validator's blocks, or null. */
-  getActiveKey?(config: Config, endpoint: Endpoint): Promise<string | null>;
+  /** Where each node has its own keys. Null if the endpoint shows none. */
+  getActiveKey?(config: Config, endpoint: Endpoint): Promise<ActiveKey | null>;
   /** Whether the chain has scheduled an upgrade for this height. */
   isUpgradeHeight?(endpoint: Endpoint, height: number): Promise<boolean>;
   /**

@@ -33,7 +33,7 @@ export class KeyInspector {
     this.#call = call;
     this.#readers = {
       node: new StashKeysReader(call, stash),
-      witness: new StashKeysReader(call, stash),
+      witness: new StashKeysReader(call, stash, { isPublic: true }),
     };
   }
 

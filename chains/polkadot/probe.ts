@@ -8,6 +8,7 @@ import {
   notInSet,
   probeFailed,
   unchangedHead,
+  type ActiveKey,
   type ChainProbe,
   type PreviousProbe,
   type ProbeReading,
@@ -16,7 +17,9 @@ import {
 } from '../probe.ts';
 import { ChainReader, type Block, type BlockDuties } from './chain-reader.ts';
 import { parseConfig } from './config.ts';
-import { getPublicKey, readActiveKeys } from './stash-keys.ts';
+import { readNextSession } from './next-session.ts';
+import { getPublicKey, readActiveKeys, splitRelayKeys } from './stash-keys.ts';
+import { nextKeys } from './storage.ts';
 
 /**
  * Probes Polkadot: does finality advance, and do the finalized blocks contain the validator's
@@ -258,12 +261,22 @@ const searchAbove = async (
 const readBabeKey = async (
   config: MonitoredConfig,
   reader: ChainReader,
-): Promise<string | null> => {
+): Promise<ActiveKey | null> => {
   const { stash, genesisHash } = parseConfig(config.chain);
   const { hash } = await reader.readHead(genesisHash);
-  const keys = await readActiveKeys((key) => reader.readStorage(key, hash), stash);
-  const name = keys.find((key) => key.startsWith('babe'));
-  return name === undefined ? null : getPublicKey(name);
+  const [active, next] = await Promise.all([
+    readActiveKeys((key) => reader.readStorage(key, hash), stash),
+    reader.readStorage(nextKeys(stash), hash),
+  ]);
+  const readUpcoming = async (): Promise<string[] | null> => {
+    const queued = (await readNextSession(reader, hash)).get(stash);
+    return splitRelayKeys(queued ? `0x${queued}` : (next ?? '0x'));
+  };
+  const keys = active.length > 0 ? active : await readUpcoming();
+  const name = keys?.find((key) => key.startsWith('babe'));
+  if (name === undefined) return null;
+  const publicKey = getPublicKey(name);
+  return { publicKey, isLastSet: next?.includes(publicKey.slice(2)) === true };
 };
 
 export const polkadotProbe: ChainProbe = {

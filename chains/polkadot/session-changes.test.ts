@@ -218,6 +218,16 @@ describe('distinct keys', () => {
     expect((await amber.check()).client?.mayStart).toBe(true);
   });
 
+  test('a witness need not allow runtime calls', async () => {
+    const answer = witness.answer.bind(witness);
+    witness.answer = (method, params) =>
+      answer(method === 'state_call' ? 'unknown' : method, params);
+    await amber.demote();
+    expect((await amber.check()).client?.mayStart).toBe(false);
+    await chooseBirch();
+    expect((await amber.check()).client?.mayStart).toBe(true);
+  });
+
   test('a lagging node or witness does not make the active keys look retired', async () => {
     await chooseBirch();
     await birch.readCode();

@@ -1,5 +1,6 @@
 import { Bytes, Option, Tuple, Vector } from '@polkadot-api/substrate-bindings';
 import * as z from 'zod';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { RpcCall } from '../rpc.ts';
 import { fetchBlockHash, fetchFinalizedHash, fetchHeader, fetchStorage } from './node-rpc.ts';
 import { fromHex } from './scale.ts';
@@ -88,6 +89,20 @@ export const readActiveKeys = async (read: ReadStorage, stash: string): Promise<
   return Object.entries(keys).flatMap(([type, key]) => (key ? [`${type}:${key}`] : []));
 };
 
+/** The keys of Polkadot and Kusama in their order, with their lengths. */
+const relayKeyBytes = { gran: 32, babe: 32, para: 32, asgn: 32, audi: 32, beef: 33 };
+
+/** For public endpoints, which may refuse runtime calls. Null for keys of another length. */
+export const splitRelayKeys = (joined: string): KeyName[] | null => {
+  const bytes = fromHex(joined);
+  let end = 0;
+  const keys = Object.entries(relayKeyBytes).map(([type, length]) => {
+    end += length;
+    return `${type}:0x${bytes.toString('hex', end - length, end)}`;
+  });
+  return end === bytes.length ? keys : null;
+};
+
 const decodedKeys = Option(Vector(Tuple(Bytes(), Bytes(4))));
 const toHex = (bytes: Uint8Array): string => `0x${Buffer.from(bytes).toString('hex')}`;
 
@@ -95,11 +110,13 @@ const toHex = (bytes: Uint8Array): string => `0x${Buffer.from(bytes).toString('h
 export class StashKeysReader {
   readonly #call: RpcCall;
   readonly #stash: string;
+  readonly #isPublic: boolean;
   /** Apart, because a fork can still replace a session whose first block is not final. */
   readonly #sessions: { finalized?: SessionKeys; best?: SessionKeys } = {};
   #lastSplit: { readonly joined: string; readonly keys: KeyName[] } | null = null;
 
-  constructor(call: RpcCall, stash: string) {
+  constructor(call: RpcCall, stash: string, { isPublic = false } = {}) {
+    this.#isPublic = isPublic;
     this.#call = call;
     this.#stash = stash;
   }
@@ -149,7 +166,16 @@ export class StashKeysReader {
     if (joined === null) return [];
     if (joined === this.#lastSplit?.joined) return this.#lastSplit.keys;
     const params = ['SessionKeys_decode_session_keys', toHex(Bytes().enc(fromHex(joined)))];
-    const reply = await this.#call(url, { method: 'state_call', params }, signal);
+    let reply: unknown;
+    try {
+      reply = await this.#call(url, { method: 'state_call', params }, signal);
+    } catch (error) {
+      const keys = this.#isPublic ? splitRelayKeys(joined) : null;
+      if (keys === null) throw error;
+      logFailure('Decoding the session keys', error);
+      this.#lastSplit = { joined, keys };
+      return keys;
+    }
     const entries = decodedKeys.dec(z.string().parse(reply)) ?? [];
     if (toHex(Buffer.concat(entries.map(([key]) => key))) !== joined) {
       throw new Error("the runtime does not decode the stash's session keys");

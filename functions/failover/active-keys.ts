@@ -3,29 +3,52 @@ import {
   explainInactiveKeys,
   hasDistinctKeys,
 } from '../../core/failover/readiness/distinct-keys.ts';
-import { checksSessionKeys } from '../../core/guard/builds.ts';
+import { checksSessionKeys, findSettingsDigest } from '../../core/guard/builds.ts';
 import { reportsSetting } from '../../core/guard/settings-digest.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readValidReport } from '../queries/recorded-votes.ts';
+import { readReports } from '../queries/reports.ts';
 
 /** Where each node has its own keys, the validator's signatures do not show which node made them. */
 
 type KeyDeps = Pick<Deps, 'records' | 'chains'>;
 
-/** An older guard checks that its node has the keys in its file, and reports a digest of one. */
-const checkOlderGuard = async (
-  { chains }: KeyDeps,
-  { config, report }: { readonly config: ValidatorConfig; readonly report: NodeReport },
+interface OlderGuard {
+  readonly config: ValidatorConfig;
+  readonly report: NodeReport;
+}
+
+/**
+ * An older guard opens its gate only if its node has the keys in its file, and they are the last that
+ * the stash has set. From 0.3.0 on, it also reports a digest of one of them.
+ */
+const opensOnlyWithActiveKeys = async (
+  deps: KeyDeps,
+  { config, report }: OlderGuard,
   signal: AbortSignal,
-): Promise<string | null> => {
-  const key = await chains.getActiveKey?.(config, signal);
-  return key && reportsSetting(report.build, 'chain.babeKey', key)
-    ? null
-    : `nothing shows that its session keys are active. Wait for the second session after setKeys, or let a newer guard check them: baton upgrade ${config.id}`;
+): Promise<boolean> => {
+  const key = await deps.chains.getActiveKey?.(config, signal);
+  if (!key) return false;
+  const namesKey = ({ build }: NodeReport): boolean =>
+    reportsSetting(build, 'chain.babeKey', key.publicKey);
+  if (findSettingsDigest(report.build) !== '') return namesKey(report);
+  const nodes = config.nodes.map(({ id }) => id);
+  const reports = Object.values(await readReports(deps, config.id, nodes, signal));
+  const isElsewhere = reports.some((other) => other && namesKey(other));
+  return key.isLastSet && !isElsewhere;
 };
+
+const checkOlderGuard = async (
+  deps: KeyDeps,
+  guard: OlderGuard,
+  signal: AbortSignal,
+): Promise<string | null> =>
+  (await opensOnlyWithActiveKeys(deps, guard, signal))
+    ? null
+    : `nothing shows that its session keys are active. Wait for the second session after setKeys, or let a newer guard check them: baton upgrade ${guard.config.id}`;
 
 /** Why this standby would not sign as the holder, or null. */
 export const checkCandidateKeys = async (
