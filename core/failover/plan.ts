@@ -24,6 +24,7 @@ export type Override = z.infer<typeof override>;
 /**
  * What an execution is going to do. Assess decides it once, and approvers approve exactly this.
  * Earlier command lines drop a plan with an unknown field, so an ordinary move must gain none.
+ * `overrides` and `undoes` must stay here: release 0.4 reads them from nowhere else.
  */
 export const plan = z.strictObject({
   validator: validatorId,

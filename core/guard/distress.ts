@@ -33,6 +33,8 @@ export type DistressCode =
   | 'KeysActive'
   /** Distinct keys: the stash has registered this node's keys, which are not active yet. */
   | 'KeysPending'
+  /** Distinct keys: the holder lacks the active keys, or a node has only part of a set. */
+  | 'SessionKeysMissing'
   /** Distinct keys: the node has the active keys, and stays stopped until it is activated. */
   | 'StoppedWithKeys'
   /** Active-active: the node's membership is void, because the table was restored or replaced. */

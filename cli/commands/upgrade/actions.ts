@@ -2,6 +2,7 @@ import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts
 import { compareNodes, findUnavailability } from '../../../core/failover/placement/placement.ts';
 import {
   hasDistinctKeys,
+  isHolderSuperseded,
   reportsActiveKeys,
 } from '../../../core/failover/readiness/distinct-keys.ts';
 import { explainNotReady, moveKinds } from '../../../core/failover/readiness/standby.ts';
@@ -50,7 +51,13 @@ export const findHealthProblem = async (
   let signers = 0;
   for (const { id, name } of config.nodes) {
     const report = reports[id];
-    const reason = explainNotReady(state, id, moveKinds.none);
+    const isSuperseded = id === lease?.holder && isHolderSuperseded(reports, id);
+    const judged = report && isSuperseded ? { ...report, distress: null } : report;
+    const reason = explainNotReady(
+      { ...state, reports: { ...reports, [id]: judged } },
+      id,
+      moveKinds.none,
+    );
     if (reason !== null) return `${name} is not ready: ${reason}`;
     const mustSign = lease
       ? lease.holder === id

@@ -1,6 +1,7 @@
 import { reportsDistress } from '../../compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../config/config.ts';
 import { checksSessionKeys } from '../../guard/builds.ts';
+import type { NodeId } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
 
 /**
@@ -15,6 +16,14 @@ export const hasDistinctKeys = ({ chain }: Pick<ValidatorConfig, 'chain'>): bool
 /** Of a standby. Its node runs and signs, or its guard keeps it stopped until it gets the lease. */
 export const reportsActiveKeys = (report: NodeReport | undefined): boolean =>
   reportsDistress(report, 'KeysActive') || reportsDistress(report, 'StoppedWithKeys');
+
+/** The holder lacks the active keys because a standby signs with them. A switchover settles that. */
+export const isHolderSuperseded = (
+  reports: Readonly<Record<NodeId, NodeReport | undefined>>,
+  holder: NodeId,
+): boolean =>
+  reportsDistress(reports[holder], 'SessionKeysMissing') &&
+  Object.values(reports).some((report) => reportsDistress(report, 'KeysActive'));
 
 const inactiveKeys =
   'its session keys are not active. Run author_rotateKeysWithOwner on it, and sign setKeys with the result. It can take over in the session after next';
