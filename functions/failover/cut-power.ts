@@ -36,6 +36,7 @@ import { findLostMachine, readMachineRequest } from '../queries/incident.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
 import { announceCut, explainArrival } from './announce-cut.ts';
 import { noProof, type CutObstacle, type ProofSearch } from './proof-search.ts';
+import { recordCut } from './record-cut.ts';
 import { readServerProof } from './server-proof.ts';
 import { readSharedPower, sendSharedOrder, type SwitchTarget } from './share-order.ts';
 import { readSignsOfLife } from './signs-of-life.ts';
@@ -150,8 +151,8 @@ const checkCut = async (search: ProofSearch): Promise<Refusal | null> => {
   return checkNeighbours(search);
 };
 
-/** Lets Rejoin power the machine on again. Without the record it stays off, which is safe. */
-const recordCut = async ({
+/** Never rejects, because the proof matters more. */
+const recordHolderCut = ({
   deps,
   config,
   lease,
@@ -159,19 +160,9 @@ const recordCut = async ({
   pass,
   signal,
 }: ProofSearch): Promise<void> => {
-  const { hasStopFailed = false } = pass.progress;
-  if (!config.policy.powerOn && !hasStopFailed) return;
-  const cut = {
-    term: lease.term,
-    atMs: deps.clock.epochMs(),
-    writer: report?.writer,
-    failures: 0,
-    isClosed: hasStopFailed,
-    ...(hasStopFailed && { hasStopFailed }),
-  };
-  await deps.records.machines
-    .writeCut(lease.validator, lease.holder, cut, signal)
-    .catch(logAndReturn('Recording the power cut', undefined));
+  const { hasStopFailed } = pass.progress;
+  const cut = { config, node: lease.holder, lease, report, hasStopFailed };
+  return recordCut(deps, cut, signal).catch(logAndReturn('Recording the power cut', undefined));
 };
 
 const readProof = async (
@@ -209,7 +200,7 @@ const followOrder = async (
   const own = findOrderedTerm(shared.terms, target.request);
   if (own && progress.cutMs === undefined) {
     progress.cutMs = search.waitedMs;
-    if (own.wasOn) await recordCut(search);
+    if (own.wasOn) await recordHolderCut(search);
   }
   const { proof, reading } = await readProof(search, target, shared);
   const hasOrder = own !== undefined;
@@ -256,7 +247,7 @@ const orderPowerOff = async (
     pass.ordered = await powerSwitch.off(request, signal, undefined, announceCut(search, request));
   }
   if (pass.ordered) pass.progress.cutMs ??= search.waitedMs;
-  if (pass.ordered && (await powerSwitch.wasOn(request, signal))) await recordCut(search);
+  if (pass.ordered && (await powerSwitch.wasOn(request, signal))) await recordHolderCut(search);
   return null;
 };
 
@@ -305,7 +296,7 @@ const seekServerOff = async (search: ProofSearch, power: ProviderPower): Promise
   pass.obstacle = undefined;
   if (progress.switchDueMs === undefined) {
     progress.switchDueMs = waitedMs + orderTimesMs[power.kind];
-    await recordCut(search);
+    await recordHolderCut(search);
   }
   return readServerProof(search, request, startedMs);
 };

@@ -3,7 +3,7 @@ import { type CommandResult, explainCommand } from '../../adapters/aws/fencing/s
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { deriveFenceNonce } from '../../core/failover/fencing/fence-nonce.ts';
-import { mayBeDelivered } from '../../core/failover/fencing/late-command.ts';
+import { commandLostMs, mayBeDelivered } from '../../core/failover/fencing/late-command.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
@@ -19,11 +19,6 @@ import type { Deps } from '../middleware/deps.ts';
 export const maxFenceCommands = 6;
 /** Delay before the next command. It doubles each time. */
 const retryDelayMs = 10_000;
-/**
- * SSM times a command out after 30 s for delivery plus 60 s for the run. A command that has not
- * ended by this time is considered lost.
- */
-const commandLostMs = 100_000;
 /** A command that has not run within this time was queued for a machine that is away. */
 const queuedMs = 60_000;
 /** After SSM rejects a send, wait this long instead of retrying on every poll. */
@@ -183,7 +178,8 @@ export const isCommandUnderWay = async (
 ): Promise<boolean> => {
   if (sent.length === 0 || ends.has(sent.length - 1)) return false;
   const key = { validator: lease.validator, node: lease.holder };
-  return mayBeDelivered(await deps.records.orders.readCommand(key, signal), deps.clock.epochMs());
+  const command = await deps.records.orders.readCommand(key, signal);
+  return command === null || mayBeDelivered(command, deps.clock.epochMs());
 };
 
 /** When the next command may be sent, in milliseconds after TakeTerm. */

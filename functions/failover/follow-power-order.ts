@@ -4,6 +4,7 @@ import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig, isProviderPower } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import type { Neighbour } from '../../core/failover/fencing/neighbours.ts';
+import type { PowerCut } from '../../core/failover/fencing/power-on.ts';
 import {
   hasExpired,
   isNewHolder,
@@ -14,7 +15,8 @@ import { isEnded } from '../../core/safety/lease.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
 import type { PowerOnDeps } from './power-on.ts';
-import { updateOrders } from './record-order.ts';
+import { recordCut } from './record-cut.ts';
+import { replaceMalformedOrder, updateOrders } from './record-order.ts';
 
 /**
  * Follows a power order to its end, because its sender may have finished with another proof, or
@@ -39,25 +41,25 @@ const findFollower = (users: readonly User[], order: PowerOrder): User | undefin
 };
 
 /** Leaves a cut of the same guard process alone, unless it was closed before it had any effect. */
-const recordCut = async (
-  { records, clock }: FollowDeps,
+const recordUnlessHandled = async (
+  deps: FollowDeps,
   { config, node, lease, report }: User,
-  isUnwanted: boolean,
+  cause: PowerCut['cause'],
   signal: AbortSignal,
 ): Promise<void> => {
   if (!lease) return;
-  const writer = report?.writer;
-  const last = await records.machines.readCut(config.id, node, signal);
+  const last = await deps.records.machines.readCut(config.id, node, signal);
   const isHandled =
     last &&
     (!last.isClosed || last.startedMs !== undefined || last.failures > 0 || last.hasStopFailed);
-  if (isHandled && last.writer === writer) return;
-  const cut = { term: lease.term, atMs: clock.epochMs(), writer, failures: 0, isClosed: false };
-  await records.machines.writeCut(config.id, node, { ...cut, isUnwanted }, signal);
+  if (isHandled && last.writer === report?.writer) return;
+  await recordCut(deps, { config, node, lease, report, cause }, signal);
 };
 
-/** The validators that power the machine on whatever their policy says. */
+/** The validators that undo a cut which no fence has intended. */
 const listRestorers = (order: PowerOrder, follower: User, users: readonly User[]): User[] => {
+  // An operator may have turned it off.
+  if (order.purpose === 'unknown') return [];
   if (order.purpose === 'test') return [follower];
   return users
     .filter((user) => isNewHolder(user, order.tenures))
@@ -73,8 +75,10 @@ export const followPowerOrder = async (
   const { records, clock } = deps;
   const node = nodeConfig.id;
   const power = getPowerConfig(nodeConfig);
-  const order = power && (await records.orders.readPower(node, signal));
-  if (!power || !order || order.status === 'closed') return;
+  if (!power) return;
+  const order = await records.orders.readPower(node, signal);
+  if (order === null) return replaceMalformedOrder(deps, config.id, node, signal);
+  if (!order || order.status === 'closed') return;
   if (order.purpose === 'test' && clock.epochMs() < order.dueMs + testMs) return;
   const [lease, report, neighbours] = await Promise.all([
     deps.lease.read(config.id, signal),
@@ -91,8 +95,11 @@ export const followPowerOrder = async (
     .catch(logAndReturn(`Reading the power state of ${node}`, 'unknown' as const));
   // Nothing follows the order of a removed node, so it may be months old when the node is added again.
   if (shown === 'off' && !hasExpired(order, power.kind, observedMs)) {
-    for (const user of listRestorers(order, own, users)) await recordCut(deps, user, true, signal);
-    if (order.mayRestart && config.policy.powerOn) await recordCut(deps, own, false, signal);
+    const cause = order.purpose === 'test' ? 'test' : 'late-order';
+    for (const user of listRestorers(order, own, users)) {
+      await recordUnlessHandled(deps, user, cause, signal);
+    }
+    if (order.mayRestart) await recordUnlessHandled(deps, own, undefined, signal);
   }
   const reading = { kind: power.kind, shown, mayBeStale: isProviderPower(power) };
   await updateOrders(

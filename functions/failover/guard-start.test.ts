@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { makeReport, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
@@ -17,4 +18,13 @@ test('every guard, also the first, is only as old as the first sweep that saw it
     await clock.run(clock.sleep(durationMs(60_000)));
     expect(await readGuardAgeMs(deps, report, never)).toBe(60_000);
   }
+});
+
+test('a guard whose note is malformed counts as new, and ages from then on', async () => {
+  const world = new FakeWorld();
+  const report = makeReport();
+  world.table.put(itemKeys.guardStart(v, report.node), { sinceMs: 'long ago' });
+  expect(await readGuardAgeMs(world, report, never)).toBe(0);
+  await world.clock.run(world.clock.sleep(durationMs(60_000)));
+  expect(await readGuardAgeMs(world, report, never)).toBe(60_000);
 });

@@ -12,6 +12,7 @@ import {
 } from '../../core/failover/fencing/neighbours.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
 import {
+  allowsPowerOn,
   decidePowerOn,
   onPowerOnResult,
   type PowerCut,
@@ -100,8 +101,7 @@ const canUseOff = async (
 };
 
 /**
- * Powers the node on if Baton switched it off, the policy asks for that or the cut was unwanted, and
- * no fence needs it off.
+ * Powers the node on if Baton switched it off, the policy allows that, and no fence needs it off.
  * @returns why the node cannot rejoin yet, or null if Baton has nothing to do about its power.
  */
 export const restorePower = async (
@@ -116,7 +116,7 @@ export const restorePower = async (
   if (!power) return null;
   const cut = await records.machines.readCut(config.id, node, signal);
   if (cut === undefined || cut.isClosed) return null;
-  if (config.policy.powerOn !== true && cut.isUnwanted !== true) return null;
+  if (!allowsPowerOn(config.policy.powerOn, cut.cause, power.kind)) return null;
   const [lease, report, neighbours, pause, frozen, excluded] = await Promise.all([
     deps.lease.read(config.id, signal),
     records.readReport(config.id, node, signal),

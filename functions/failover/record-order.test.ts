@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { BatonError } from '../../core/errors.ts';
 import { maxEffectMs, orderTimesMs } from '../../core/failover/fencing/power-order.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -22,6 +23,7 @@ import { fence } from './fence.ts';
 import { followPowerOrder } from './follow-power-order.ts';
 import { createAnnouncer, type Announcement } from './record-order.ts';
 import { reinstate } from './reinstate.ts';
+import { rejoinSweep } from './rejoin-sweep.ts';
 import { releaseKey } from './release-key.ts';
 
 const notReady = { code: 'CandidateNotReady' };
@@ -74,6 +76,56 @@ test('a standby takes no key while SSM may deliver a fence command to it', async
   await expect(release(world)).rejects.toMatchObject(notReady);
   await wait(world, 60_000);
   expect(await release(world)).toMatchObject({ holder: birch });
+});
+
+const sweep = (world: FakeWorld) => call(world, rejoinSweep, {});
+
+test.each([
+  [itemKeys.powerOrder(birch), 300_000],
+  [itemKeys.lastFenceCommand(v, birch), 100_000],
+])('a malformed %s counts until %i ms after a sweep has found it', async (item, lengthMs) => {
+  const world = createWorld();
+  world.table.put(item, { dueMs: 'soon' });
+  await expect(release(world)).rejects.toMatchObject({
+    ...notReady,
+    message: expect.stringContaining(item) as string,
+  });
+  await sweep(world);
+  await wait(world, lengthMs - 1_000);
+  await sweep(world);
+  await expect(release(world)).rejects.toMatchObject(notReady);
+  await wait(world, 1_000);
+  expect(await release(world)).toMatchObject({ holder: birch });
+});
+
+test('a malformed order still counts after a refused one', async () => {
+  const world = createWorld();
+  world.table.put(itemKeys.powerOrder(birch), {});
+  const withdraw = await announce(world, birch);
+  await withdraw();
+  expect(await isBlocked(world, birch)).toBe(true);
+});
+
+test('a malformed order is no reason to start a holder that is off', async () => {
+  const world = new FakeWorld();
+  world.table.put(itemKeys.powerOrder(amber), {});
+  world.powerState = 'stopped';
+  await sweep(world);
+  await sweep(world);
+  expect(world.powerState).toBe('stopped');
+});
+
+test.each([
+  [undefined, 'pending'],
+  [true, 'pending'],
+  [false, 'stopped'],
+])('with powerOn %s, a holder that an order has hit is %s', async (powerOn, state) => {
+  const world = new FakeWorld();
+  world.config = makeConfig({ policy: { approvers: ['role/approver'], powerOn } });
+  await announce(world, amber);
+  world.powerState = 'stopped';
+  await sweep(world);
+  expect(world.powerState).toBe(state);
 });
 
 test('a refused repeat leaves the first order in place', async () => {

@@ -3,8 +3,13 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { requestTimeoutMs, type Announce } from '../../adapters/power/switch.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Neighbour } from '../../core/failover/fencing/neighbours.ts';
-import { addOrder, listTenures, type PowerOrder } from '../../core/failover/fencing/power-order.ts';
-import type { NodeId } from '../../core/safety/ids.ts';
+import {
+  addOrder,
+  assumeOrder,
+  listTenures,
+  type PowerOrder,
+} from '../../core/failover/fencing/power-order.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { PowerRequest } from '../../core/safety/power-proof.ts';
 import type { Deps } from '../middleware/deps.ts';
 
@@ -51,7 +56,7 @@ export const createAnnouncer =
     try {
       for (const node of listNodeIds(users)) {
         const stored = await records.orders.readPower(node, signal);
-        const previous = stored ?? undefined;
+        const previous = stored === null ? assumeOrder(sent, clock.epochMs()) : stored;
         const added = addOrder(previous, sent, { kind: power.kind, nowMs: clock.epochMs() });
         const order = hasStopFailed ? { ...added, mayRestart: false } : added;
         written.push({ node, order, previous });
@@ -70,6 +75,17 @@ export const createAnnouncer =
     }
     return withdraw;
   };
+
+/** Gives a malformed record an end, so that it does not keep keys off the node for ever. */
+export const replaceMalformedOrder = async (
+  { records, clock, randomHex }: OrderDeps,
+  validator: ValidatorId,
+  node: NodeId,
+  signal: AbortSignal,
+): Promise<void> => {
+  const order = assumeOrder({ revision: randomHex(revisionBytes), validator }, clock.epochMs());
+  await records.orders.replacePower(node, null, order, signal);
+};
 
 /**
  * Applies what a switch has shown to the machine's orders. It never rejects, because an order ends

@@ -1,4 +1,4 @@
-import { decideLateCommand } from '../../core/failover/fencing/late-command.ts';
+import { assumeCommand, decideLateCommand } from '../../core/failover/fencing/late-command.ts';
 import { getActivePause } from '../../core/failover/limits/pause.ts';
 import { isEnded } from '../../core/safety/lease.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
@@ -20,9 +20,13 @@ export const undoLateFence = async (
   const { config, node } = attempt;
   const key = { validator: config.id, node };
   const command = await records.orders.readCommand(key, signal);
-  if (!command || command.isClosed) return;
+  if (command === undefined || command?.isClosed) return;
   const lease = await deps.lease.read(config.id, signal);
-  if (lease?.holder !== node || isMidMove(lease) || isEnded(lease)) return;
+  if (!lease) return;
+  if (command === null) {
+    return records.orders.addCommand(key, assumeCommand(lease.term, clock.epochMs()), signal);
+  }
+  if (lease.holder !== node || isMidMove(lease) || isEnded(lease)) return;
   const [report, verdict, pause, frozen] = await Promise.all([
     records.readReport(config.id, node, signal),
     readVerdict(deps, config.id, signal),

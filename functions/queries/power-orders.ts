@@ -1,3 +1,4 @@
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { mayBeDelivered } from '../../core/failover/fencing/late-command.ts';
@@ -33,11 +34,13 @@ export const readPendingOrder = async (
     records.orders.readPower(node, signal),
     node === lease?.holder ? undefined : records.orders.readCommand({ validator, node }, signal),
   ]);
+  if (order === null) return { purpose: 'malformed', item: itemKeys.powerOrder(node) };
+  if (command === null) {
+    return { purpose: 'malformed', item: itemKeys.lastFenceCommand(validator, node) };
+  }
   const nowMs = clock.epochMs();
   if (order && isUnderWay(order, nowMs)) return order;
-  return mayBeDelivered(command, nowMs)
-    ? { validator, purpose: 'command', dueMs: command.dueMs }
-    : undefined;
+  return mayBeDelivered(command, nowMs) ? { purpose: 'command', dueMs: command.dueMs } : undefined;
 };
 
 export const readPendingOrders = async (

@@ -14,6 +14,7 @@ import type { z } from 'zod';
 import { BatonError } from '../../../core/errors.ts';
 import { parseCompatible, restoreUnknownFields } from '../../../core/other-builds.ts';
 import { toReadParameters, type BatchReads, type Item, type ReadOptions } from './batch.ts';
+import { logFailure } from '../../os/failure-log.ts';
 import { withSignal } from '../signal.ts';
 
 /**
@@ -235,6 +236,22 @@ export const readParsed = async <S extends z.ZodType>(
 ): Promise<z.output<S> | undefined> => {
   const item = await readItem(table, pk, signal);
   return item === undefined ? undefined : fromItem(item, schema, pk, keyFields);
+};
+
+/** As `readParsed`, for an item that Baton replaces if it is malformed. Then it returns null. */
+export const readReplaceable = async <S extends z.ZodType>(
+  table: Table,
+  pk: string,
+  schema: S,
+  signal?: AbortSignal,
+): Promise<z.output<S> | null | undefined> => {
+  try {
+    return await readParsed(table, pk, schema, signal);
+  } catch (error) {
+    if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
+    logFailure(`Reading ${pk}`, error);
+    return null;
+  }
 };
 
 /** A condition on the stored item. Every attribute name in the expression is written as `#name`. */

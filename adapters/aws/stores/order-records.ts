@@ -1,20 +1,20 @@
-import type * as z from 'zod';
-import { BatonError } from '../../../core/errors.ts';
 import {
   lastFenceCommand,
   type LastFenceCommand,
 } from '../../../core/failover/fencing/late-command.ts';
 import { powerOrder, type PowerOrder } from '../../../core/failover/fencing/power-order.ts';
 import type { NodeId, Term, ValidatorId } from '../../../core/safety/ids.ts';
-import { logFailure } from '../../os/failure-log.ts';
-import { absent, itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
+import { absent, itemKeys, putIf, putItem, readReplaceable, type Table } from './items.ts';
 
 interface NodeKey {
   readonly validator: ValidatorId;
   readonly node: NodeId;
 }
 
-/** The power orders and fence commands that may still take effect on a node. */
+/**
+ * The power orders and fence commands that may still take effect on a node. A read returns null for a
+ * malformed item, which counts as under way.
+ */
 export class OrderRecords {
   readonly #table: Table;
 
@@ -22,23 +22,8 @@ export class OrderRecords {
     this.#table = table;
   }
 
-  /** @returns null if it is malformed. Such an item names no end, and must not block for ever. */
-  async #read<S extends z.ZodType>(
-    pk: string,
-    schema: S,
-    signal?: AbortSignal,
-  ): Promise<z.output<S> | null | undefined> {
-    try {
-      return await readParsed(this.#table, pk, schema, signal);
-    } catch (error) {
-      if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
-      logFailure(`Reading ${pk}`, error);
-      return null;
-    }
-  }
-
   readPower(node: NodeId, signal?: AbortSignal): Promise<PowerOrder | null | undefined> {
-    return this.#read(itemKeys.powerOrder(node), powerOrder, signal);
+    return readReplaceable(this.#table, itemKeys.powerOrder(node), powerOrder, signal);
   }
 
   /** @returns false unless `stored` is still what `readPower` returns. */
@@ -59,16 +44,21 @@ export class OrderRecords {
     { validator, node }: NodeKey,
     signal?: AbortSignal,
   ): Promise<LastFenceCommand | null | undefined> {
-    return this.#read(itemKeys.lastFenceCommand(validator, node), lastFenceCommand, signal);
+    return readReplaceable(
+      this.#table,
+      itemKeys.lastFenceCommand(validator, node),
+      lastFenceCommand,
+      signal,
+    );
   }
 
   async addCommand(
     { validator, node }: NodeKey,
-    command: { readonly term: Term; readonly dueMs: number },
+    command: { readonly term: Term; readonly dueMs: number; readonly isClosed?: boolean },
     signal?: AbortSignal,
   ): Promise<void> {
     const pk = itemKeys.lastFenceCommand(validator, node);
-    await putItem(this.#table, pk, { ...command, isClosed: false }, null, signal);
+    await putItem(this.#table, pk, { isClosed: false, ...command }, null, signal);
   }
 
   /** Has no effect if no command is recorded, or one of a later term. */

@@ -3,7 +3,7 @@ import { hashJson } from '../../../core/canonical.ts';
 import { getServerId, type ProviderPower } from '../../../core/config/power.ts';
 import { serverRecord, type ServerRecord } from '../../../core/failover/fencing/server-record.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
-import { itemKeys, putItem, readParsed, type Table } from './items.ts';
+import { itemKeys, putItem, readParsed, readReplaceable, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const storedRecord = serverRecord.extend({ version: z.number() });
@@ -53,8 +53,8 @@ export class ServerRecords {
     validator: ValidatorId,
     node: NodeId,
     signal?: AbortSignal,
-  ): Promise<GuardStart | undefined> {
-    return readParsed(this.#table, itemKeys.guardStart(validator, node), guardStart, signal);
+  ): Promise<GuardStart | null | undefined> {
+    return readReplaceable(this.#table, itemKeys.guardStart(validator, node), guardStart, signal);
   }
 
   async writeGuardStart(

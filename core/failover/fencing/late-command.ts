@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { term } from '../../safety/ids.ts';
+import { term, type Term } from '../../safety/ids.ts';
 import { getHeartbeat } from '../../safety/provider-proof.ts';
 import type { NodeReport } from '../../safety/report.ts';
 import type { VerdictState } from '../../watch/verdict.ts';
@@ -9,6 +9,11 @@ import type { VerdictState } from '../../watch/verdict.ts';
  * term begins before the guard has stored its new term, it stops the holder and masks its units.
  */
 
+/**
+ * SSM times a command out after 30 s for delivery plus 60 s for the run. A command that has not
+ * ended by this time is considered lost.
+ */
+export const commandLostMs = 100_000;
 /** The agent ends a command that has run for this long. */
 const runMs = 60_000;
 /** A holder's guard reports several times within this time. */
@@ -28,10 +33,23 @@ export const lastFenceCommand = z.object({
 export type LastFenceCommand = z.infer<typeof lastFenceCommand>;
 
 export const mayBeDelivered = (
-  command: LastFenceCommand | null | undefined,
+  command: LastFenceCommand | undefined,
   nowMs: number,
 ): command is LastFenceCommand & { dueMs: number } =>
   command?.isClosed === false && command.dueMs !== undefined && nowMs < command.dueMs;
+
+/**
+ * The worst that a malformed record can mean: SSM has just accepted a command. Only one of an earlier
+ * term can hit a holder, and the first term has none.
+ */
+export const assumeCommand = (
+  leaseTerm: Term,
+  nowMs: number,
+): LastFenceCommand & { dueMs: number } => ({
+  term: term.parse(Math.max(1, leaseTerm - 1)),
+  dueMs: nowMs + commandLostMs,
+  isClosed: leaseTerm === 1,
+});
 
 export type LateCommandDecision =
   | { readonly action: 'wait' | 'start-units' }

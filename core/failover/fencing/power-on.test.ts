@@ -13,6 +13,7 @@ import {
 import { wording } from '../../../test/support/message-matchers.ts';
 import { endClaim, type Lease } from '../../safety/lease.ts';
 import {
+  allowsPowerOn,
   decidePowerOn,
   maxPowerOnTries,
   onPowerOnResult,
@@ -154,3 +155,17 @@ test.each([
   const before = { ...cut, failures: failures - 1 };
   expect(onPowerOnResult(before, 'failed', 0)).toEqual({ ...cut, failures, isClosed });
 });
+
+test.each([
+  [undefined, undefined, 'ec2', false],
+  [undefined, 'late-order', 'redfish', true],
+  [undefined, 'late-order', 'webhook', false],
+  [true, 'late-order', 'webhook', true],
+  [false, 'late-order', 'ovh', false],
+  [false, 'test', 'ovh', true],
+] as const)(
+  'powerOn %s undoes a cut with the cause %s at %s: %s',
+  (powerOn, cause, kind, expected) => {
+    expect(allowsPowerOn(powerOn, cause, kind)).toBe(expected);
+  },
+);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { PowerConfig } from '../../config/power.ts';
 import { term, type NodeId } from '../../safety/ids.ts';
 import { isEnded, type Lease } from '../../safety/lease.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -24,10 +25,20 @@ export const powerCut = z.object({
   isClosed: z.boolean(),
   /** The fence command ran and failed, so no other validator may start the machine either. */
   hasStopFailed: z.boolean().optional(),
-  /** It was a test, or hit a holder that it was not meant for. Baton undoes it under any policy. */
-  isUnwanted: z.boolean().optional(),
+  /** Absent for a fence. `late-order`: it hit a holder that it was not meant for. */
+  cause: z.enum(['test', 'late-order']).optional(),
 });
 export type PowerCut = z.infer<typeof powerCut>;
+
+/**
+ * Without the setting, Baton undoes only what no fence has intended. A webhook need not implement
+ * `fence.on` then. An operator who starts a fence test asks for its power-on too.
+ */
+export const allowsPowerOn = (
+  powerOn: boolean | undefined,
+  cause: PowerCut['cause'],
+  kind: PowerConfig['kind'],
+): boolean => cause === 'test' || (powerOn ?? (cause === 'late-order' && kind !== 'webhook'));
 
 /** With a pause that doubles from a minute, these take about two hours. */
 export const maxPowerOnTries = 8;

@@ -22,6 +22,7 @@ export const orderTimesMs: Readonly<Record<PowerConfig['kind'], number>> = {
   latitude: 180_000,
   'hetzner-robot': 180_000,
 };
+const longestOrderMs = Math.max(...Object.values(orderTimesMs));
 /** An "off" that first appears this long after an order's time is not its doing. */
 export const maxEffectMs = 3_600_000;
 /** A release follows its proof within this time, unless it fails. */
@@ -40,8 +41,11 @@ export const powerOrder = z.object({
   /** Changes with every write. */
   revision: z.string(),
   validator: validatorId,
-  /** `start`: OVH starts a server with a hard reboot, and Hetzner with a button that toggles. */
-  purpose: z.enum(['fence', 'test', 'start']),
+  /**
+   * `start`: OVH starts a server with a hard reboot, and Hetzner with a button that toggles.
+   * `unknown`: it replaces a malformed record.
+   */
+  purpose: z.enum(['fence', 'test', 'start', 'unknown']),
   /** When it was first and last sent. */
   firstMs: z.number(),
   lastMs: z.number(),
@@ -56,10 +60,11 @@ export const powerOrder = z.object({
 });
 export type PowerOrder = z.infer<typeof powerOrder>;
 
-export interface PendingOrder extends Pick<PowerOrder, 'validator' | 'dueMs'> {
-  /** `command`: a fence command that SSM may still deliver. */
-  readonly purpose: PowerOrder['purpose'] | 'command';
-}
+/** `command`: a fence command that SSM may still deliver. */
+export type PendingOrder =
+  | Pick<PowerOrder, 'purpose' | 'validator' | 'dueMs'>
+  | { readonly purpose: 'command'; readonly dueMs: number }
+  | { readonly purpose: 'malformed'; readonly item: string };
 
 /** The orders that are under way, by node id. */
 export type PendingOrders = Readonly<Record<string, PendingOrder | undefined>>;
@@ -85,12 +90,34 @@ export const explainPendingOrder = (
 ): string | null => {
   const order = orders?.[node];
   if (!order) return null;
+  if (order.purpose === 'malformed') {
+    return `an order may still stop it, because the table's item ${order.item} is malformed (delete that item if Baton has not replaced it in ${longestOrderMs / 60_000} minutes)`;
+  }
+  if (order.purpose === 'unknown') {
+    return `its machine may lose its power until ${formatUtc(order.dueMs)}, because the record of its last order was malformed`;
+  }
   if (order.purpose === 'command') {
     return `a fence command may still stop it, until it has rejoined or until ${formatUtc(order.dueMs)}`;
   }
   const sender = `${purposes[order.purpose]} of ${order.validator}`;
   return `its machine may lose its power until ${formatUtc(order.dueMs)}, because the order for ${sender} is still under way`;
 };
+
+/** The worst that a malformed record can mean: the slowest switch has just got an order. */
+export const assumeOrder = (
+  { revision, validator }: Pick<PowerOrder, 'revision' | 'validator'>,
+  nowMs: number,
+): PowerOrder => ({
+  revision,
+  validator,
+  purpose: 'unknown',
+  firstMs: nowMs,
+  lastMs: nowMs,
+  dueMs: nowMs + longestOrderMs,
+  tenures: [],
+  mayRestart: false,
+  status: 'sent',
+});
 
 export type NewOrder = Omit<PowerOrder, 'firstMs' | 'lastMs' | 'dueMs' | 'status'>;
 

@@ -29,7 +29,7 @@ const drawFleet = (random: Prng, kind: ProviderKind | null): Omit<FleetOptions, 
         name,
         power: kind === null || makeProviderPower(kind, index + 1),
       })),
-    policy: { powerOn: random.chance(0.5) },
+    policy: random.chance(0.5) ? { powerOn: true } : {},
     timing: { ...timing, fencePollMs: 1_000, movingPollMs: 1_000, fenceDeadlineMs: 40_000 },
     configure: (entry, index) => {
       if (index === 1) entry['holder'] = secondHolder;

@@ -95,23 +95,25 @@ describe('a power-off that is under way', () => {
     expect([server.bootId, listHolders(world)]).toEqual([ovhBootIds['harddisk'], ['amber']]);
   });
 
-  test.each([true, false])(
-    'is undone if it hits a later holder, with powerOn %s',
-    async (powerOn) => {
-      const { world, server } = await start('latitude', { ...secondOnBirch, policy: { powerOn } });
-      server.fault = 'ignores';
-      await returnAfterOrder(world, server);
-      await advance(world, 180_000);
-      world.startByOperator('switchover', 0, robin, second);
-      await advance(world, 30_000);
-      server.fault = null;
-      server.setPower(false);
-      expect(allSign(world)).toBe(false);
-      await advance(world, 300_000, () => allSign(world));
-      expect(allSign(world)).toBe(true);
-      finish(world);
-    },
-  );
+  test.each([
+    [{ powerOn: true }, true],
+    [{}, true],
+    [{ powerOn: false }, false],
+  ])('that hits a later holder with the policy %j is undone: %s', async (policy, isUndone) => {
+    const { world, server } = await start('latitude', { ...secondOnBirch, policy });
+    server.fault = 'ignores';
+    await returnAfterOrder(world, server);
+    await advance(world, 180_000);
+    world.startByOperator('switchover', 0, robin, second);
+    await advance(world, 30_000);
+    server.fault = null;
+    server.setPower(false);
+    expect(allSign(world)).toBe(false);
+    await advance(world, 300_000, () => allSign(world));
+    expect([server.isOn, allSign(world)]).toEqual([isUndone, isUndone]);
+    if (!isUndone) expect(world.topic.listOpenPages()).not.toEqual([]);
+    finish(world);
+  });
 });
 
 describe('a holder that loses AWS during a switchover, and gets its term back,', () => {
