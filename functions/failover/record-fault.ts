@@ -30,19 +30,16 @@ export const recordFault = async (
   const { config, plan, lease, reports } = move;
   if (lease.term !== plan.term || lease.phase !== plan.phase) return;
   const report = reports.find((candidate) => candidate?.node === plan.holder);
-  let fault = findHolderFault(plan, {
+  const withTimeout = (): AbortSignal => AbortSignal.any([signal, clock.timeout(timeoutMs)]);
+  const silence = await records.journal
+    .readSilence(config.id, homeVantage, withTimeout())
+    .catch(logAndReturn("Reading the holder's silence", undefined));
+  const fault = findHolderFault(plan, {
     report,
     runsOnlyWithKey: getChain(config).runsOnlyWithKey === true,
+    isSilent: isSameReport(silence, report),
   });
   if (fault === null) return;
-  const withTimeout = (): AbortSignal => AbortSignal.any([signal, clock.timeout(timeoutMs)]);
-  if (fault.kind === 'unexplained') {
-    // A lost machine explains it, even if that returns in time to relinquish.
-    const silence = await records.journal
-      .readSilence(config.id, homeVantage, withTimeout())
-      .catch(logAndReturn("Reading the holder's silence", undefined));
-    if (isSameReport(silence, report)) fault = { kind: 'visible', message: 'its guard was silent' };
-  }
   await records
     .writeQuarantineNotes(
       config.id,

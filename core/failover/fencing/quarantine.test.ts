@@ -32,7 +32,24 @@ describe("the holder's fault", () => {
     plan: Partial<Plan>,
     report: Parameters<typeof makeReport>[0],
     runsOnlyWithKey: boolean,
-  ) => findHolderFault({ ...failover, ...plan }, { report: makeReport(report), runsOnlyWithKey });
+    isSilent = false,
+  ) =>
+    findHolderFault(
+      { ...failover, ...plan },
+      { report: makeReport(report), runsOnlyWithKey, isSilent },
+    );
+
+  test.each([
+    [{}, null, 'visible'],
+    [{ phase: 'RELEASED' }, null, 'visible'],
+    [{}, 'BlockNotApplied: old', 'hidden'],
+    [byOperator, null, undefined],
+  ] as const)(
+    'with a silent guard, the plan %j and the distress %j, is %s',
+    (plan, distress, kind) => {
+      expect(classify(plan, { distress }, true, true)?.kind).toBe(kind);
+    },
+  );
 
   test.each([
     ['BlockNotApplied: old', true, 'hidden'],
@@ -87,7 +104,9 @@ describe("the holder's fault", () => {
     expect(classify(plan, { distress }, true)).toBeNull();
   });
   test('is not recorded without a report', () => {
-    expect(findHolderFault(failover, { report: undefined, runsOnlyWithKey: true })).toBeNull();
+    expect(
+      findHolderFault(failover, { report: undefined, runsOnlyWithKey: true, isSilent: false }),
+    ).toBeNull();
   });
 });
 

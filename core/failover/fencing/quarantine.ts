@@ -71,13 +71,18 @@ const sparesDaemon = (report: NodeReport): boolean =>
 
 /**
  * Classifies the failure of the holder that a plan replaces, or returns null if it has not failed.
- * @param holder `runsOnlyWithKey`: see the field of the same name in chains/chain.ts.
+ * @param holder `runsOnlyWithKey`: see the field of the same name in chains/chain.ts. `isSilent`:
+ * Watch has found that its guard stopped reporting.
  */
 export const findHolderFault = (
   plan: Pick<Plan, 'kind' | 'cause' | 'phase' | 'holder' | 'candidate'>,
-  holder: { readonly report: NodeReport | undefined; readonly runsOnlyWithKey: boolean },
+  holder: {
+    readonly report: NodeReport | undefined;
+    readonly runsOnlyWithKey: boolean;
+    readonly isSilent: boolean;
+  },
 ): Omit<HolderFault, 'term'> | null => {
-  const { report, runsOnlyWithKey } = holder;
+  const { report, runsOnlyWithKey, isSilent } = holder;
   // Once the fence has begun, the report describes a standby, and the fault is already recorded.
   const isFenced = plan.phase === 'FENCING' || plan.phase === 'FENCED';
   if (!report || isFenced || plan.candidate === plan.holder) return null;
@@ -86,11 +91,13 @@ export const findHolderFault = (
     return { kind: isHidden ? 'hidden' : 'visible', message: report.distress };
   }
   if (plan.kind !== 'failover') return null;
+  if (plan.cause.kind === 'operator' && plan.phase !== 'RELEASED') return null;
+  // A lost machine explains the failure, even if it returns in time to relinquish.
+  if (isSilent) return { kind: 'visible', message: 'its guard was silent' };
   if (plan.phase === 'RELEASED') {
     const message = 'it got the key but was never seen signing';
     return { kind: report.signing || runsOnlyWithKey ? 'unexplained' : 'visible', message };
   }
-  if (plan.cause.kind === 'operator') return null;
   // A guard that is restarting a broken daemon has not reported the failure yet.
   const hasRecovered = report.signing && namesInterruption(plan.cause.reason);
   const kind = runsOnlyWithKey && !hasRecovered ? 'unexplained' : 'visible';
