@@ -13,6 +13,14 @@ export interface Published {
 
 const pagingKinds = ['waiting', 'trouble', 'ended'];
 
+/** Whether it wakes an operator. */
+export const isPage = ({ attributes }: Published): boolean => {
+  const { kind = '', severity = 'critical', over, update } = attributes;
+  return (
+    pagingKinds.includes(kind) && severity === 'critical' && over !== 'true' && update !== 'true'
+  );
+};
+
 type TopicHost = Pick<World, 'scheduler' | 'faults' | 'table' | 'log' | 'checkOutput'>;
 
 /** SNS: what operators are notified of. */
@@ -42,11 +50,10 @@ export class SimTopic {
   listOpenPages(): Published[] {
     const open = new Map<string, Published>();
     for (const notice of this.published) {
-      const { kind = '', severity = 'critical', page, over, update } = notice.attributes;
+      const { page, over } = notice.attributes;
       const key = page ?? notice.subject;
-      const isPage = pagingKinds.includes(kind) && severity === 'critical' && update !== 'true';
       if (over === 'true') open.delete(key);
-      else if (isPage) open.set(key, notice);
+      else if (isPage(notice)) open.set(key, notice);
     }
     return [...open.values()];
   }

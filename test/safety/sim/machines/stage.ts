@@ -6,7 +6,7 @@ import type { Prng } from '../prng.ts';
 import { robin } from '../operators.ts';
 import { followAdvice, repair } from '../repair.ts';
 import { advance } from '../unattended.ts';
-import type { Published } from '../cloud/topic.ts';
+import { isPage } from '../cloud/topic.ts';
 import type { World } from '../world.ts';
 import { isDeclaredSafe } from './checker.ts';
 import { startDrain, type Command } from './commands.ts';
@@ -29,10 +29,6 @@ const maxCommandMs = 300_000;
 /** For a repaired machine to boot, catch up and leave its quarantine. */
 const rejoinMs = 70_000;
 const maxDrains = 3;
-
-/** As adapters/alerts/alert.ts rates it. */
-const isPage = ({ attributes: { kind, severity, over } }: Published): boolean =>
-  over !== 'true' && (severity ? severity === 'critical' : kind === 'trouble' || kind === 'ended');
 
 export class Stage {
   readonly world: World;
@@ -88,9 +84,11 @@ export class Stage {
     return new Set(requests.map((request) => request.attributes['page'] ?? request)).size;
   }
 
-  /** The incidents that a pager would have opened. */
+  /** The incidents that a pager would have opened, apart from requests for approval. */
   countPages(sinceMs = 0): number {
-    const pages = this.world.published.filter((entry) => entry.atMs >= sinceMs && isPage(entry));
+    const pages = this.world.published.filter(
+      (entry) => entry.atMs >= sinceMs && isPage(entry) && entry.attributes['kind'] !== 'waiting',
+    );
     return new Set(pages.map((page) => page.attributes['page'] ?? page)).size;
   }
 
