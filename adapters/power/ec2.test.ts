@@ -1,9 +1,11 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
+import type { Ec2StopResponse } from '../../core/failover/fencing/power-order.ts';
 import { provePoweredOff, type Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { amber, fencing, noProof, t, v } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import { respondToStop } from '../../test/support/power/ec2.ts';
 import { ec2Switch, type Ec2Power } from './ec2.ts';
 
 /** EC2 as a power switch: the stop order, EC2's response to it, and the described state. */
@@ -20,11 +22,11 @@ const clock: Clock = {
   timeout: () => new AbortController().signal,
 };
 
+/** A string is the state in which the order meets the instance. */
+type Answer = string | Ec2StopResponse | Error;
+
 /** Responses to orders and described states are returned in sequence, and the last one repeats. */
-const ec2With = (options: {
-  answers: (string | Error)[];
-  views: (string | Partial<Ec2InstanceState>)[];
-}) => {
+const ec2With = (options: { answers: Answer[]; views: (string | Partial<Ec2InstanceState>)[] }) => {
   const heard: string[] = [];
   const next = <T>(all: T[]): T => (all.length > 1 ? all.shift() : all[0]) as T;
   const power: Ec2Power = {
@@ -32,7 +34,7 @@ const ec2With = (options: {
       heard.push(`off ${node}`);
       const response = next(options.answers);
       if (response instanceof Error) throw response;
-      return response;
+      return typeof response === 'string' ? respondToStop(response) : response;
     },
     on: async (node) => void heard.push(`on ${node}`),
     describe: async (node) => {
@@ -67,7 +69,7 @@ beforeEach(() => {
 
 describe('the stop order', () => {
   test('is sent immediately', async () => {
-    const { power, heard } = ec2With({ answers: ['stopping'], views: ['running'] });
+    const { power, heard } = ec2With({ answers: ['running'], views: ['running'] });
     expect(await ec2Switch(power, clock).off(request, signal)).toBe(true);
     expect(heard).toEqual([`look ${amber}`, `off ${amber}`]);
   });
@@ -79,7 +81,7 @@ describe('the stop order', () => {
   });
   test('is not sent if a power-off would prove nothing', async () => {
     const { power, orders } = ec2With({
-      answers: ['stopping'],
+      answers: ['running'],
       views: [{ state: 'running', hibernates: true }],
     });
     await expect(ec2Switch(power, clock).off(request, signal)).rejects.toMatchObject({
@@ -109,7 +111,7 @@ describe('the stop order', () => {
 describe('the state stopped', () => {
   test('is proof when a repeated order returns the same state', async () => {
     const { power, heard } = ec2With({
-      answers: ['stopping', 'stopped'],
+      answers: ['running', 'stopped'],
       views: ['running', 'running', 'stopping', 'stopped'],
     });
     await ec2Switch(power, clock).off(request, signal);
@@ -133,7 +135,7 @@ describe('the state stopped', () => {
     expect(orders()).toBe(1);
   });
   test('from before the order is no proof, and does not trigger an order on every poll', async () => {
-    const { power, orders } = ec2With({ answers: ['stopping'], views: ['stopped'] });
+    const { power, orders } = ec2With({ answers: ['running'], views: ['stopped'] });
     await ec2Switch(power, clock).off(request, signal);
     for (nowMs = 0; nowMs < 3_000; nowMs += 250) {
       expect(await pollProof(power)).toEqual(noProof(wording()));
@@ -142,13 +144,13 @@ describe('the state stopped', () => {
     expect(orders()).toBe(4);
   });
   test('is confirmed immediately, even within a second of the order', async () => {
-    const { power } = ec2With({ answers: ['stopping', 'stopped'], views: ['running', 'stopped'] });
+    const { power } = ec2With({ answers: ['running', 'stopped'], views: ['running', 'stopped'] });
     await ec2Switch(power, clock).off(request, signal);
     expect(await pollProof(power)).toMatchObject({ outcome: 'proof' });
   });
   test('is no proof if the repeated order is refused', async () => {
     const { power } = ec2With({
-      answers: ['stopping', new Error('RequestLimitExceeded')],
+      answers: ['running', new Error('RequestLimitExceeded')],
       views: ['stopped'],
     });
     await ec2Switch(power, clock).off(request, signal);
@@ -178,22 +180,42 @@ describe('the state stopped', () => {
   });
 });
 
-test.each<[string, string | Error, boolean]>([
-  ['running', 'stopping', true],
-  ['running', refusal, true],
-  ['running', 'stopped', false],
-  ['stopping', 'stopping', false],
-  ['stopped', 'stopped', false],
-  ['stopped', 'stopping', true],
-  ['unknown', 'stopping', true],
-  ['unknown', 'stopped', false],
+test.each([
+  ['running', false],
+  ['stopped', true],
+])('the record of an order that meets a %s instance is withdrawn: %s', async (state, expected) => {
+  const { power } = ec2With({ answers: [state], views: ['running'] });
+  let isWithdrawn = false;
+  const withdraw = async (): Promise<void> => {
+    isWithdrawn = true;
+  };
+  await ec2Switch(power, clock).off(request, signal, undefined, async () => withdraw);
+  expect(isWithdrawn).toBe(expected);
+});
+
+test.each<[string, Answer[], boolean]>([
+  ['running', ['running'], true],
+  ['running', [refusal], true],
+  ['running', ['stopping'], false],
+  ['running', [{ ...respondToStop('stopping'), wasRetried: true }], true],
+  ['running', ['stopped'], false],
+  ['stopping', ['stopping'], false],
+  ['stopping', ['running'], true],
+  ['stopped', ['stopped'], false],
+  ['stopped', ['running'], true],
+  ['unknown', ['running'], true],
+  ['unknown', ['stopping'], false],
+  ['unknown', [new Error('timed out'), 'stopping'], true],
+  ['unknown', ['stopped'], false],
 ])(
-  'an instance described as %s, whose order returns %s, was on: %s',
-  async (view, answer, wasOn) => {
-    const { power } = ec2With({ answers: [answer], views: [view] });
-    await ec2Switch(power, clock)
-      .off(request, signal)
-      .catch(() => false);
+  'an instance described as %s, whose orders meet %j, was on: %s',
+  async (view, answers, wasOn) => {
+    const { power } = ec2With({ answers: [...answers], views: [view] });
+    for (nowMs = 0; nowMs < answers.length * 1_000; nowMs += 1_000) {
+      await ec2Switch(power, clock)
+        .off(request, signal)
+        .catch(() => false);
+    }
     expect(await ec2Switch(power, clock).wasOn(request, signal)).toBe(wasOn);
     expect(await ec2Switch(power, clock).wasOn({ ...request, term: t(3) }, signal)).toBe(false);
   },

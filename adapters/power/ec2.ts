@@ -1,6 +1,6 @@
 import type { NamedSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ShownPower } from '../../core/failover/fencing/power-order.ts';
+import type { Ec2StopResponse, ShownPower } from '../../core/failover/fencing/power-order.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Ec2InstanceState, PowerRequest } from '../../core/safety/power-proof.ts';
@@ -10,8 +10,7 @@ import type { PowerSwitch } from './switch.ts';
 
 /** The operations of the EC2 adapter. */
 export interface Ec2Power {
-  /** @returns the instance state in EC2's response to the stop request. */
-  off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string>;
+  off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2StopResponse>;
   on(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<void>;
   describe(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2InstanceState>;
   test(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<PowerTest>;
@@ -27,11 +26,12 @@ interface Order {
   readonly response: string | Error;
   /** True if it was sent because EC2 described the instance as stopped. */
   readonly confirms: boolean;
+  /** True if this order met the instance running. */
+  readonly metRunning: boolean;
   /** True if an order in this term met the instance running. */
   readonly wasOn: boolean;
 }
 
-const runningStates: readonly string[] = ['running', 'pending'];
 const shownPower: Readonly<Record<string, ShownPower>> = {
   pending: 'on',
   running: 'on',
@@ -51,11 +51,16 @@ const wasRefused = ({ cause }: Error): boolean => {
   return isRefusalStatus(httpStatusCode) && attempts === 1;
 };
 
-/** The description may be stale or missing, but the response is not. */
-const foundRunning = (describedState: string, response: Order['response']): boolean =>
-  runningStates.includes(describedState)
-    ? response !== 'stopped'
-    : response === 'stopping' && describedState !== 'stopping';
+const mayHaveWorked = (response: Order['response'] | undefined): boolean =>
+  response instanceof Error && !wasRefused(response);
+
+/** After a try whose response was lost, a stop that is under way is taken to be Baton's own. */
+const showsRunning = (
+  { previous, wasRetried }: Ec2StopResponse,
+  last: Order | undefined,
+): boolean =>
+  shownPower[previous] === 'on' ||
+  (previous === 'stopping' && (wasRetried === true || mayHaveWorked(last?.response)));
 
 /** If `stopped` would prove nothing, cutting the power would only cost signatures. */
 const hibernationError = ({ validator, node }: PowerRequest): BatonError =>
@@ -86,15 +91,18 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
   const lastOrders = orders.get(power) ?? new Map<NodeId, Order>();
   orders.set(power, lastOrders);
   const toTermKey = ({ validator, term }: PowerRequest): string => `${validator}/${term}`;
-  const findRecent = (request: PowerRequest): Order | undefined => {
+  const findLast = (request: PowerRequest): Order | undefined => {
     const last = lastOrders.get(request.node);
-    const isRecent =
-      last?.termKey === toTermKey(request) &&
-      elapsedMs(last.atMs, clock.monotonicMs()) < minOrderIntervalMs;
-    return isRecent ? last : undefined;
+    return last?.termKey === toTermKey(request) ? last : undefined;
+  };
+  const findRecent = (request: PowerRequest): Order | undefined => {
+    const last = findLast(request);
+    return last && elapsedMs(last.atMs, clock.monotonicMs()) < minOrderIntervalMs
+      ? last
+      : undefined;
   };
   /**
-   * EC2's response to a stop order in this term, reusing the last one while it is recent. The first
+   * Sends a stop order in this term, or returns the last one while it is recent. The first
    * order that confirms a stop is sent without waiting.
    */
   const order = async (
@@ -102,20 +110,27 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
     signal: AbortSignal,
     describedState: string,
     confirms = false,
-  ): Promise<string | Error> => {
-    const last = lastOrders.get(request.node);
+  ): Promise<Order> => {
+    const last = findLast(request);
     const atMs = clock.monotonicMs();
     const recent = findRecent(request);
     const needsConfirmation = confirms && last?.response === 'stopping' && !last.confirms;
-    if (recent && !needsConfirmation) return recent.response;
-    const response = await power
+    if (recent && !needsConfirmation) return recent;
+    const result = await power
       .off(request.node, signal, site)
       .catch((error: unknown) => error as Error);
-    const termKey = toTermKey(request);
-    const wasOn =
-      (last?.termKey === termKey && last.wasOn) || foundRunning(describedState, response);
-    lastOrders.set(request.node, { termKey, atMs, response, confirms, wasOn });
-    return response;
+    const hasFailed = result instanceof Error;
+    const metRunning = hasFailed ? shownPower[describedState] === 'on' : showsRunning(result, last);
+    const sent: Order = {
+      termKey: toTermKey(request),
+      atMs,
+      response: hasFailed ? result : result.current,
+      confirms,
+      metRunning,
+      wasOn: metRunning || last?.wasOn === true,
+    };
+    lastOrders.set(request.node, sent);
+    return sent;
   };
   return {
     off: async (request, signal, onOrder, announce) => {
@@ -124,19 +139,18 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
       if (state === 'terminated') return true;
       if (hibernates) throw hibernationError(request);
       const isRepeat = findRecent(request) !== undefined;
-      const withdraw = isRepeat ? undefined : await announce?.(runningStates.includes(state));
-      const response = await order(request, signal, state);
+      const withdraw = isRepeat ? undefined : await announce?.(shownPower[state] === 'on');
+      const { response, metRunning } = await order(request, signal, state);
       if (response instanceof Error) {
         if (wasRefused(response)) await withdraw?.();
         throw response;
       }
-      if (!isRepeat) onOrder?.(foundRunning(state, response));
+      // The description was stale. Its record would let Baton undo an operator's stop.
+      if (shownPower[state] === 'on' && response === 'stopped' && !metRunning) await withdraw?.();
+      if (!isRepeat) onOrder?.(metRunning);
       return true;
     },
-    wasOn: async (request) => {
-      const last = lastOrders.get(request.node);
-      return last?.termKey === toTermKey(request) && last.wasOn;
-    },
+    wasOn: async (request) => findLast(request)?.wasOn === true,
     on: async ({ node }, signal) => {
       const { state } = await power.describe(node, signal, site);
       if (state === 'terminated' || state === 'shutting-down') return 'gone';
@@ -152,11 +166,10 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
     state: async (request, signal) => {
       const { node } = request;
       const described = await power.describe(node, signal, site);
-      const last = lastOrders.get(node);
-      const lastResponse = last?.termKey === toTermKey(request) ? last.response : null;
+      const lastResponse = findLast(request)?.response ?? null;
       const response =
         described.state === 'stopped' && lastResponse !== 'stopped'
-          ? await order(request, signal, described.state, true)
+          ? (await order(request, signal, described.state, true)).response
           : lastResponse;
       return {
         kind: 'ec2',

@@ -17,6 +17,7 @@ import {
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call, fenceInput } from '../../test/support/failover.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import { respondToStop } from '../../test/support/power/ec2.ts';
 import { fence } from './fence.ts';
 
 /** When Fence cuts the power of a holder that Watch found silent, over all its passes. */
@@ -49,7 +50,7 @@ const getCutMs = async ({ ping, pingAgeMs = 3_000, command, waits }: Machine): P
   let cutMs = Infinity;
   deps.power.off = async () => {
     cutMs = Math.min(cutMs, clock.monotonicMs());
-    return 'stopping';
+    return respondToStop('running');
   };
   let input = fenceInput;
   while (cutMs === Infinity && input.waitedMs < 60_000) {

@@ -4,6 +4,7 @@ import { makeConfig, fencing, run, t } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call, fenceInput } from '../../test/support/failover.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import { respondToStop } from '../../test/support/power/ec2.ts';
 import { fence } from './fence.ts';
 
 /** How a whole Fence pass treats a machine that is reported as powered off. */
@@ -26,7 +27,7 @@ test.each<[string, Partial<Ec2InstanceState>, string]>([
 ])('%s releases nothing', async (_, shown, answer) => {
   const world = createWorld();
   const deps = world.deps();
-  deps.power.off = async () => answer;
+  deps.power.off = async () => respondToStop(answer);
   deps.power.describe = async () => ({ ...stopped, ...shown });
   expect(await call(world, fence, input, deps)).toMatchObject({
     state: 'pending',

@@ -18,6 +18,7 @@ import {
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { call, fenceInput, makePlan, remaining } from '../../test/support/failover.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import { respondToStop } from '../../test/support/power/ec2.ts';
 import { fence } from './fence.ts';
 
 const fencedBy = (kind: string) => ({ state: 'fenced', kind });
@@ -97,7 +98,8 @@ describe('fence', () => {
   test.each<[string, number, string[], string]>([
     ['stopping', 20 * 60_000, ['powered-off'], 'pending'],
     ['stopping', 24 * 60_000, ['powered-off'], 'exhausted'],
-    ['running', 120_000, ['powered-off'], 'exhausted'],
+    ['running', 120_000, ['powered-off'], 'pending'],
+    ['unknown', 120_000, ['powered-off'], 'exhausted'],
     ['stopping', 120_000, ['powered-off', 'attested'], 'exhausted'],
   ])(
     'a machine that EC2 shows as %s after %i ms, with %j, is %s',
@@ -184,7 +186,7 @@ describe('fence', () => {
     };
     deps.power.off = async (node) => {
       targets.push(`off ${node}`);
-      return 'stopping';
+      return respondToStop('running');
     };
     deps.fenceCommand.result = async ({ node }) => {
       targets.push(`result ${node}`);
@@ -256,6 +258,7 @@ describe('fence', () => {
   });
   test('at the deadline it reports whether the holder is alive', async () => {
     const silent = createWorld();
+    silent.down.add('ec2');
     expect(await call(silent, fence, { ...input, waitedMs: 119_000 })).toMatchObject({
       state: 'exhausted',
       attestable: false,

@@ -18,6 +18,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { call, fenceInput } from '../../test/support/failover.ts';
+import { respondToStop } from '../../test/support/power/ec2.ts';
 import { readPendingOrder } from '../queries/power-orders.ts';
 import { fence } from './fence.ts';
 import { followPowerOrder } from './follow-power-order.ts';
@@ -78,7 +79,7 @@ test('a standby takes no key while SSM may deliver a fence command to it', async
   expect(await release(world)).toMatchObject({ holder: birch });
 });
 
-const sweep = (world: FakeWorld) => call(world, rejoinSweep, {});
+const sweep = (world: FakeWorld) => call(world, rejoinSweep, { sweep: true });
 
 test.each([
   [itemKeys.powerOrder(birch), 300_000],
@@ -165,7 +166,10 @@ test.each([
   const world = createFencing();
   const deps = world.deps();
   deps.power.off = async () => {
-    if (typeof response === 'string') return (world.powerState = response);
+    if (typeof response === 'string') {
+      world.powerState = response;
+      return respondToStop(response);
+    }
     throw new BatonError('PowerFailed', 'no', { cause: { $metadata: response }, fix: 'Wait.' });
   };
   await call(world, fence, { ...fenceInput, waitedMs: 20_000 }, deps);
@@ -183,9 +187,13 @@ test('a fence that gives up on a living holder sends no more orders, and waits f
   };
   const living = { ...deps, records: { ...deps.records, readReport } };
   const pass = (waitedMs: number) => call(world, fence, { ...fenceInput, waitedMs }, living);
-  expect(await pass(120_000)).toMatchObject({ state: 'pending' });
+  const stoppingDeadlineMs = 24 * 60_000;
+  expect(await pass(stoppingDeadlineMs)).toMatchObject({ state: 'pending' });
   await wait(world, orderTimesMs.ec2);
-  expect(await pass(300_000)).toMatchObject({ state: 'exhausted', holderAlive: true });
+  expect(await pass(stoppingDeadlineMs + orderTimesMs.ec2)).toMatchObject({
+    state: 'exhausted',
+    holderAlive: true,
+  });
   expect(world.powerOffs).toBe(1);
 });
 

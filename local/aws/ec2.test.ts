@@ -77,10 +77,10 @@ const fence = async (power: Power) => {
 describe('a stop order', () => {
   test('stops the instance, and a repeated order returns the new state', async () => {
     const { log, power } = await setUp();
-    expect(await power.off(amber)).toBe('stopping');
+    expect(await power.off(amber)).toMatchObject({ previous: 'running', current: 'stopping' });
     await systemClock.sleep(durationMs(20));
-    expect([await power.off(amber), await power.state(amber), log]).toEqual([
-      'stopped',
+    expect([await power.off(amber), await power.state(amber), log]).toMatchObject([
+      { previous: 'stopped', current: 'stopped' },
       'stopped',
       ['off'],
     ]);

@@ -16,6 +16,7 @@ import { run, v } from './core.ts';
 import { createFakeMetrics } from './aws/fake-metrics.ts';
 import { FakeFences } from './power/remote-power.ts';
 import { FakeSlackClient } from './alerts/fake-slack-client.ts';
+import { respondToStop } from './power/ec2.ts';
 import { StoredWorld } from './stored-world.ts';
 
 /** Every dependency of a handler: the real stores, and fakes of the other services. */
@@ -134,7 +135,7 @@ export class FakeWorld extends StoredWorld {
         off: async () => {
           this.#up('ec2');
           this.powerOffs += 1;
-          return this.powerState;
+          return respondToStop(this.powerState);
         },
         on: async () => {
           this.#up('ec2');

@@ -29,7 +29,7 @@ const describeResponse = (...reservations: Machine[][]): string => {
   return `<DescribeInstancesResponse><reservationSet>${items.join('')}</reservationSet></DescribeInstancesResponse>`;
 };
 
-/** EC2's response to StopInstances. The previous state is ignored. */
+/** EC2's response to StopInstances for running instances. */
 const stopResponse = (...machines: Machine[]): string => {
   const items = machines.map(
     ({ id, state = '' }) =>
@@ -42,7 +42,11 @@ describe('off', () => {
   test('is one request for exactly this instance that skips the OS shutdown', async () => {
     const { sent, power } = powerWith(stopResponse({ id: amber, state: 'stopping' }));
     const signal = someSignal();
-    expect(await power.off(amber, signal)).toBe('stopping');
+    expect(await power.off(amber, signal)).toEqual({
+      previous: 'running',
+      current: 'stopping',
+      wasRetried: false,
+    });
     expect(sent).toEqual([
       {
         action: 'StopInstances',
@@ -59,7 +63,10 @@ describe('off', () => {
     ],
     ['without a machine', '<StopInstancesResponse/>'],
   ])('returns an unknown state for a response %s', async (_, answer) => {
-    expect(await powerWith(answer).power.off(amber)).toBe('unknown');
+    expect(await powerWith(answer).power.off(amber)).toMatchObject({
+      previous: 'unknown',
+      current: 'unknown',
+    });
   });
   test('that EC2 refuses is reported with the instance, the reason and the command to run', async () => {
     await expect(

@@ -8,6 +8,7 @@ import * as z from 'zod';
 import { logAndReturn } from '../../os/failure-log.ts';
 import { type NamedSite, formatSiteHint } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
+import type { Ec2StopResponse } from '../../../core/failover/fencing/power-order.ts';
 import type { PowerTest } from '../../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Ec2InstanceState } from '../../../core/safety/power-proof.ts';
@@ -21,7 +22,14 @@ import { withSignal } from '../signal.ts';
 import { findStopObstacle } from './stoppable.ts';
 
 const stopInstancesResponse = z.object({
-  StoppingInstances: z.array(z.object({ InstanceId: z.string(), CurrentState: instanceState })),
+  $metadata: z.object({ attempts: z.number().optional() }).optional(),
+  StoppingInstances: z.array(
+    z.object({
+      InstanceId: z.string(),
+      PreviousState: instanceState.optional(),
+      CurrentState: instanceState,
+    }),
+  ),
 });
 
 const unknownInstance: Ec2InstanceState = {
@@ -58,21 +66,22 @@ export class Power {
 
   /**
    * Stops the instance without waiting for the operating system.
-   * @returns the state in EC2's response: `stopping`, `stopped` if it was already stopped, or
-   * `unknown` if the response has none.
    * @throws BatonError PowerFailed. The stop may still have happened.
    */
-  async off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string> {
+  async off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2StopResponse> {
     try {
       const response = await this.#clientAt(site).send(
         new StopInstancesCommand({ InstanceIds: [node], Force: true, SkipOsShutdown: true }),
         withSignal(signal),
       );
-      const matches =
-        stopInstancesResponse
-          .safeParse(response)
-          .data?.StoppingInstances.filter(({ InstanceId }) => InstanceId === node) ?? [];
-      return matches.length === 1 ? (matches[0]?.CurrentState.Name ?? 'unknown') : 'unknown';
+      const { data } = stopInstancesResponse.safeParse(response);
+      const matches = data?.StoppingInstances.filter(({ InstanceId }) => InstanceId === node);
+      const change = matches?.length === 1 ? matches[0] : undefined;
+      return {
+        previous: change?.PreviousState?.Name ?? 'unknown',
+        current: change?.CurrentState.Name ?? 'unknown',
+        wasRetried: (data?.$metadata?.attempts ?? 1) > 1,
+      };
     } catch (cause) {
       throw new BatonError(
         'PowerFailed',

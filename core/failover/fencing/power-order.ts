@@ -71,6 +71,14 @@ export type PendingOrders = Readonly<Record<string, PendingOrder | undefined>>;
 
 export type ShownPower = 'on' | 'stopping' | 'off' | 'unknown';
 
+/** An instance's states before and after a stop order, or `unknown`. They are never stale. */
+export interface Ec2StopResponse {
+  readonly previous: string;
+  readonly current: string;
+  /** The SDK sent the order more than once, and this is the response to the last. */
+  readonly wasRetried?: boolean;
+}
+
 export const isUnderWay = (order: PowerOrder | undefined, nowMs: number): boolean =>
   order !== undefined && order.status !== 'closed' && nowMs < order.dueMs;
 

@@ -54,7 +54,13 @@ const power = target<Ec2Responses>({
     };
     const shown = { Reservations: [{ Instances: [machine] }] };
     const stopResponse = {
-      StoppingInstances: [{ InstanceId: amber, CurrentState: { Name: current, Code: 80 } }],
+      StoppingInstances: [
+        {
+          InstanceId: amber,
+          PreviousState: { Name: current, Code: 80 },
+          CurrentState: { Name: current, Code: 80 },
+        },
+      ],
     };
     return {
       shown: valid || random.once(3) ? shown : mutate(random, shown),

@@ -30,11 +30,12 @@ const withDistortedEc2 =
           const describeInstance = async (...args: Parameters<typeof power.describe>) =>
             change({ shown: await power.describe(...args), answer: '' }).shown;
           const off = async (...args: Parameters<typeof power.off>) => {
-            const answer = await power.off(...args);
-            return change({
+            const response = await power.off(...args);
+            const { answer } = change({
               shown: { state: '', hibernates: false, reason: '', spot: false },
-              answer,
-            }).answer;
+              answer: response.current,
+            });
+            return { ...response, current: answer };
           };
           return act(
             input,

@@ -197,7 +197,7 @@ describe('a planted bug is found', () => {
                 ...deps,
                 power: {
                   ...deps.power,
-                  off: async () => 'stopped',
+                  off: async () => ({ previous: 'stopped', current: 'stopped' }),
                   describe: async () => ({
                     state: 'stopped',
                     hibernates: false,
