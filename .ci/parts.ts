@@ -1,6 +1,7 @@
 import { systemClock } from '../adapters/os/clock.ts';
 import { scenarioNames, scenarios } from '../cli/operations/sandbox/scenarios.ts';
-import { controls, scopes } from '../test/safety/model/scopes.ts';
+import { controls } from '../test/safety/model/controls.ts';
+import { scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active/bugs.ts';
 import { driverNames } from '../test/safety/sim/drivers/models.ts';

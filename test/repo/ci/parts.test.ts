@@ -5,7 +5,8 @@ import { describe, expect, test } from 'vitest';
 import { installStages } from '../../../.ci/install.ts';
 import { defaultParts, fullParts, requestParts } from '../../../.ci/parts.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { controls, scopes } from '../../safety/model/scopes.ts';
+import { controls } from '../../safety/model/controls.ts';
+import { scopes } from '../../safety/model/scopes.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 
 const allParts = [...defaultParts, ...fullParts, ...requestParts];

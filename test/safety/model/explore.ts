@@ -2,7 +2,9 @@ import { parseArgs } from 'node:util';
 import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { explore, formatCounterexample, type ExploreResult } from './explorer.ts';
-import { controls, healsWithin, quickScopes, scopes as fullScopes, type Scope } from './scopes.ts';
+import type { Scope } from './base-scopes.ts';
+import { controls } from './controls.ts';
+import { healsWithin, quickScopes, scopes as fullScopes } from './scopes.ts';
 
 /**
  * `npm run explore`: explores every scope to completion, then every control. The last line of

@@ -38,7 +38,7 @@ export interface MemberTableScope {
   readonly heights: number;
   /** Bounds how often a member is added again. */
   readonly maxVersion: number;
-  /** The rule that is removed; test/safety/model/scopes.ts describes each. */
+  /** The rule that is removed; test/safety/model/controls.ts describes each. */
   readonly broken:
     'copied-member' | 'returns' | 'unadopted' | 'adopted-early' | 'not-raised' | null;
 }

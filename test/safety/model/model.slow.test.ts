@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { explore, formatCounterexample, type Model } from './explorer.ts';
 import { createHealCheck } from './fence/liveness.ts';
 import { newWorld, type Scope as FenceScope } from './fence/world.ts';
-import { controls, healsWithin, quickScopes } from './scopes.ts';
+import { controls } from './controls.ts';
+import { healsWithin, quickScopes } from './scopes.ts';
 
 /**
  * Tests the explorer itself, then each scope up to its quick bound. `npm run explore` runs them to
