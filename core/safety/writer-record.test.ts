@@ -97,5 +97,7 @@ describe('the records on a disk', () => {
 test('a disk whose guards never reported keeps the last eight takeovers', () => {
   const attempts = [...'123456789'].map((digit) => ({ ...record, writer: digit.repeat(32) }));
   const none: WriterRecords = { last: null, takeovers: [] };
-  expect(attempts.reduce(withTakeover, none).takeovers).toEqual(attempts.slice(1));
+  expect(attempts.reduce((all, next) => withTakeover(all, next), none).takeovers).toEqual(
+    attempts.slice(1),
+  );
 });

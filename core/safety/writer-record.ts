@@ -50,11 +50,19 @@ export const findWriterRecord = (
   return last !== null && last.writer === writer ? { ...takeover, ...last } : (takeover ?? null);
 };
 
-/** Failed attempts never push out the guard whose report they tried to replace. */
-export const withTakeover = (records: WriterRecords, record: WriterRecord): WriterRecords => {
+/**
+ * Failed attempts never push out the guard whose report they tried to replace.
+ * @param replaced that guard, which is not `last` if it died before its first reply.
+ */
+export const withTakeover = (
+  records: WriterRecords,
+  record: WriterRecord,
+  replaced?: string,
+): WriterRecords => {
   const all = [...records.takeovers.filter(({ writer }) => writer !== record.writer), record];
   const takeovers = all.filter(
-    ({ writer }, index) => index >= all.length - maxTakeovers || writer === records.last?.writer,
+    ({ writer }, index) =>
+      index >= all.length - maxTakeovers || writer === records.last?.writer || writer === replaced,
   );
   return { ...records, takeovers };
 };

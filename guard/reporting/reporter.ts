@@ -305,7 +305,7 @@ export class Reporter {
       : null;
     const sentMs = clock.monotonicMs();
     const progress = { writer: next.writer, acked: next.after, sent: next.sequence };
-    if (takeover) memory.saveTakeover(progress);
+    if (takeover) memory.saveTakeover(progress, takeover.before?.writer);
     else memory.save(progress);
     this.#state = onSent(this.#state, next.sequence);
     const reply = await this.#options.write(next, condition, signal ?? this.#options.timeout());

@@ -41,8 +41,8 @@ export interface WriterStore extends Location {
   /** The writer that an operator has stated, on this machine, to have exited. */
   readonly statedEnded: string | null;
   find(writer: string | undefined): WriterRecord | null;
-  /** For a guard that has not taken over yet. It keeps the previous guard's record. */
-  saveTakeover(progress: WriterProgress): void;
+  /** For a guard that has not taken over yet. It keeps the record of the `replaced` writer. */
+  saveTakeover(progress: WriterProgress, replaced: string | undefined): void;
   save(progress: WriterProgress): void;
   saveClosed(writer: string): void;
 }
@@ -130,10 +130,10 @@ export class WriterFile implements WriterStore {
     return findWriterRecord(this.#records, writer);
   }
 
-  saveTakeover({ writer, acked, sent }: WriterProgress): void {
+  saveTakeover({ writer, acked, sent }: WriterProgress, replaced?: string): void {
     // infra/scripts/fence.sh expects the first three fields in this order.
     const record = { writer, acked, sent, place: this.place ?? '', boot: this.boot, closed: false };
-    this.#records = withTakeover(this.#records, record);
+    this.#records = withTakeover(this.#records, record, replaced);
     this.#write('takeovers.json', this.#records.takeovers);
   }
 

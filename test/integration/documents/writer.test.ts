@@ -72,6 +72,14 @@ test.each<[string, string, Partial<NodeReport>]>([
   expect(await fence(report)).toBe(outcome);
 });
 
+test('failed takeovers do not push out the guard whose report they tried to replace', async () => {
+  for (let attempt = 0; attempt < 30; attempt += 1) {
+    const progress = { writer: String(attempt).padStart(32, '0'), acked: 8, sent: 9 };
+    new WriterFile({ stateDir, place: null }).saveTakeover(progress, crashed);
+  }
+  expect(await fence(firstReport)).toBe('proof');
+});
+
 test('a damaged list of takeovers proves nothing, and spoils no other proof', async () => {
   writeFileSync(join(stateDir, 'takeovers.json'), `[{"writer":"${crashed}","acked":7,"sent":8`);
   expect([await fence(firstReport), await fence({ writer: earlier })]).toEqual(['none', 'proof']);

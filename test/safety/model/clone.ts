@@ -108,7 +108,7 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   const record = { writer: state.me, acked: report.after ?? 0, sent: sequence, place: here.place };
   const records =
     state.mode === 'new'
-      ? withTakeover(machine.records, { ...record, boot: here.boot })
+      ? withTakeover(machine.records, { ...record, boot: here.boot }, seen?.writer)
       : { ...machine.records, last: record };
   const to = withMachine(world, index, {
     guard: { ...guard, state: onSent(state, sequence), waits },

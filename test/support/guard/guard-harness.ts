@@ -171,9 +171,9 @@ export class TestMemory implements WriterStore {
   find(writer: string | undefined): WriterRecord | null {
     return findWriterRecord(this.records, writer);
   }
-  saveTakeover(progress: Omit<WriterRecord, 'place'>): void {
+  saveTakeover(progress: Omit<WriterRecord, 'place'>, replaced: string | undefined): void {
     const record = { ...progress, place: this.place ?? '', boot: this.boot };
-    this.records = withTakeover(this.records, record);
+    this.records = withTakeover(this.records, record, replaced);
   }
   save(progress: Omit<WriterRecord, 'place'>): void {
     this.records = { ...this.records, last: { ...progress, place: this.place ?? '' } };
