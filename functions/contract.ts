@@ -314,7 +314,10 @@ export const conclude = {
     cause: moveRequest.shape.cause,
     /** The state in which the execution ends. */
     end: z.string().min(1).max(40),
-    /** The code with which Assess refused, else null. Earlier definitions omit it. */
+    /**
+     * The code with which Assess refused, or `Unfenceable` if a holder that does not sign got its
+     * term back for lack of a proof, else null. Earlier definitions omit it.
+     */
     refusal: z.string().max(80).nullable().optional(),
     what: z.string().overwrite(toOneLine),
     /** The error that a state caught, as Step Functions reported it. */

@@ -1,5 +1,4 @@
 import { describeFacts } from '../approvals/attestation.ts';
-import { reportsNodeFault } from '../compat/legacy-text.ts';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { predictFailover } from '../failover/assess/predict.ts';
 import { uncheckedFences } from '../failover/fencing/proof-outlook.ts';
@@ -15,17 +14,9 @@ export const acceptAttestations =
   'add attested to policy.evidence, with policy.assumptions.attested and policy.approvers';
 
 /** A fence without proof gives the term back to a guard that reports, even if its client is dead. */
-const isReinstatedInVain = (
-  { reports }: ValidatorSnapshot,
-  { policy }: ValidatorConfig,
-  lease: Lease,
-): boolean => {
-  const report = reports[lease.holder];
-  if (lease.phase !== 'RELEASED' || lease.evidence || !report) return false;
-  const gaveProof =
-    policy.evidence.includes('relinquished') && report.relinquished?.term === lease.term - 1;
-  return !gaveProof && reportsNodeFault(report);
-};
+const isReinstatedInVain = ({ attempts }: ValidatorSnapshot, { phase, claim }: Lease): boolean =>
+  phase === 'RELEASED' &&
+  attempts.some(({ execution, end }) => execution === claim && end?.code === 'Unfenceable');
 
 const isUnfenceable = (
   snapshot: ValidatorSnapshot,
@@ -35,7 +26,7 @@ const isUnfenceable = (
   const outage = getOngoingOutage(snapshot.outage) ?? null;
   if (lease.phase !== 'FENCING') {
     if (outage?.state !== 'failing') return false;
-    if (isReinstatedInVain(snapshot, config, lease)) return true;
+    if (isReinstatedInVain(snapshot, lease)) return true;
     const state = toPredictionState(snapshot, config, 'failing');
     return predictFailover(state, uncheckedFences).code === 'EvidenceImpossible';
   }

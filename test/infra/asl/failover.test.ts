@@ -271,6 +271,25 @@ describe('a release that fails', () => {
   });
 });
 
+describe.each([
+  ['is not seen in time', late],
+  ['reports a failure', { ...late, state: 'pending', failure: 'its client is down.' }],
+])('a reinstated holder that %s', (_, verdict) => {
+  test.each<[string, string | null, Script]>([
+    ['a fence without proof', 'Unfenceable', { Fence: [holderAlive] }],
+    ['a failed release', null, { ReleaseKey: [{ throws: 'Odd' }] }],
+    ['an error in Fence', null, { Fence: [{ throws: 'Odd' }] }],
+  ])('after %s ends with the code %s', async (_cause, refusal, script) => {
+    const { calls } = await execute({
+      ...script,
+      Reinstate: [reinstated],
+      ReinstateIfAlive: [reinstated],
+      Verify: [verdict],
+    });
+    expect(sentTo(calls, 'Conclude')).toMatchObject([{ end: 'NotSigning', refusal }]);
+  });
+});
+
 test('a living holder is reinstated if Fence itself fails', async () => {
   const { result, states } = await execute({
     Fence: [{ throws: 'Odd' }],
