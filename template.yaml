@@ -1055,7 +1055,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: [ config#*, lease#*, node#*, watch#*, history#*, approval#*, approvals#*, batch#* ]
+                    dynamodb:LeadingKeys: [ config#*, lease#*, node#*, watch#*, history#*, approval#*, approvals#*, looks#*#heads, batch#* ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: StoreApproval
                 Effect: Allow

@@ -32,6 +32,13 @@ export const baselines = z.record(
 );
 export type Baselines = Readonly<z.infer<typeof baselines>>;
 
+/**
+ * The head that each vantage showed last, and since when, by vantage name. A halt is timed from
+ * these, because it can begin after a baseline and outlast a request.
+ */
+export const seenHeads = z.record(z.string(), z.object({ head: count, sinceMs: count }));
+export type SeenHeads = Readonly<z.infer<typeof seenHeads>>;
+
 /** What one vantage shows now, compared with its baseline. */
 export interface VantageView {
   readonly vantage: string;
@@ -41,6 +48,8 @@ export interface VantageView {
   readonly sentence: string;
   readonly noDuty?: NoDuty;
   readonly waitsFor?: WaitsFor;
+  /** The head has been unchanged for `policy.haltAfterMs`, whatever the blocks up to it show. */
+  readonly isStalled?: boolean;
   /**
    * How far the chain has advanced since a probe after which no signature was seen, or null if
    * there is no such probe.
@@ -77,15 +86,17 @@ const formatViews = (views: readonly VantageView[]): string =>
   views.map(({ vantage, sentence }) => `${vantage}: ${sentence}`).join(' ');
 
 /** A chain that waits for this validator's vote reads as `failing`, but cannot advance without it. */
-const isHalted = ({ observation, waitsFor }: VantageView): boolean =>
-  observation === 'halted' || waitsFor === 'validator';
+const isHalted = ({ observation, waitsFor, isStalled }: VantageView): boolean =>
+  observation === 'halted' || waitsFor === 'validator' || isStalled === true;
 
 /** A signature from any one vantage outweighs the silence of all others. */
 export const checkStillSigning = (
   views: readonly VantageView[],
   required: RequiredSilence,
 ): SigningCheck => {
-  const signing = views.find(({ observation }) => observation === 'signing');
+  const signing = views.find(
+    ({ observation, isStalled }) => observation === 'signing' && !isStalled,
+  );
   if (signing) {
     const height = signing.lastSigned ?? signing.head;
     return {

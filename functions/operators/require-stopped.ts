@@ -6,7 +6,7 @@ import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { requireSilent } from '../../core/watch/still-signing.ts';
-import { probeForSignatures } from '../queries/still-signing.ts';
+import { probeForSignatures, type EarlierProbes } from '../queries/still-signing.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
@@ -22,6 +22,18 @@ type StoppedDeps = Pick<Deps, 'clock' | 'records' | 'chains' | 'approvals'>;
 const singleProbeMs = 2_000;
 const baselineTimeoutMs = durationMs(3_000);
 
+const saveProbes = async (
+  { approvals }: StoppedDeps,
+  { id, validator }: ApprovalRecord,
+  { compared, heads }: EarlierProbes,
+  signal: AbortSignal,
+): Promise<void> => {
+  await Promise.all([
+    approvals.saveBaselines(id, compared, signal),
+    approvals.saveHeads(validator, heads, signal),
+  ]);
+};
+
 /**
  * Takes the first probe when the attestation is requested, so that a later response needs only one
  * more. If it fails, the response only takes longer.
@@ -32,13 +44,16 @@ export const recordBaselineProbe = async (
   signal: AbortSignal,
 ): Promise<void> => {
   try {
-    const { config } = await requireConfig(deps, record.validator, signal);
-    const { compared } = await probeForSignatures(
+    const [{ config }, heads] = await Promise.all([
+      requireConfig(deps, record.validator, signal),
+      deps.approvals.readHeads(record.validator, signal),
+    ]);
+    const probes = await probeForSignatures(
       deps,
-      { config, forMs: durationMs(0) },
+      { config, heads, forMs: durationMs(0) },
       AbortSignal.any([signal, deps.clock.timeout(baselineTimeoutMs)]),
     );
-    await deps.approvals.saveBaselines(record.id, compared, signal);
+    await saveProbes(deps, record, probes, signal);
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
     logFailure('Recording the baseline probe', error);
@@ -60,22 +75,23 @@ export const requireStopped = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { record } = options;
-  const [{ config }, baseline] = await Promise.all([
+  const [{ config }, baseline, heads] = await Promise.all([
     requireConfig(deps, record.validator, signal),
     deps.approvals.readBaselines(record.id, signal),
+    deps.approvals.readHeads(record.validator, signal),
   ]);
   const probeSignal = AbortSignal.any([signal, deps.clock.timeout(options.probeMs)]);
   const forMs = durationMs(Math.max(0, options.probeMs - singleProbeMs));
-  const { signs, compared } = await probeForSignatures(
+  const { signs, ...probes } = await probeForSignatures(
     deps,
-    { config, compared: baseline, forMs },
+    { config, compared: baseline, heads, forMs },
     probeSignal,
   );
   if (signs.state === 'stopped') return;
   // Without the saved probes, the next attempt only takes longer.
-  await deps.approvals
-    .saveBaselines(record.id, compared, signal)
-    .catch(logAndReturn('Storing the probes', undefined));
+  await saveProbes(deps, record, probes, signal).catch(
+    logAndReturn('Storing the probes', undefined),
+  );
   const [name = 'the node'] = parseAttestedNode(record);
   const command = `baton attest ${record.validator}`;
   // The saved probes let a later attempt decide, so until then it counts as signing.

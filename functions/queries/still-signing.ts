@@ -5,6 +5,7 @@ import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.t
 import {
   checkStillSigning,
   type Baselines,
+  type SeenHeads,
   type VantageView,
   type SigningCheck,
 } from '../../core/watch/still-signing.ts';
@@ -24,11 +25,17 @@ const minSignatures = 2;
 /** More probes would not change these states. */
 const finalStates: readonly SigningCheck['state'][] = ['stopped', 'still'];
 
+/** What one probe passes on to the next. */
+export interface EarlierProbes {
+  readonly compared: Baselines;
+  readonly heads: SeenHeads;
+}
+
 const probeOnce = async (
   { chains, clock }: Pick<Sources, 'chains' | 'clock'>,
-  { config, compared }: { readonly config: ValidatorConfig; readonly compared: Baselines },
+  { config, compared, heads }: EarlierProbes & { readonly config: ValidatorConfig },
   signal: AbortSignal,
-): Promise<{ signs: SigningCheck; compared: Baselines; signed: boolean }> => {
+): Promise<EarlierProbes & { signs: SigningCheck; signed: boolean }> => {
   const probes = await Promise.all(
     // A repeated endpoint is always blind, and would keep the others from being a majority.
     listDistinct(config.vantages).map(async (vantage) => {
@@ -45,7 +52,6 @@ const probeOnce = async (
         before === null || result.head === null
           ? null
           : { blocks: result.head - before, ms: agoMs };
-      const sight: VantageView = { vantage: vantage.name, ...result, since };
       // The silence is measured from the latest signature, or else from the first successful probe.
       const signed =
         before !== null &&
@@ -53,7 +59,15 @@ const probeOnce = async (
         memory.head > before &&
         result.observation === 'signing';
       const isFirst = before === null && memory.head !== null;
-      return { sight, signed, kept: signed || isFirst ? { memory, atMs } : last };
+      const known = heads[vantage.name];
+      const isSameHead = known?.head === result.head;
+      const seen =
+        isSameHead || result.head === null
+          ? known
+          : { head: result.head, sinceMs: clock.epochMs() };
+      const isStalled = isSameHead && !signed && atMs - known.sinceMs >= config.policy.haltAfterMs;
+      const sight: VantageView = { vantage: vantage.name, ...result, since, isStalled };
+      return { sight, signed, seen, kept: signed || isFirst ? { memory, atMs } : last };
     }),
   );
   return {
@@ -62,6 +76,9 @@ const probeOnce = async (
       getRequiredSilence(config),
     ),
     signed: probes.some(({ signed }) => signed),
+    heads: Object.fromEntries(
+      probes.flatMap(({ sight, seen }) => (seen === undefined ? [] : [[sight.vantage, seen]])),
+    ),
     compared: Object.fromEntries(
       probes.flatMap(({ sight, kept: baseline }) =>
         baseline === undefined ? [] : [[sight.vantage, baseline]],
@@ -72,6 +89,7 @@ const probeOnce = async (
 
 /**
  * @param options.compared the baseline that an earlier call returned, if any.
+ * @param options.heads the heads that an earlier call returned, if any.
  * @param options.forMs how long to probe. 0 means a single probe.
  * @returns `alive` is true if the validator signed repeatedly during that time.
  */
@@ -80,19 +98,20 @@ export const probeForSignatures = async (
   options: {
     readonly config: ValidatorConfig;
     readonly compared?: Baselines | undefined;
+    readonly heads?: SeenHeads | undefined;
     readonly forMs: DurationMs;
   },
   signal: AbortSignal,
-): Promise<{ signs: SigningCheck; compared: Baselines; alive: boolean }> => {
+): Promise<EarlierProbes & { signs: SigningCheck; alive: boolean }> => {
   const maxProbes = Math.floor(options.forMs / probeIntervalMs);
   const startedMs = deps.clock.monotonicMs();
   const isOver = (): boolean => elapsedMs(startedMs, deps.clock.monotonicMs()) >= options.forMs;
   const first = await probeOnce(
     deps,
-    { config: options.config, compared: options.compared ?? {} },
+    { config: options.config, compared: options.compared ?? {}, heads: options.heads ?? {} },
     signal,
   );
-  let { signs, compared } = first;
+  let { signs, compared, heads } = first;
   let blindProbes = signs.state === 'unseen' ? 1 : 0;
   let signatures = 0;
   const isConclusive = (): boolean =>
@@ -101,13 +120,13 @@ export const probeForSignatures = async (
     signatures >= minSignatures;
   for (let probe = 0; probe < maxProbes && !isOver() && !isConclusive(); probe += 1) {
     await deps.clock.sleep(probeIntervalMs, signal);
-    const next = await probeOnce(deps, { config: options.config, compared }, signal);
-    compared = next.compared;
+    const next = await probeOnce(deps, { config: options.config, compared, heads }, signal);
+    ({ compared, heads } = next);
     signatures += next.signed ? 1 : 0;
     const isBlind = next.signs.state === 'unseen';
     blindProbes = isBlind ? blindProbes + 1 : 0;
     // A vantage that stops responding does not invalidate what it has already shown.
     if (!isBlind) signs = next.signs;
   }
-  return { signs, compared, alive: signatures >= minSignatures };
+  return { signs, compared, heads, alive: signatures >= minSignatures };
 };

@@ -16,7 +16,12 @@ import {
   type WaitingRecord,
 } from '../../../core/safety/approval.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { baselines, type Baselines } from '../../../core/watch/still-signing.ts';
+import {
+  baselines,
+  seenHeads,
+  type Baselines,
+  type SeenHeads,
+} from '../../../core/watch/still-signing.ts';
 import {
   absent,
   fromItem,
@@ -39,6 +44,7 @@ const pointer = z.strictObject({ open: z.string().regex(/^[a-f0-9]{32}$/) });
 const operatorFields = Object.keys(waitingRecord.shape);
 const messageFields = Object.keys(displayRecord.shape);
 const baselinesKey = (id: string): string => `looks#${id}`;
+const headsKey = (validator: ValidatorId): string => `looks#${validator}#heads`;
 /**
  * Each lost race means that another decision was recorded. A quorum is at most 10, so the eleventh
  * try always finishes.
@@ -204,6 +210,21 @@ export class Approvals {
 
   async saveBaselines(id: string, baselines: Baselines, signal?: AbortSignal): Promise<void> {
     await putItem(this.#table, baselinesKey(id), { looks: baselines }, null, signal);
+  }
+
+  /** All of a validator's attestations share these. Undefined if they are missing or unreadable. */
+  async readHeads(validator: ValidatorId, signal?: AbortSignal): Promise<SeenHeads | undefined> {
+    const found = await readParsed(
+      this.#table,
+      headsKey(validator),
+      z.object({ heads: seenHeads }),
+      signal,
+    ).catch(logAndReturn('Reading the last heads', undefined));
+    return found?.heads;
+  }
+
+  async saveHeads(validator: ValidatorId, heads: SeenHeads, signal?: AbortSignal): Promise<void> {
+    await putItem(this.#table, headsKey(validator), { heads }, null, signal);
   }
 
   /**

@@ -79,6 +79,7 @@ export const failoverSteps = {
         'history#*',
         'approval#*',
         'approvals#*',
+        'looks#*#heads',
         'batch#*',
       ]),
       putItems('StoreApproval', ['approval#*', 'approvals#*', 'looks#*', 'batch#*#approval']),
