@@ -69,6 +69,9 @@ mainSteps:
           if [ -e "$state/term" ]; then
             before=$(sed -n '1s/^\([1-9][0-9]\{0,15\}\) \(fenced\|rejoined\|held\)$/\1/p' "$state/term")
             [ -n "$before" ] || refuse "the highest term seen here cannot be read" OldTerm
+            if [ "$before" -gt "$SSM_Term" ] && grep -q '^confirmed ' "$state/term"; then
+              refuse "it was fenced by hand with --term $before, above term $SSM_Term. If that was a mistake, run /opt/baton/fence.sh there again with --correct-term and the term that baton status shows. If it stays in quarantine, run baton readmit" OldTerm
+            fi
             [ "$before" -le "$SSM_Term" ] || refuse "this node has seen term $before: term $SSM_Term is over" OldTerm
           fi
 

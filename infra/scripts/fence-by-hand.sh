@@ -5,10 +5,11 @@ set -eu
 
 usage() {
   cat <<'TEXT'
-Usage: fence.sh --validator ID --node NODE-ID --term N
+Usage: fence.sh --validator ID --node NODE-ID --term N [--correct-term]
 
 Stops and masks the validator and its guard on this machine, wipes the key, and verifies all that.
 Copy the command from Baton's request for an attestation: baton status ID
+--correct-term also replaces a higher term that was typed here by mistake.
 
 Exit code: 0 fenced, 1 the fence failed, 2 wrong options or user, 4 wrong machine or old request.
 TEXT
@@ -22,12 +23,13 @@ require_value() { # OPTION VALUE PATTERN
   printf '%s' "$2" | grep -Eqxz "$3" || fail 2 "$1 is '$2': expected $3" "$copy_again"
 }
 
-SSM_Validator='' SSM_Term='' SSM_Nonce=by-hand wanted_node=''
+SSM_Validator='' SSM_Term='' SSM_Nonce=by-hand wanted_node='' by_hand=yes
 while [ $# -gt 0 ]; do
   case "$1" in
     --validator) SSM_Validator=${2:-} ;;
     --node) wanted_node=${2:-} ;;
     --term) SSM_Term=${2:-} ;;
+    --correct-term) by_hand=correct; shift; continue ;;
     --help) usage; exit 0 ;;
     *) usage >&2; fail 2 "unknown option $1" "$copy_again" ;;
   esac
@@ -49,6 +51,10 @@ elsewhere="Run it on $wanted_node, or power that machine off. Nothing was change
 
 run_fence() {
 . infra/scripts/fence.sh
+[ "$highest_term" = "$SSM_Term" ] || cat >&2 <<TEXT
+WARNING: an earlier command here named term $highest_term, so this node cannot rejoin before that term.
+If baton status $SSM_Validator shows term $SSM_Term, that was a mistake: run this again with --correct-term.
+TEXT
 }
 
 printf 'Fencing %s on %s. This can take a minute.\n' "$SSM_Validator" "$this_node"

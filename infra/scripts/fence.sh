@@ -25,12 +25,21 @@ fi
 # The highest term that a command or the guard saw here, and what became of it. A command that comes late must not stop who holds a newer
 # term, nor who has rejoined in its own.
 seen=$(head -n 1 "$state/term" 2>/dev/null | grep -Ex '[1-9][0-9]{0,15} (fenced|rejoined|held)' || printf '0 fenced')
+highest_term=${seen% *}
+# A term that an operator typed may be too high, so it refuses no fence. Line 2 then has the last one that came from Baton.
+confirmed=$(sed -n '2s/^confirmed //p' "$state/term" 2>/dev/null | grep -Ex '[0-9]{1,16} (fenced|rejoined|held)' || true)
+seen=${confirmed:-$seen}
 before=${seen% *}
 if [ "$before" -gt "$SSM_Term" ] || { [ "$before" -eq "$SSM_Term" ] && [ "$seen" != "$before fenced" ]; }; then
   printf '{"baton":"fence","ok":false,"code":"OldTerm","reason":"this node has seen term %s: term %s is over"}\n' "$seen" "$SSM_Term"
   exit 1
 fi
-keep_term() { { printf '%s fenced\n' "$SSM_Term" >"$state/term.new" && sync "$state/term.new" && mv -f "$state/term.new" "$state/term"; } 2>/dev/null; }
+# A typed term may also be right, and hold back a late rejoin. So only an operator lowers it.
+if [ "$highest_term" -lt "$SSM_Term" ] || [ "${by_hand:-}" = correct ]; then highest_term=$SSM_Term; fi
+[ -n "${by_hand:-}" ] || seen="$SSM_Term fenced"
+term_record="$highest_term fenced"
+[ "$term_record" = "$seen" ] || term_record=$(printf '%s\nconfirmed %s' "$term_record" "$seen")
+keep_term() { { printf '%s\n' "$term_record" >"$state/term.new" && sync "$state/term.new" && mv -f "$state/term.new" "$state/term"; } 2>/dev/null; }
 keep_term || true
 
 . infra/scripts/workload.sh

@@ -1,7 +1,8 @@
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { formatFenceCommand } from '../../../core/approvals/attestation.ts';
+import { readHighestTerm } from '../../../guard/state/term-file.ts';
 import { readScript } from '../../../infra/stack/documents.ts';
 import { amber, birch, t, v } from '../../support/core.ts';
 import { FakeNode } from './fake-node.ts';
@@ -80,4 +81,37 @@ test.each<[string, () => void]>([
   const { code, output } = run();
   expect(code).toBe(1);
   expect(output).toMatchSnapshot();
+});
+
+describe('after a command with too high a term', () => {
+  const withTerm = (term: number): string => printed.replace('--term 4', `--term ${term}`);
+  const readTerm = (): number => readHighestTerm(path('var/lib/baton/hub-1'));
+
+  beforeEach(() => {
+    writeFileSync(path('var/lib/baton/hub-1/term'), '3 held\n');
+    if (run(withTerm(44)).code !== 0) throw new Error('the fence failed');
+  });
+
+  test('the right command and SSM still fence, and lower nothing', () => {
+    writeFileSync(path('run/baton/hub-1/key'), 'key');
+    const { code, output } = run();
+    expect([code, readState()]).toEqual([0, { isMasked: true, hasKey: false }]);
+    expect(output).toMatchSnapshot();
+    expect(node.run('fence', { SSM_Term: '4' }).last).toMatchObject({ ok: true, term: 4 });
+    expect(readTerm()).toBe(44);
+  });
+  test('the refused rejoin names the correction, which leaves the node fenced', () => {
+    expect(node.run('rejoin', { SSM_Term: '4' }).last).toMatchSnapshot({ code: 'OldTerm' });
+    expect(run(`${printed} --correct-term`).code).toBe(0);
+    expect([readTerm(), readState()]).toEqual([4, { isMasked: true, hasKey: false }]);
+    expect(node.run('rejoin', { SSM_Term: '3' }).last).toMatchObject({ code: 'OldTerm' });
+    expect(node.run('rejoin', { SSM_Term: '4' }).code).toBe(0);
+  });
+  test('no correction returns to the term that the guard held', () => {
+    expect([run(`${withTerm(3)} --correct-term`).code, readTerm()]).toEqual([4, 44]);
+  });
+  test.each(['5', '44'])('no correction undoes a fence by SSM in term %s', (term) => {
+    node.run('fence', { SSM_Term: term });
+    expect([run(`${printed} --correct-term`).code, readTerm()]).toEqual([4, 44]);
+  });
 });
