@@ -1,6 +1,6 @@
 import type { Clock } from '../core/safety/time.ts';
 import type { DriverConfig, Health } from './driver.ts';
-import type { ClientLaunch, Invocation, Obstacle } from './launch.ts';
+import type { ClientLaunch, Obstacle, Outsider } from './launch.ts';
 import type { ForeignFile, InspectLayout } from './layout.ts';
 import type { RunProgram } from './node.ts';
 import type { StateTransfer } from './transfer.ts';
@@ -21,7 +21,7 @@ export interface HandOverRules {
   readProgress(config: DriverConfig, run: RunProgram, signal: AbortSignal): Promise<Progress>;
   readonly inspectLayout: InspectLayout;
   /** Whether any process on the machine is a client that loads keys. */
-  isClient?(program: Invocation): boolean;
+  isClient?(program: Outsider): boolean;
   /** What, apart from its keys, would keep the client from starting after the hand-over. */
   checkStart?(context: StartContext): Promise<Obstacle[]>;
   /** Without it, the starting watermark comes from the chain's head alone. */

@@ -38,6 +38,8 @@ export interface Outsider extends Invocation {
   readonly pid: number;
   /** The last part of its cgroup: a service, a container's scope or a login session. */
   readonly group: string;
+  /** Why its variables and its view of the files are unknown. `args` may then be empty. */
+  readonly failure: string | null;
 }
 
 /** Where the unit, its containers and other staking tools keep files on this machine. */

@@ -62,6 +62,7 @@ export class ContainerRuns {
   async #refresh(): Promise<void> {
     const before = this.#followed;
     this.#isListing = true;
+    // The known processes are gone, so their run has ended unless the runtime shows a new one.
     const listed = (await this.#options.list()) ?? [];
     this.#isListing = false;
     this.#listedMs = this.#options.clock.monotonicMs();

@@ -5,12 +5,13 @@ import * as z from 'zod';
 import { readClientFile } from '../../adapters/os/client-files.ts';
 import { getRawPublicKey, toPrivateKey, toPublicKey } from '../../adapters/os/ed25519.ts';
 import { tryParseJson } from '../../core/parse.ts';
-import type { Invocation, Obstacle } from '../launch.ts';
+import type { Obstacle, Outsider } from '../launch.ts';
 import type { InspectLayout, LayoutContext } from '../layout.ts';
 import { refuse } from '../transfer.ts';
 import { clientCheck } from './client-check.ts';
 import { parseNode, type CometbftNode } from './config.ts';
 import {
+  findNamedHome,
   findNodeHome,
   listNodeCommands,
   listUsualHomes,
@@ -57,8 +58,9 @@ const hasSignState = (file: string): boolean =>
   tryParseJson(signedHeight, readClientFile(file) ?? '') !== undefined;
 
 /** Each chain names its program differently, so only its home shows that it is a node. */
-export const isNode = (program: Invocation): boolean => {
+export const isNode = (program: Outsider): boolean => {
   if (!program.args.slice(1).some((arg) => ['start', 'node'].includes(arg))) return false;
+  if (program.failure !== null) return findNamedHome(program) !== undefined;
   const home = findNodeHome([program]);
   return (
     home !== null && (!home.isGuessed || listUsualHomes(program).includes(basename(home.folder)))

@@ -1,3 +1,4 @@
+import { getProgramName } from '../client-search.ts';
 import type { HandOverRules } from '../hand-over.ts';
 import { callRpc } from '../rpc.ts';
 import { parseNode } from './config.ts';
@@ -18,7 +19,9 @@ export const solanaHandOver: HandOverRules = {
     return { synced, height };
   },
   inspectLayout,
-  isClient: (program) => isAgave(program) || isFiredancer(program),
+  // Caddy and many other programs also start with `run --config`.
+  isClient: (program) =>
+    isAgave(program) || (isFiredancer(program) && /^fd|dancer/.test(getProgramName(program))),
   checkStart: listXdpObstacles,
   transfer,
 };

@@ -123,7 +123,10 @@ const requireRightClient = async (machine: NodeMachine, use: KeyUse): Promise<vo
   if (use.inventory.context.stage === 'protected') return;
   const other = await findOtherClient(machine, use);
   if (other === null) return;
-  throw refuse(`${unit} is not the client that has been using the key: ${other.cause}`, other.fix);
+  throw refuse(
+    `${unit} may not be the client that has been using the key: ${other.cause}`,
+    other.fix,
+  );
 };
 
 const warnOfCopies = ({ config, print }: NodeMachine, { copies, failure }: Copies): void => {
@@ -138,7 +141,11 @@ const warnOfCopies = ({ config, print }: NodeMachine, { copies, failure }: Copie
       `Warning: ${path} ${match === 'key' ? 'holds' : 'may hold'} a copy of the key, which could sign outside Baton. Move it and any like it to offline storage.`,
     );
   }
-  if (failure !== null) print(`Warning: a copy of the key may have been missed: ${failure}.`);
+  if (failure !== null) {
+    print(
+      `Warning: a copy of the key, or a stopped client that has used it, may have been missed: ${failure}. Check this node yourself.`,
+    );
+  }
 };
 
 /** A file that the operator names moves even if Baton does not recognise it. */

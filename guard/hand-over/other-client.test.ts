@@ -1,7 +1,12 @@
-import { readdirSync, readFileSync, symlinkSync, utimesSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { makeKeystore, testKeys, writeFile } from '../../test/support/chains/ethereum-layouts.ts';
+import {
+  makeKeystore,
+  makePrysmWallet,
+  testKeys,
+  writeFile,
+} from '../../test/support/chains/ethereum-layouts.ts';
 import { birch, makeLease } from '../../test/support/core.ts';
 import {
   clientKinds,
@@ -39,7 +44,7 @@ const withProcess = async (
   command: string,
   group: string,
   root = '/',
-): Promise<NodeMachine> => {
+): Promise<NodeMachine & { readonly processFolder: string }> => {
   const site = createLaunchSite();
   site.writeUnit('ExecStart=/bin/true');
   site.write({
@@ -50,7 +55,17 @@ const withProcess = async (
   symlinkSync('/', join(site.dir, 'proc/4242/cwd'));
   symlinkSync(root, join(site.dir, 'proc/4242/root'));
   const launch = await site.read();
-  return { ...machine, launch: async () => ({ ...launch, ...(await machine.launch()) }) };
+  return {
+    ...machine,
+    processFolder: join(site.dir, 'proc/4242'),
+    launch: async () => ({ ...launch, ...(await machine.launch()) }),
+  };
+};
+
+/** Also for root, whom no permission stops. */
+const makeUnreadable = (path: string): void => {
+  rmSync(path);
+  symlinkSync(path, path);
 };
 
 const age = (path: string, days: number): void => {
@@ -82,6 +97,14 @@ describe.each(clientKinds)('%s', (_, kind) => {
   test('a stopped unit is refused while another unit runs on its folder', async () => {
     const node = await createClientNode(kind, 'validator');
     await expectRefusal(node, 'old.service', await withProcess(node, node.command, 'old.service'));
+  });
+
+  test.each(['key', 'process'])('a client whose %s cannot be read is refused', async (part) => {
+    const node = await createClientNode(kind, 'nobody');
+    const { command, keyFile } = await createClientNode(kind, 'validator');
+    const machine = await withProcess(node, command, 'old.service');
+    makeUnreadable(part === 'key' ? keyFile : join(machine.processFolder, 'root'));
+    await expectRefusal(node, 'old.service', machine);
   });
 
   test('a standby hands over beside a cold copy, which is named, and beside another validator', async () => {
@@ -125,6 +148,88 @@ test("a client is found in another container's own file system", async () => {
     '4242',
     await withProcess(node, 'gaiad start --home /client', 'docker-1.scope', dir),
   );
+});
+
+const tekuClient = ethereumClient('Teku', 'signer');
+const remoteTeku =
+  'teku vc --data-path /missing --validators-external-signer-url=http://127.0.0.1:1 --validators-external-signer-public-keys';
+
+test.each([
+  'teku vc --config-file /missing.yaml',
+  'teku --config-file /missing.yaml',
+  'lighthouse vc',
+  `${remoteTeku}=${testKeys[0].publicKey}`,
+])('%s may have the key, and is refused', async (command) => {
+  const node = await createClientNode(tekuClient, 'nobody');
+  await expectRefusal(node, 'old.service', await withProcess(node, command, 'old.service'));
+});
+
+test('a client whose wallet does not open is refused', async () => {
+  const node = await createClientNode(tekuClient, 'nobody');
+  const wallet = join(node.dir, 'locked');
+  writeFile(
+    `${wallet}/direct/accounts/all-accounts.keystore.json`,
+    await makePrysmWallet(testKeys),
+  );
+  const command = `validator --accept-terms-of-use --wallet-dir ${wallet}`;
+  await expectRefusal(node, wallet, await withProcess(node, command, 'old.service'));
+});
+
+test.each(['lighthouse bn', 'teku --data-path /missing', `${remoteTeku}=external-signer`])(
+  'a standby hands over beside %s',
+  async (command) => {
+    const node = await createClientNode(tekuClient, 'nobody');
+    await expectHandOver(node, await withProcess(node, command, 'neighbour.service'));
+  },
+);
+
+describe.each(['caddy run --config /missing', 'npm start'])(
+  'beside an unreadable %s',
+  (command) => {
+    test.each(clientKinds.slice(0, 5))('%s hands over', async (_, kind) => {
+      const node = await createClientNode(kind, 'nobody');
+      const machine = await withProcess(node, command, 'web.service');
+      makeUnreadable(join(machine.processFolder, 'environ'));
+      await expectHandOver(node, machine);
+    });
+  },
+);
+
+test.each(['before', 'during'])(
+  'a process that ends %s its inspection is ignored',
+  async (when) => {
+    const node = await createClientNode(tekuClient, 'nobody');
+    const machine = await withProcess(node, 'teku vc --config-file /missing.yaml', 'old.service');
+    const launch = await machine.launch();
+    const end = () => rmSync(join(machine.processFolder, 'environ'), { force: true });
+    if (when === 'before') end();
+    const listOutsiders = () => {
+      const programs = launch.listOutsiders?.() ?? [];
+      end();
+      return programs;
+    };
+    await expectHandOver(node, { ...machine, launch: async () => ({ ...launch, listOutsiders }) });
+  },
+);
+
+test('an unreadable client only warns once the named one runs with the key', async () => {
+  const node = await createClientNode(cometbftClient, 'validator');
+  const machine = await withProcess(node, 'gaiad start --home /hidden', 'docker-1.scope');
+  makeUnreadable(join(machine.processFolder, 'root'));
+  await expectRefusal(node, 'docker-1.scope', machine);
+  node.startClient();
+  const lines: string[] = [];
+  await expectHandOver(node, { ...machine, print: (line) => lines.push(line) });
+  expect(lines.join()).toContain('docker-1.scope');
+});
+
+test('an incomplete search for copies is named, and blocks nothing', async () => {
+  const node = await createClientNode(cometbftClient, 'validator');
+  const file = writeFile(join(node.dir, 'usb/key.json'), '');
+  makeUnreadable(file);
+  const lines: string[] = [];
+  await expectHandOver(node, { ...node.machine, print: (line) => lines.push(line) });
+  expect(lines.join()).toContain(file);
 });
 
 test("eth-docker's import folder alone does not make a client the holder's", async () => {

@@ -1,7 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { identifyFile, isSameFile, listClientFolder } from '../../adapters/os/client-files.ts';
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
 import type { Obstacle, Outsider } from '../../chains/launch.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -22,16 +21,25 @@ const backupMs = 60_000;
 const nameTheClient = (unit: string): string =>
   `Make ${unit} start the client that signs, with the same folders and the same name of its Compose project. Or install the guard for that client's unit.`;
 
+interface OpenKeys {
+  readonly keys: readonly string[];
+  /** Why the program may have the key although no file shows it, as a clause. */
+  readonly doubt: string | null;
+}
+
 const listOpenKeys = async (
   { config }: NodeMachine,
   program: Outsider,
   signal: AbortSignal,
-): Promise<string[]> => {
+): Promise<OpenKeys> => {
   const rules = getHandOverRules(config.chain);
-  if (!rules.isClient?.(program)) return [];
+  const mayBeClient = rules.isClient && (program.args.length === 0 || rules.isClient(program));
+  if (!mayBeClient || rules.keepsOwnKeys?.(config)) return { keys: [], doubt: null };
+  if (program.failure !== null) return { keys: [], doubt: program.failure };
   const launch = { next: [program], running: [program], gaps: [], files: [] };
   const layout = await rules.inspectLayout({
-    config,
+    // The layout's messages name the unit.
+    config: { ...config, unit: program.group },
     launch,
     signal,
     home: undefined,
@@ -43,31 +51,52 @@ const listOpenKeys = async (
     recognize: (file) => layout.recognize(file),
   });
   const found = await walk.find([...layout.nextPlaces, ...layout.runningPlaces]);
-  return found.filter(({ match }) => match === 'key').map(({ path }) => path);
+  const closed = found.find(({ match }) => match === 'possible');
+  // Another validator's guard is a remote signer too, so one counts only if it is asked for this key.
+  const ofSettings = layout.foreignSigner ? layout.ownSigner : layout.unknown?.cause;
+  const ofFiles = closed ? `${closed.path} does not show which keys it holds` : walk.failure;
+  return {
+    keys: found.filter(({ match }) => match === 'key').map(({ path }) => path),
+    doubt: ofSettings ?? ofFiles,
+  };
 };
 
 const findRunningClient = async (
   machine: NodeMachine,
-  { context, loaded, unused }: Inventory,
+  { context, state, loaded, unused }: Inventory,
 ): Promise<Obstacle | null> => {
   const { unit } = machine.config;
   const isUp = await isRunning(machine, unit);
   const ownFiles = new Set([...loaded, ...unused].map(identifyFile));
-  for (const program of context.launch.listOutsiders?.() ?? []) {
+  const listOutsiders = (): Outsider[] => context.launch.listOutsiders?.() ?? [];
+  for (const program of listOutsiders()) {
     const { pid, group, args, image } = program;
     // While the unit runs, a reply of the RPC is its own client's.
     const signal = isUp ? AbortSignal.abort() : machine.clock.timeout(requestMs);
-    const keys = await listOpenKeys(machine, program, signal).catch(
-      logAndReturn(`Inspecting the process ${pid}`, []),
+    const { keys, doubt } = await listOpenKeys(machine, program, signal).catch(
+      (error: Error): OpenKeys => ({ keys: [], doubt: error.message }),
     );
     // A unit may have put its client into a container or a session that Baton cannot attribute.
     const mayBeOwn = isUp && (image !== null || !group.endsWith('.service'));
     const key = keys.find((file) => !mayBeOwn || !ownFiles.has(identifyFile(file)));
-    if (key === undefined) continue;
-    return {
-      cause: `${basename(args[0] ?? '')} runs outside it (process ${pid} in ${group}), with ${key}`,
-      fix: `${nameTheClient(unit)} Stop and disable any other client that has this key.`,
-    };
+    const finding = `${basename(args[0] ?? 'a program')} runs outside the unit (process ${pid} in ${group})`;
+    if (key !== undefined) {
+      return {
+        cause: `${finding}, with ${key}`,
+        fix: `${nameTheClient(unit)} Stop and disable any other client that has this key.`,
+      };
+    }
+    // A container's files vanish with its process.
+    if (doubt === null || !listOutsiders().some((other) => other.pid === pid)) continue;
+    const cause = `${finding}, and may have the key: ${doubt}`;
+    // A unit that runs with the key is the right one, whatever else runs.
+    if (!isUp || state !== 'own') {
+      return {
+        cause,
+        fix: `If that process does not have this key, make its files readable or stop it for the hand-over, and run this again. Otherwise: ${nameTheClient(unit)}`,
+      };
+    }
+    machine.print(`Warning: ${cause}. If it does, stop and disable it.`);
   }
   return null;
 };

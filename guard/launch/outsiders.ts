@@ -1,31 +1,51 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { isSameFile, listClientFolder } from '../../adapters/os/client-files.ts';
-import { logUnlessMissing } from '../../adapters/os/failure-log.ts';
+import { isMissing, isSameFile, listClientFolder } from '../../adapters/os/client-files.ts';
 import type { Outsider } from '../../chains/launch.ts';
-import { parseVariables, toInvocation } from './command.ts';
+import { parseVariables, toInvocation, type Command } from './command.ts';
 import { toProgramArgs } from './processes.ts';
 
 /** The processes of other units, containers and login sessions. */
 
+const unreadProcess: Omit<Command, 'args'> = {
+  environment: {},
+  hasHiddenVariables: true,
+  directory: '$PWD',
+  user: '$USER',
+  mounts: [],
+};
+
+const hasEnded = (error: unknown): boolean =>
+  isMissing(error) || (error as NodeJS.ErrnoException).code === 'ESRCH';
+
 const readOutsider = (root: string, pid: number, unit: string): Outsider | null => {
   const folder = join(root, 'proc', String(pid));
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
-  const args = toProgramArgs(read('cmdline').split('\0').filter(Boolean));
-  const groups = read('cgroup').trim();
-  if (args.length === 0 || groups.split(/[/\n]/).includes(unit)) return null;
-  // This shows a container's files without asking its runtime.
-  const files = join(folder, 'root');
-  const isOnHost = isSameFile(files, '/');
-  const invocation = toInvocation({
-    args,
-    environment: parseVariables(read('environ').split('\0')),
-    hasHiddenVariables: false,
-    directory: readlinkSync(join(folder, 'cwd')),
-    user: '$USER',
-    mounts: [{ target: '/', source: isOnHost ? '/' : files }],
-  });
-  return { ...invocation, image: isOnHost ? null : 'unknown', pid, group: basename(groups) };
+  let args: readonly string[] = [];
+  let group = 'an unknown cgroup';
+  try {
+    args = toProgramArgs(read('cmdline').split('\0').filter(Boolean));
+    if (args.length === 0) return null;
+    const groups = read('cgroup').trim();
+    if (groups.split(/[/\n]/).includes(unit)) return null;
+    group = basename(groups);
+    // This shows a container's files without asking its runtime.
+    const files = join(folder, 'root');
+    const isOnHost = isSameFile(files, '/');
+    const invocation = toInvocation({
+      ...unreadProcess,
+      args,
+      environment: parseVariables(read('environ').split('\0')),
+      hasHiddenVariables: false,
+      directory: readlinkSync(join(folder, 'cwd')),
+      mounts: [{ target: '/', source: isOnHost ? '/' : files }],
+    });
+    return { ...invocation, image: isOnHost ? null : 'unknown', pid, group, failure: null };
+  } catch (error) {
+    if (hasEnded(error)) return null;
+    const failure = (error as Error).message;
+    return { ...toInvocation({ ...unreadProcess, args }), pid, group, failure };
+  }
 };
 
 /** @param ownPids those of the unit and its containers. */
@@ -37,12 +57,4 @@ export const listOutsiders = (
   listClientFolder(join(root, 'proc'))
     .map(Number)
     .filter((pid) => pid > 0 && pid !== process.pid && !ownPids.has(pid))
-    .flatMap((pid) => {
-      try {
-        return readOutsider(root, pid, unit) ?? [];
-      } catch (error) {
-        // It has probably ended meanwhile.
-        logUnlessMissing(`Reading the process ${pid}`, error);
-        return [];
-      }
-    });
+    .flatMap((pid) => readOutsider(root, pid, unit) ?? []);

@@ -145,7 +145,14 @@ export const createLaunchReader = (
       files = [];
       const gap = toGap(error, `Baton cannot read ${config.unit}`);
       const fix = `Check the unit with: systemctl status ${config.unit}`;
-      return { next: [], running: [], gaps: [{ ...gap, fix }], isUnanswered: true, files };
+      return {
+        next: [],
+        running: [],
+        gaps: [{ ...gap, fix }],
+        isUnanswered: true,
+        files,
+        listOutsiders: () => listOutsiders(host.root, config.unit, new Set()),
+      };
     }
   };
 };

@@ -138,6 +138,7 @@ export const isSigningClient = (invocation: Invocation): boolean => {
   const launch = { next: [invocation], running: [], gaps: [], files: [] };
   const client = findClient({ launch, home: undefined }, 'next');
   if (client?.name !== 'Teku' || !client.isBeaconNode) return client !== null;
+  if (client.settings.failure !== null) return true;
   return ['validator-keys', ...teku.apiOptions].some((option) => client.settings.isOn(option));
 };
 
