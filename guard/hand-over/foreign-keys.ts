@@ -1,5 +1,5 @@
 import type { Obstacle } from '../../chains/launch.ts';
-import type { ClientLayout, ForeignFile } from '../../chains/layout.ts';
+import type { ClientLayout, FileContent, ForeignFile, KeyMatch } from '../../chains/layout.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { pluralize } from '../../core/format.ts';
 import { KeyWalk } from './key-walk.ts';
@@ -13,39 +13,38 @@ interface ForeignKeys {
   readonly failure: string | null;
 }
 
-interface ForeignKeySearch {
-  readonly layout: ClientLayout;
-  readonly places: readonly string[];
-  readonly keyDir: string;
-  /** Files that count as the node's own key already. */
-  readonly ownFiles: ReadonlySet<string>;
-}
+/** Accompanies a walk of the next start's places, so that each file is read once. */
+export class ForeignKeySearch {
+  readonly #layout: ClientLayout;
+  readonly #obstacles: Obstacle[] = [];
+  readonly #files: ForeignFile[] = [];
 
-/** It includes the folders that the guard imports into, because an operator can import there too. */
-export const findForeignKeys = async ({
-  layout,
-  places,
-  keyDir,
-  ownFiles,
-}: ForeignKeySearch): Promise<ForeignKeys> => {
-  const obstacles: Obstacle[] = [];
-  const files: ForeignFile[] = [];
-  const walk = new KeyWalk({
-    purpose: 'places',
-    excluded: [keyDir],
-    isSkipped: (path) => ownFiles.has(path) || layout.isImported?.(path) === true,
-    recognize: async (file) => {
-      const obstacle = await layout.describeForeignKey?.(file);
-      if (!obstacle) return 'other';
-      obstacles.push(obstacle);
-      const match = await layout.recognize(file);
-      if (match === 'other') files.push({ path: file.path, hash: hashJson(file.text) });
-      return match;
-    },
-  });
-  await walk.find(places);
-  const [first = layout.foreignSigner, ...others] = obstacles;
-  const more = others.length > 0 ? `, and ${pluralize(others.length, 'more such file')}` : '';
-  const obstacle = first ? { ...first, cause: first.cause + more } : null;
-  return { obstacle, files, failure: walk.failure };
-};
+  constructor(layout: ClientLayout) {
+    this.#layout = layout;
+  }
+
+  /** Takes each file that does not count as the node's own key already. */
+  async inspect(file: FileContent): Promise<void> {
+    const obstacle = await this.#layout.describeForeignKey?.(file);
+    if (!obstacle) return;
+    this.#obstacles.push(obstacle);
+    if ((await this.#layout.recognize(file)) === 'other') {
+      this.#files.push({ path: file.path, hash: hashJson(file.text) });
+    }
+  }
+
+  /** Adds the folders that the guard imports into, because an operator can import there too. */
+  async finish(walk: KeyWalk, keyDir: string): Promise<ForeignKeys> {
+    const rest = new KeyWalk({
+      purpose: 'places',
+      excluded: [keyDir],
+      isSkipped: (path) => this.#layout.isImported?.(path) === true,
+      recognize: (file) => this.inspect(file).then((): KeyMatch => 'other'),
+    });
+    await rest.find(walk.leftOut);
+    const [first = this.#layout.foreignSigner, ...others] = this.#obstacles;
+    const more = others.length > 0 ? `, and ${pluralize(others.length, 'more such file')}` : '';
+    const obstacle = first ? { ...first, cause: first.cause + more } : null;
+    return { obstacle, files: this.#files, failure: walk.failure ?? rest.failure };
+  }
+}

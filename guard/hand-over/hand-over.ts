@@ -200,7 +200,11 @@ const start = async (machine: NodeMachine): Promise<void> => {
 };
 
 /** Checks everything, and then takes the steps, unless the node is handed over already. */
-const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
+const takeKey = async (
+  machine: NodeMachine,
+  inventory: Inventory,
+  options: HandOptions,
+): Promise<void> => {
   const { config } = machine;
   const { unit, chain } = config;
   const { stateDir } = config.paths;
@@ -209,7 +213,6 @@ const takeKey = async (machine: NodeMachine, options: HandOptions): Promise<void
   if (options.state !== undefined && !transfer) {
     throw refuse(`${chain.kind} has no sign state that --state could name`, 'Leave it out.');
   }
-  const inventory = await takeInventory(machine, options);
   await requireNoObstacle(machine, inventory);
   const wayBack = await setup.plan(machine, inventory);
 
@@ -286,7 +289,7 @@ export const handOver = async (machine: NodeMachine, options: HandOptions): Prom
       hasStateFile: options.state !== undefined,
     });
   }
-  await takeKey(machine, options);
+  await takeKey(machine, inventory, options);
   warnOfCopies(machine, search);
   print(`Handed over: ${config.unit} signs only through its guard.`);
   if (listKeptFiles(readRecord(stateDir)).length === 0) return;
@@ -300,7 +303,8 @@ export const handOver = async (machine: NodeMachine, options: HandOptions): Prom
  * validator. Any other node is left alone.
  */
 export const setUpStandby = async (machine: NodeMachine): Promise<void> => {
-  if (await isPlainFullNode(machine, await takeInventory(machine))) {
-    await takeKey(machine, { keyFiles: [] });
+  const inventory = await takeInventory(machine);
+  if (await isPlainFullNode(machine, inventory)) {
+    await takeKey(machine, inventory, { keyFiles: [] });
   }
 };

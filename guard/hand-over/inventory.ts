@@ -9,7 +9,7 @@ import type { ClientLayout, ForeignFile, LayoutContext } from '../../chains/layo
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';
 import { readHighestTerm } from '../state/term-file.ts';
-import { findForeignKeys } from './foreign-keys.ts';
+import { ForeignKeySearch } from './foreign-keys.ts';
 import { KeyWalk, type FoundFile } from './key-walk.ts';
 import { readMarker } from './marker.ts';
 import { readRecord } from './record.ts';
@@ -153,7 +153,9 @@ const inspect = async (
     },
   });
   const places = [...layout.nextPlaces, ...(layout.unknown ? named.keyFiles : [])];
-  const next = await walk.find(places);
+  const foreignSearch = new ForeignKeySearch(layout);
+  const next = await walk.find(places, (file) => foreignSearch.inspect(file));
+  const foreign = await foreignSearch.finish(walk, paths.keyDir);
   const runsUnbound = context.stage === 'unbound' && context.launch.running.length > 0;
   const running = [...layout.runningPlaces, ...stillLoaded, ...(runsUnbound ? named.keyFiles : [])];
   const found = [...next, ...(await walk.find(running))];
@@ -175,12 +177,6 @@ const inspect = async (
     unknown ??= findUnrecordedKey(paths.stateDir);
     if (runsUnbound) unknown ??= await findUnseenEdit(host, layout);
   }
-  const foreign = await findForeignKeys({
-    layout,
-    places,
-    keyDir: paths.keyDir,
-    ownFiles: new Set(loaded),
-  });
   const unreadable = foreign.failure === null ? null : toUnreadable(foreign.failure);
   // Not `own`, which would stop this validator and its failovers for the sake of another key.
   if (!isOwn && !doubtful) unknown = foreign.obstacle ?? unknown ?? unreadable;

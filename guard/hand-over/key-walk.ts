@@ -3,7 +3,7 @@ import { open, opendir, realpath, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { isMissing, resolveLinks } from '../../adapters/os/client-files.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
-import type { KeyMatch } from '../../chains/layout.ts';
+import type { FileContent, KeyMatch } from '../../chains/layout.ts';
 import { isWithin } from '../machine/machine-facts.ts';
 
 /** Walks folders in search of key files. It opens no archive. */
@@ -73,9 +73,13 @@ export interface FoundFile {
   readonly match: 'key' | 'possible';
 }
 
+type FileVisitor = (file: FileContent) => Promise<void>;
+
 export class KeyWalk {
   /** Why something may have been missed, or null. */
   failure: string | null = null;
+  /** The paths at which it has turned back because of `excluded`. */
+  readonly leftOut: string[] = [];
   readonly #options: WalkOptions;
   readonly #excluded: readonly string[];
   readonly #visited = new Set<string>();
@@ -114,39 +118,46 @@ export class KeyWalk {
     return paths.sort();
   }
 
-  async #recognize(path: string): Promise<KeyMatch> {
+  async #recognize(path: string, visit?: FileVisitor): Promise<KeyMatch> {
     const bytes = await readSmallFile(
       path,
       /keystore|cache/.test(basename(path)) ? maxFileBytes : maxKeyBytes,
     );
     if (bytes === null) return 'other';
     try {
-      return await this.#options.recognize({ path, text: decodeText(bytes), bytes });
+      const file = { path, text: decodeText(bytes), bytes };
+      const match = await this.#options.recognize(file);
+      if (match !== 'key') await visit?.(file);
+      return match;
     } finally {
       bytes.fill(0);
     }
   }
 
   /** @returns a folder's entries, or what a file holds. */
-  async #inspect(path: string, depth: number): Promise<string[] | KeyMatch> {
+  async #inspect(path: string, depth: number, visit?: FileVisitor): Promise<string[] | KeyMatch> {
     if (this.#options.isSkipped?.(path)) return 'other';
     const facts = await stat(path, { bigint: true });
     const isFolder = facts.isDirectory();
     // A container's file, seen through /proc, has no real path on this machine.
     const real = await realpath(path).catch(() => path);
-    if (this.#excluded.some((place) => isWithin(real, place))) return 'other';
+    if (this.#excluded.some((place) => isWithin(real, place))) {
+      this.leftOut.push(path);
+      return 'other';
+    }
     if (this.#options.purpose === 'copies' && isSystemFolder(real)) return 'other';
     const identity = isFolder ? `${facts.dev}:${facts.ino}` : path;
     if (this.#visited.has(identity)) return 'other';
     this.#visited.add(identity);
-    return isFolder ? this.#list(path, depth) : this.#recognize(path);
+    return isFolder ? this.#list(path, depth) : this.#recognize(path, visit);
   }
 
   /**
    * Breadth first, so that a large folder cannot hide a file beside it.
+   * @param visit gets each file that is not recognised as the key.
    * @returns the files that no earlier call has found.
    */
-  async find(roots: readonly string[]): Promise<FoundFile[]> {
+  async find(roots: readonly string[], visit?: FileVisitor): Promise<FoundFile[]> {
     const found: FoundFile[] = [];
     const queue = roots.map((path) => ({ path, depth: 0 }));
     for (const { path, depth } of queue) {
@@ -155,7 +166,7 @@ export class KeyWalk {
         break;
       }
       try {
-        const result = await this.#inspect(path, depth);
+        const result = await this.#inspect(path, depth, visit);
         if (Array.isArray(result)) {
           queue.push(...result.map((entry) => ({ path: entry, depth: depth + 1 })));
         } else if (result !== 'other') found.push({ path, match: result });
