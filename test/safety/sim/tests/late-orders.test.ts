@@ -110,7 +110,7 @@ describe('a power-off that is under way', () => {
     server.setPower(false);
     expect(allSign(world)).toBe(false);
     await advance(world, 300_000, () => allSign(world));
-    expect([server.isOn, allSign(world)]).toEqual([isUndone, isUndone]);
+    expect([server.orders.includes('on'), allSign(world)]).toEqual([isUndone, isUndone]);
     if (!isUndone) expect(world.topic.listOpenPages()).not.toEqual([]);
     finish(world);
   });
