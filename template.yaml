@@ -813,7 +813,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-assess
@@ -1012,7 +1012,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-request-approval
@@ -1156,7 +1156,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-take-term
@@ -1318,7 +1318,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-verify
@@ -1437,7 +1437,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-settle
@@ -1520,7 +1520,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-conclude
@@ -1666,7 +1666,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-fence
@@ -1832,7 +1832,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-rejoin
@@ -2017,7 +2017,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-fence-test
@@ -2426,7 +2426,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-release-key
@@ -2605,7 +2605,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-reinstate
@@ -2782,7 +2782,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-watch
@@ -3248,7 +3248,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-start-on-alarm
@@ -3351,7 +3351,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-survey
@@ -3905,7 +3905,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-drill
@@ -4049,7 +4049,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-self-test
@@ -4258,7 +4258,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-answer
@@ -4367,7 +4367,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-take-request
@@ -4502,7 +4502,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-relay
@@ -4623,7 +4623,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-alert-test
@@ -4802,7 +4802,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-slack
@@ -4931,7 +4931,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-announce
@@ -7072,7 +7072,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-console

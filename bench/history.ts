@@ -8,7 +8,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
 import { systemClock } from '../adapters/os/clock.ts';
-import { HistoryStore } from '../chains/ethereum/signer/store.ts';
+import { HistoryStore } from '../chains/ethereum/node/signer/store.ts';
 import { parseWith } from '../core/parse.ts';
 import { makeKeys, votedIn, writeLongHistory } from '../test/support/chains/long-history.ts';
 import { getRange } from './figures.ts';

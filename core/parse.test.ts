@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { cometbft } from '../chains/cometbft/index.ts';
-import { registry } from '../chains/registry.ts';
+import { registry } from '../chains/registries/chains.ts';
 import { systemd } from '../chains/systemd/index.ts';
 import { systemdChain, yaml } from '../test/support/core.ts';
 import { errorNamed, wording } from '../test/support/message-matchers.ts';

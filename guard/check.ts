@@ -1,8 +1,8 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { LeaseStore } from '../adapters/aws/stores/lease.ts';
-import { registry } from '../chains/registry.ts';
-import { parseSignState } from '../chains/watermark-file.ts';
+import { registry } from '../chains/registries/chains.ts';
+import { parseSignState } from '../chains/shared/signer/watermark-file.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { listDurationWarnings } from '../core/config/duration-units.ts';
 import { BatonError } from '../core/errors.ts';

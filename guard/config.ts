@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import * as z from 'zod';
-import { registry } from '../chains/registry.ts';
+import { registry } from '../chains/registries/chains.ts';
 import { checkPart } from '../core/config/field-error.ts';
 import { readJson } from '../core/config/json-text.ts';
 import { requireLiteral } from '../core/config/normalize.ts';

@@ -1,11 +1,11 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ArbiterStore } from '../adapters/aws/stores/arbiter.ts';
-import type { Driver, DriverOptions } from '../chains/driver.ts';
-import { getHandOverRules } from '../chains/hand-overs.ts';
-import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
-import { ensureStopped } from '../chains/node.ts';
-import { getChain } from '../chains/registry.ts';
+import type { Driver, DriverOptions } from '../chains/interface/driver.ts';
+import { getHandOverRules } from '../chains/registries/hand-overs.ts';
+import type { MemberDriver, MemberDriverOptions } from '../chains/interface/member-driver.ts';
+import { ensureStopped } from '../chains/shared/node/node.ts';
+import { getChain } from '../chains/registries/chains.ts';
 import { BatonError } from '../core/errors.ts';
 import { formatDistress } from '../core/guard/distress.ts';
 import { runCommand } from '../adapters/os/commands.ts';

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { node } from '../chains/systemd/config.ts';
-import { SystemdDriver } from '../chains/systemd/driver.ts';
-import { StateFile } from '../chains/watermark-file.ts';
+import { SystemdDriver } from '../chains/systemd/node/driver.ts';
+import { StateFile } from '../chains/shared/signer/watermark-file.ts';
 import { birch, fencing, makeLease, t } from '../test/support/core.ts';
 import {
   makeGuardConfig,

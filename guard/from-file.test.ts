@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { registry } from '../chains/registry.ts';
+import { registry } from '../chains/registries/chains.ts';
 import { makeGuardFile, guardFiles } from '../test/support/guard/guard-files.ts';
 import { parseGuardConfig } from './config.ts';
 

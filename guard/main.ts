@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Driver } from '../chains/driver.ts';
-import { getChain } from '../chains/registry.ts';
-import { StateFile } from '../chains/watermark-file.ts';
+import type { Driver } from '../chains/interface/driver.ts';
+import { getChain } from '../chains/registries/chains.ts';
+import { StateFile } from '../chains/shared/signer/watermark-file.ts';
 import { explainTiming } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
 import { endWithPeriod } from '../core/format.ts';

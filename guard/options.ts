@@ -1,5 +1,5 @@
-import type { Driver, InheritedClient } from '../chains/driver.ts';
-import type { UnitStatus } from '../chains/unit-monitor.ts';
+import type { Driver, InheritedClient } from '../chains/interface/driver.ts';
+import type { UnitStatus } from '../chains/shared/node/unit-monitor.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { HotDriver, type HotClientRules } from '../chains/hot-driver.ts';
-import type { NodeDeps } from '../chains/node.ts';
+import { HotDriver, type HotClientRules } from '../chains/shared/node/hot-driver.ts';
+import type { NodeDeps } from '../chains/shared/node/node.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import { birch, fencing, makeLease, t } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';

@@ -1,6 +1,10 @@
 import { basename } from 'node:path';
-import { ensureStopped } from '../chains/node.ts';
-import { UnitMonitor, type ContainerRun, type UnitStatus } from '../chains/unit-monitor.ts';
+import { ensureStopped } from '../chains/shared/node/node.ts';
+import {
+  UnitMonitor,
+  type ContainerRun,
+  type UnitStatus,
+} from '../chains/shared/node/unit-monitor.ts';
 import { formatObstacle, type StopObstacle } from '../core/guard/client.ts';
 import { noProofPrefix } from '../core/compat/legacy-text.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';

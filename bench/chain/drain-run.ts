@@ -1,4 +1,4 @@
-import { toAddress } from '../../chains/cometbft/identity.ts';
+import { toAddress } from '../../chains/cometbft/protocol/identity.ts';
 import { submitDecision } from '../../cli/operations/move/decision.ts';
 import { drain } from '../../cli/commands/drain/drain.ts';
 import { createSilentOutput } from '../../cli/operations/sandbox/enrol.ts';

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { toAddress } from '../../chains/cometbft/identity.ts';
+import { toAddress } from '../../chains/cometbft/protocol/identity.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { listen } from '../../local/loopback.ts';
 import { chainId } from './guard-socket.ts';

@@ -2,9 +2,9 @@ import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
-import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
-import { voteTypes } from '../../chains/cometbft/privval/read.ts';
-import { delimited } from '../../chains/cometbft/privval/write.ts';
+import { FrameReader } from '../../chains/cometbft/node/privval/frames.ts';
+import { voteTypes } from '../../chains/cometbft/node/privval/read.ts';
+import { delimited } from '../../chains/cometbft/node/privval/write.ts';
 
 /**
  * The node's side of CometBFT's privval socket. It listens, and asks the signer that connects to

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { ArbiterStore } from '../../adapters/aws/stores/arbiter.ts';
 import { requestLimits } from '../../adapters/aws/clients.ts';
-import type { ClaimDuty, ReadArbiter } from '../../chains/arbiter-client.ts';
+import type { ClaimDuty, ReadArbiter } from '../../chains/shared/signer/arbiter-client.ts';
 import {
   applyClaim,
   applyOpen,

@@ -1,8 +1,8 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
-import { toWatermark } from '../../chains/cometbft/privval/duty.ts';
-import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
-import { readRequest } from '../../chains/cometbft/privval/read.ts';
+import { toWatermark } from '../../chains/cometbft/node/privval/duty.ts';
+import { FrameReader } from '../../chains/cometbft/node/privval/frames.ts';
+import { readRequest } from '../../chains/cometbft/node/privval/read.ts';
 import type { Clock, MonotonicMs } from '../../core/safety/time.ts';
 import { formatDuty } from '../../core/safety/watermark.ts';
 import { countConflicts } from '../../local/fault-run.ts';

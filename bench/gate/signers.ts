@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import type { ClaimDuty, ReadArbiter } from '../../chains/arbiter-client.ts';
-import { MemberSigner } from '../../chains/cometbft/privval/member-signer.ts';
-import type { Vote } from '../../chains/cometbft/privval/read.ts';
-import { Signer } from '../../chains/cometbft/privval/signer.ts';
+import type { ClaimDuty, ReadArbiter } from '../../chains/shared/signer/arbiter-client.ts';
+import { MemberSigner } from '../../chains/cometbft/node/privval/member-signer.ts';
+import type { Vote } from '../../chains/cometbft/node/privval/read.ts';
+import { Signer } from '../../chains/cometbft/node/privval/signer.ts';
 import { node as nodeSchema } from '../../chains/ethereum/config.ts';
-import { voteLane } from '../../chains/ethereum/lanes.ts';
-import { EthereumMemberDriver } from '../../chains/ethereum/member-driver.ts';
-import { loadBls } from '../../chains/ethereum/signer/bls.ts';
-import { SignerHost } from '../../chains/ethereum/signer/host.ts';
-import { StateFile } from '../../chains/watermark-file.ts';
+import { voteLane } from '../../chains/ethereum/protocol/lanes.ts';
+import { EthereumMemberDriver } from '../../chains/ethereum/node/member-driver.ts';
+import { loadBls } from '../../chains/ethereum/keys/bls.ts';
+import { SignerHost } from '../../chains/ethereum/node/signer/host.ts';
+import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
 import type { OpenRequest } from '../../core/safety/arbiter.ts';
 import {
   attemptId,

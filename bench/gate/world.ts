@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { createLocalContext } from '../../cli/operations/sandbox/context.ts';
-import { cometbftKey } from '../../chains/cometbft/key-format.ts';
+import { cometbftKey } from '../../chains/cometbft/keys/key-format.ts';
 import { apply } from '../../cli/operations/apply/apply.ts';
 import { gate } from '../../cli/operations/gate/gate.ts';
 import { seal } from '../../cli/operations/seal/seal.ts';

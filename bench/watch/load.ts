@@ -1,5 +1,5 @@
-import type { HttpRequest } from '../../chains/http.ts';
-import { createChains } from '../../chains/index.ts';
+import type { HttpRequest } from '../../chains/shared/rpc/http.ts';
+import { createChains } from '../../chains/queries/index.ts';
 import { Watcher } from '../../cli/commands/watch/watcher.ts';
 import { parseFleet } from '../../cli/operations/discovery/fleet.ts';
 import { dayMs, epochMs } from '../../core/safety/time.ts';

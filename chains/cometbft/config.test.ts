@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { toBech32 } from '../../test/support/chains/cosmos/queries.ts';
 import { yaml } from '../../test/support/core.ts';
-import { registry } from '../registry.ts';
-import { getIdentity } from './identity.ts';
+import { registry } from '../registries/chains.ts';
+import { getIdentity } from './protocol/identity.ts';
 
 /** The generator of secp256k1, and its address as BIP 173 gives it. */
 const secp256k1 = 'Anm+Zn753LusVaBilc6HCwcCm/zbLc4o2VnygVsW+BeY';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { tryParseJson } from '../../core/parse.ts';
-import { decodeAddress } from './sdk/address.ts';
+import { decodeAddress } from './protocol/address.ts';
 
 const chainId = z.string().min(1).max(50).describe('Chain id (for example cosmoshub-4)');
 const keyDescription = 'Public key of the validator, base64 (cometbft show-validator)';

@@ -1,24 +1,24 @@
-import type { Chain } from '../chain.ts';
+import type { Chain } from '../interface/chain.ts';
 import { parseConfig, node, parseNode, publicKey } from './config.ts';
-import { isForeignKey } from './key-file.ts';
-import { cometbftProbe } from './probe.ts';
+import { isForeignKey } from './keys/key-file.ts';
+import { cometbftProbe } from './observe/probe.ts';
 import { rules } from './rules.ts';
-import { fromSignState, signStateFormats } from './sign-state.ts';
+import { fromSignState, signStateFormats } from './keys/sign-state.ts';
 
 export const cometbft: Chain = {
   ...rules,
   node,
   probe: cometbftProbe,
-  driver: async () => (await import('./driver.ts')).createDriver,
+  driver: async () => (await import('./node/driver.ts')).createDriver,
   memberDriver: async () => {
-    const { CometbftMemberDriver } = await import('./member-driver.ts');
+    const { CometbftMemberDriver } = await import('./node/member-driver.ts');
     return (options) =>
       new CometbftMemberDriver({
         ...options,
         config: { ...options.config, chain: parseNode(options.config.chain) },
       });
   },
-  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getPublicKey: (chain) => publicKey.parse(chain['publicKey']),
   setup: {
     node: (chain, { socket }) => {

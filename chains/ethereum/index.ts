@@ -1,12 +1,12 @@
 import { BatonError } from '../../core/errors.ts';
-import type { Chain } from '../chain.ts';
+import type { Chain } from '../interface/chain.ts';
 import { parseConfig, node, parseNode, type EthereumNode } from './config.ts';
-import { toHistory } from './eip3076.ts';
-import { isInterchange, getInterchangeWatermark, writeInterchange } from './interchange.ts';
-import { hashKeySet } from './key-set.ts';
-import { buildLanes } from './lanes.ts';
-import { toEthereumWatermark } from './watermark.ts';
-import { ethereumProbe } from './probe.ts';
+import { toHistory } from './protocol/eip3076.ts';
+import { isInterchange, getInterchangeWatermark, writeInterchange } from './keys/interchange.ts';
+import { hashKeySet } from './keys/key-set.ts';
+import { buildLanes } from './protocol/lanes.ts';
+import { toEthereumWatermark } from './protocol/watermark.ts';
+import { ethereumProbe } from './observe/probe.ts';
 import { rules } from './rules.ts';
 
 /** Not Web3Signer's 9000, because beacon nodes use that port for their peers. */
@@ -28,10 +28,10 @@ export const ethereum: Chain = {
   driver: async () => {
     const [{ SignerDriver }, { KeymanagerDriver }, { UnitMonitor }, { ClientKeeper }] =
       await Promise.all([
-        import('./driver-signer.ts'),
-        import('./driver-keymanager.ts'),
-        import('../unit-monitor.ts'),
-        import('./client-keeper.ts'),
+        import('./node/driver-signer.ts'),
+        import('./node/driver-keymanager.ts'),
+        import('../shared/node/unit-monitor.ts'),
+        import('./node/client-keeper.ts'),
       ]);
     return (options) => {
       const chain = parseNode(options.config.chain);
@@ -51,14 +51,14 @@ export const ethereum: Chain = {
     };
   },
   memberDriver: async () => {
-    const { EthereumMemberDriver } = await import('./member-driver.ts');
+    const { EthereumMemberDriver } = await import('./node/member-driver.ts');
     return (options) =>
       new EthereumMemberDriver({
         ...options,
         config: { ...options.config, chain: parseNode(options.config.chain) },
       });
   },
-  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getWarning: (chain) => {
     const { mode, feeRecipients, keymanager } = parseNode(chain);
     if (mode === 'keymanager') return keymanager?.proposers === undefined ? noProposersWarning : '';

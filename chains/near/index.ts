@@ -1,6 +1,6 @@
-import type { Chain } from '../chain.ts';
+import type { Chain } from '../interface/chain.ts';
 import { parseConfig, node, parseNode } from './config.ts';
-import { nearProbe } from './probe.ts';
+import { nearProbe } from './observe/probe.ts';
 import { rules } from './rules.ts';
 
 const readPublicKey = (text: string): unknown => {
@@ -15,8 +15,8 @@ export const near: Chain = {
   ...rules,
   node,
   probe: nearProbe,
-  driver: async () => (await import('./driver.ts')).createDriver,
-  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  driver: async () => (await import('./node/driver.ts')).createDriver,
+  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {
     node: (chain) => ({

@@ -1,14 +1,14 @@
-import type { Chain } from '../chain.ts';
+import type { Chain } from '../interface/chain.ts';
 import { parseConfig, node } from './config.ts';
-import { polkadotProbe } from './probe.ts';
+import { polkadotProbe } from './observe/probe.ts';
 import { rules } from './rules.ts';
 
 export const polkadot: Chain = {
   ...rules,
   node,
   probe: polkadotProbe,
-  driver: async () => (await import('./driver.ts')).createDriver,
-  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  driver: async () => (await import('./node/driver.ts')).createDriver,
+  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {
     node: (chain) => ({

@@ -1,5 +1,5 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { parseAccount } from './address.ts';
+import { parseAccount } from './protocol/address.ts';
 import { config, parseConfig } from './config.ts';
 
 export const rules: ChainRules = {

@@ -1,7 +1,7 @@
-import type { Chain } from '../chain.ts';
+import type { Chain } from '../interface/chain.ts';
 import { parseConfig, node, parseNode } from './config.ts';
-import { parseKeys } from './keys.ts';
-import { solanaProbe } from './probe.ts';
+import { parseKeys } from './keys/keys.ts';
+import { solanaProbe } from './observe/probe.ts';
 import { rules } from './rules.ts';
 
 /** True for a valid keypair of another identity. An invalid one is reported when it is used. */
@@ -19,8 +19,8 @@ export const solana: Chain = {
   ...rules,
   node,
   probe: solanaProbe,
-  driver: async () => (await import('./driver.ts')).createDriver,
-  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  driver: async () => (await import('./node/driver.ts')).createDriver,
+  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {
     node: (chain) => ({

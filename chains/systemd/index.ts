@@ -1,6 +1,6 @@
-import type { Chain } from '../chain.ts';
+import type { Chain } from '../interface/chain.ts';
 import { node, parseNode } from './config.ts';
-import { systemdProbe } from './probe.ts';
+import { systemdProbe } from './observe/probe.ts';
 import { rules } from './rules.ts';
 
 export const systemd: Chain = {
@@ -8,7 +8,7 @@ export const systemd: Chain = {
   node,
   probe: systemdProbe,
   driver: async () => {
-    const { SystemdDriver } = await import('./driver.ts');
+    const { SystemdDriver } = await import('./node/driver.ts');
     return (options) =>
       new SystemdDriver({
         ...options,

@@ -1,4 +1,4 @@
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import type { ValidatorsFile } from '../../core/config/config.ts';
 import { parseDraftFile, parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { readYaml } from './yaml.ts';

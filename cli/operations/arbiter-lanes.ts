@@ -1,5 +1,5 @@
-import type { Lanes } from '../../chains/chain.ts';
-import { getChain } from '../../chains/registry.ts';
+import type { Lanes } from '../../chains/interface/chain.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Arbiter, Lane } from '../../core/safety/arbiter.ts';

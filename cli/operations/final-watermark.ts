@@ -1,4 +1,4 @@
-import { getChain } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getQueryMs } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';

@@ -1,4 +1,4 @@
-import { getChain } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from './context.ts';

@@ -20,7 +20,7 @@ import type { ValidatorFacts } from './stack/stack-reader.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
 import { type Observed, observedValue } from '../../core/observed.ts';
 import { isStopObstacle } from '../../core/compat/legacy-text.ts';
-import { getChainFacts } from '../../chains/registry.ts';
+import { getChainFacts } from '../../chains/registries/chains.ts';
 
 const readMs = durationMs(idleReportTimeoutMs + 10_000);
 

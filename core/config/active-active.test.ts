@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { byHand, makeAssessInput } from '../../test/support/assess.ts';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { checkValidatorReading } from '../../cli/operations/checks/check-validator.ts';
 import {
   amber,

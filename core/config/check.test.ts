@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { amber, birch, makeConfig, systemdChain } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { BatonError } from '../errors.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { validatorsFile } from '../../chains/registry.ts';
+import { validatorsFile } from '../../chains/registries/chains.ts';
 import { amber, makeConfig, yaml } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { testSchemaRows, long, many } from '../../test/support/schema.ts';

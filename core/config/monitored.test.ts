@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { errorNamed, wording } from '../../test/support/message-matchers.ts';
 import type { KmsKeyArn } from './kms-key.ts';

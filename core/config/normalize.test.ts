@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { hubKey, yaml } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { normalizeValidator, requireLiteral } from './normalize.ts';

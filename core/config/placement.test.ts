@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { yaml } from '../../test/support/core.ts';
 import { errorNamed, wording } from '../../test/support/message-matchers.ts';
 import { formatNodes } from '../../test/support/placement.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { wording } from '../../test/support/message-matchers.ts';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { parseValidatorsFile } from './validators-file.ts';
 import {
   getEndpointId,

@@ -1,4 +1,4 @@
-import type { ProbeMemory } from '../../chains/index.ts';
+import type { ProbeMemory } from '../../chains/queries/index.ts';
 import { type MonotonicMs, elapsedMs } from '../../core/safety/time.ts';
 
 /** Each vantage's state from the previous probe, by vantage name. */

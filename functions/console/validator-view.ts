@@ -10,7 +10,7 @@ import { getNodeName } from '../../core/view/format.ts';
 import type { Fact, SimulatedRequest, ValidatorView } from '../../core/view/failover.ts';
 import { simulateAssess, hypotheticalCause } from '../../core/failover/assess/predict.ts';
 import { toPredictionState } from '../../core/view/could-move.ts';
-import { getChainFacts } from '../../chains/registry.ts';
+import { getChainFacts } from '../../chains/registries/chains.ts';
 
 /** Builds the data for one validator's page. */
 

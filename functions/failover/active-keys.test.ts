@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { createChains } from '../../chains/index.ts';
+import { createChains } from '../../chains/queries/index.ts';
 import { hashJson } from '../../core/canonical.ts';
 import type { BatonError } from '../../core/errors.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';

@@ -31,7 +31,7 @@ import {
 import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
-import { getChainFacts } from '../../chains/registry.ts';
+import { getChainFacts } from '../../chains/registries/chains.ts';
 
 /** Gathers what Assess decides on. */
 

@@ -1,5 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { getChainFacts } from '../../chains/registry.ts';
+import { getChainFacts } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { hasSameHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import { reportsFailedTerm } from '../../core/failover/new-holder.ts';

@@ -1,4 +1,4 @@
-import { getChain } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { assessRequest } from '../../core/failover/assess/assess.ts';
 import type { AssessInput } from '../../core/failover/assess/assess-input.ts';

@@ -1,4 +1,4 @@
-import { getChain } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { Lease } from '../../core/safety/lease.ts';

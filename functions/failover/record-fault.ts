@@ -1,5 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { getChain } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { findHolderFault } from '../../core/failover/fencing/quarantine.ts';

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { getDutyNumbering } from '../../chains/registry.ts';
+import { getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isNearHead } from '../../core/failover/far-watermark.ts';

@@ -14,7 +14,7 @@ import { seekPowerOff } from './cut-power.ts';
 import { readSentCommands, stopByCommand } from './fence-command.ts';
 import { noProof, type ProofSearch } from './proof-search.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { getChain } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 
 /**
  * Checks every kind of evidence that the policy accepts, in parallel. An error in one kind never

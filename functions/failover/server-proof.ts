@@ -1,4 +1,4 @@
-import { getChain } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import { getServerId, type ProviderPower } from '../../core/config/power.ts';
 import { orderTimesMs } from '../../core/failover/fencing/power-order.ts';
 import type { ServerRecord } from '../../core/failover/fencing/server-record.ts';

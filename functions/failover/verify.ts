@@ -1,5 +1,5 @@
-import type { SignatureSearch } from '../../chains/probe.ts';
-import { getDutyNumbering } from '../../chains/registry.ts';
+import type { SignatureSearch } from '../../chains/interface/probe.ts';
+import { getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
 import { getVerifyLimitMs } from '../../core/failover/assess/unsettled.ts';

@@ -16,7 +16,7 @@ import type { Command } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { TableCheck } from '../../adapters/aws/stores/table.ts';
 import type { DecisionSender, TaskCanceller } from '../../adapters/aws/workflow/task-tokens.ts';
 import type { Workflow } from '../../adapters/aws/workflow/workflow.ts';
-import type { Chains } from '../../chains/index.ts';
+import type { Chains } from '../../chains/queries/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import type { RemoteSwitches } from '../../adapters/power/switch.ts';
 import type { Hosts, AlertScope, RelaySettings } from '../../adapters/alerts/index.ts';

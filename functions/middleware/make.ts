@@ -29,7 +29,7 @@ import { ThrowawayItems } from '../../adapters/aws/stores/throwaway-items.ts';
 import { ThrowawayKeys } from '../../adapters/aws/kms/throwaway-keys.ts';
 import { resolveFromParameters } from '../../adapters/aws/secrets/vantage-secrets.ts';
 import { Workflow } from '../../adapters/aws/workflow/workflow.ts';
-import * as everyChain from '../../chains/index.ts';
+import * as everyChain from '../../chains/queries/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { Redfish } from '../../adapters/power/redfish.ts';
 import { redfishSecret } from '../../adapters/power/redfish-session.ts';

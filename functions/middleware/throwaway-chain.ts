@@ -1,5 +1,5 @@
-import type { Chains } from '../../chains/index.ts';
-import { advancedHead } from '../../chains/probe.ts';
+import type { Chains } from '../../chains/queries/index.ts';
+import { advancedHead } from '../../chains/interface/probe.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { throwawayNodes } from '../../core/config/throwaway.ts';
 import type { Deps } from './deps.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { unobservable } from '../../chains/probe.ts';
+import { unobservable } from '../../chains/interface/probe.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { DecisionRequest } from '../../core/approvals/decision.ts';
 import type { Notice } from '../../core/approvals/notice.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { advancedHead, unchangedHead, unobservable } from '../../chains/probe.ts';
+import { advancedHead, unchangedHead, unobservable } from '../../chains/interface/probe.ts';
 import { chainNotSeenPhrase } from '../../core/approvals/statement.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, makeApproval, t } from '../../test/support/core.ts';

@@ -3,7 +3,7 @@ import type { LeaseStore } from '../../adapters/aws/stores/lease.ts';
 import type { Records } from '../../adapters/aws/stores/records.ts';
 import type { TableCheck } from '../../adapters/aws/stores/table.ts';
 import type { Workflow } from '../../adapters/aws/workflow/workflow.ts';
-import type { Chains } from '../../chains/index.ts';
+import type { Chains } from '../../chains/queries/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { probeSigning, getRequiredSilence } from '../../chains/still-signing.ts';
+import { probeSigning, getRequiredSilence } from '../../chains/queries/still-signing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { listDistinct } from '../../core/config/vantage.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';

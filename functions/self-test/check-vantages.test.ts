@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
-import type { Chains } from '../../chains/index.ts';
-import { advancedHead, unobservable } from '../../chains/probe.ts';
+import type { Chains } from '../../chains/queries/index.ts';
+import { advancedHead, unobservable } from '../../chains/interface/probe.ts';
 import { type ValidatorConfig } from '../../core/config/config.ts';
 import { toMonitored } from '../../core/config/monitored.ts';
 import { durationMs } from '../../core/safety/time.ts';

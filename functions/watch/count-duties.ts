@@ -1,5 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type { Chains, RoundCache } from '../../chains/index.ts';
+import type { Chains, RoundCache } from '../../chains/queries/index.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import type { ValidatorHealth } from '../../core/view/health-alerts.ts';
 import { findMonitor } from './read-health.ts';

@@ -1,6 +1,6 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import { RoundCache, type Chains } from '../../chains/index.ts';
-import type { MissStreak } from '../../chains/monitor.ts';
+import { RoundCache, type Chains } from '../../chains/queries/index.ts';
+import type { MissStreak } from '../../chains/interface/monitor.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { applyEarlyWarning, mayWarnEarly } from '../../core/health/verdict-conditions.ts';
 import type { Clock } from '../../core/safety/time.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Chains } from '../../chains/index.ts';
+import type { Chains } from '../../chains/queries/index.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import {
   type PreviousProbe,
@@ -8,7 +8,7 @@ import {
   notInSet,
   unchangedHead,
   unobservable,
-} from '../../chains/probe.ts';
+} from '../../chains/interface/probe.ts';
 import { toMonitored } from '../../core/config/monitored.ts';
 import { healthRecord, type HealthRecord } from '../../core/health/record.ts';
 import { durationMs } from '../../core/safety/time.ts';

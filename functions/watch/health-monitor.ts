@@ -1,5 +1,5 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import { RoundCache, type Chains } from '../../chains/index.ts';
+import { RoundCache, type Chains } from '../../chains/queries/index.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
 import type { DutyResult } from '../../core/health/reading.ts';

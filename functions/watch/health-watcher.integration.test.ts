@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
-import { unobservable } from '../../chains/probe.ts';
+import { unobservable } from '../../chains/interface/probe.ts';
 import { hashJson } from '../../core/canonical.ts';
 import type { MonitoredConfig, ValidatorConfig } from '../../core/config/config.ts';
 import type { ConditionType } from '../../core/config/health.ts';

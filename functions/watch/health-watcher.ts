@@ -1,5 +1,5 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { RoundCache } from '../../chains/index.ts';
+import type { RoundCache } from '../../chains/queries/index.ts';
 import type { NoticeScope } from '../../core/approvals/notice.ts';
 import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
 import type { ConditionType } from '../../core/config/health.ts';

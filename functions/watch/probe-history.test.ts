@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { advancedHead, noDutyDue, unobservable } from '../../chains/probe.ts';
-import { RoundCache } from '../../chains/round-cache.ts';
+import { advancedHead, noDutyDue, unobservable } from '../../chains/interface/probe.ts';
+import { RoundCache } from '../../chains/shared/rpc/round-cache.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { emptyProbeHistory, probeAndEvaluate } from './probe-history.ts';

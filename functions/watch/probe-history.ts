@@ -1,5 +1,5 @@
 import type { ReportRef } from '../../core/watch/holder-health.ts';
-import type { RoundCache } from '../../chains/index.ts';
+import type { RoundCache } from '../../chains/queries/index.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import {

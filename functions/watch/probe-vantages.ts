@@ -1,5 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type { RoundCache } from '../../chains/index.ts';
+import type { RoundCache } from '../../chains/queries/index.ts';
 import { hasNodes, type MonitoredConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import { toOneLine } from '../../core/safety/text.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HttpRequest } from '../../chains/http.ts';
+import type { HttpRequest } from '../../chains/shared/rpc/http.ts';
 import type { ConditionType } from '../../core/config/health.ts';
 import { emptyHealthRecord } from '../../core/health/record.ts';
 import { summarizeHealth, type HealthSummary } from '../../core/view/duty-health.ts';

@@ -1,8 +1,8 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import type { Chains, RoundCache } from '../../chains/index.ts';
-import type { ChainMonitor } from '../../chains/monitor.ts';
-import { monitors } from '../../chains/monitors.ts';
-import { describeVantageError } from '../../chains/probe.ts';
+import type { Chains, RoundCache } from '../../chains/queries/index.ts';
+import type { ChainMonitor } from '../../chains/interface/monitor.ts';
+import { monitors } from '../../chains/registries/monitors.ts';
+import { describeVantageError } from '../../chains/interface/probe.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import {
   combineChecks,

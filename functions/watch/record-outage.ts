@@ -1,4 +1,4 @@
-import { getDutyNumbering } from '../../chains/registry.ts';
+import { getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
 import type { Outage } from '../../core/watch/outage.ts';

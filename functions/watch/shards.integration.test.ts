@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Chains } from '../../chains/index.ts';
+import type { Chains } from '../../chains/queries/index.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { getIdentity } from '../../chains/cometbft/identity.ts';
-import { createChains } from '../../chains/index.ts';
-import { advancedHead, unchangedHead } from '../../chains/probe.ts';
+import { getIdentity } from '../../chains/cometbft/protocol/identity.ts';
+import { createChains } from '../../chains/queries/index.ts';
+import { advancedHead, unchangedHead } from '../../chains/interface/probe.ts';
 import { updateOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { consensusState, voterAddresses } from '../../test/support/chains/cometbft-round.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Chains } from '../../chains/index.ts';
+import type { Chains } from '../../chains/queries/index.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';

@@ -1,4 +1,4 @@
-import { RoundCache } from '../../chains/index.ts';
+import { RoundCache } from '../../chains/queries/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import {
   durationMs,

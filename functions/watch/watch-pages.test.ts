@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Chains } from '../../chains/index.ts';
+import type { Chains } from '../../chains/queries/index.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import {
   type ProbeReading,
@@ -7,7 +7,7 @@ import {
   noDutyDue,
   notInSet,
   unobservable,
-} from '../../chains/probe.ts';
+} from '../../chains/interface/probe.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { outageStages } from '../../core/watch/outage.ts';

@@ -1,6 +1,6 @@
 import type { WatchRecord } from '../../adapters/aws/stores/watch-records.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import type { RoundCache } from '../../chains/index.ts';
+import type { RoundCache } from '../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { elapsedMs } from '../../core/safety/time.ts';

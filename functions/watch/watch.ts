@@ -1,4 +1,4 @@
-import { RoundCache } from '../../chains/index.ts';
+import { RoundCache } from '../../chains/queries/index.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';

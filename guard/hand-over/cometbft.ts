@@ -4,17 +4,22 @@ import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { readOwned, writeOwned } from '../../adapters/os/owned-files.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import { parseNode } from '../../chains/cometbft/config.ts';
-import { hasKeyFile, holdsKey, requireHome, withOwnRpc } from '../../chains/cometbft/layout.ts';
+import {
+  hasKeyFile,
+  holdsKey,
+  requireHome,
+  withOwnRpc,
+} from '../../chains/cometbft/node/layout.ts';
 import {
   findNodeHome,
   listNodeCommands,
   signerSetting,
   withSignerAddress,
   type NodeHome,
-} from '../../chains/cometbft/node-home.ts';
-import { findVoteAbove, readNodeStatus } from '../../chains/cometbft/node-status.ts';
-import type { Invocation } from '../../chains/launch.ts';
-import { refuse } from '../../chains/transfer.ts';
+} from '../../chains/cometbft/node/node-home.ts';
+import { findVoteAbove, readNodeStatus } from '../../chains/cometbft/node/node-status.ts';
+import type { Invocation } from '../../chains/interface/launch.ts';
+import { refuse } from '../../chains/interface/transfer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
 import { isWithin } from '../machine/machine-facts.ts';

@@ -1,8 +1,8 @@
 import { existsSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { recordImport } from '../../chains/ethereum/import-record.ts';
-import { KeystoreFolders } from '../../chains/ethereum/keymanager-folders.ts';
+import { recordImport } from '../../chains/ethereum/node/import-record.ts';
+import { KeystoreFolders } from '../../chains/ethereum/node/keymanager-folders.ts';
 import {
   clientNames,
   makeKeystore,

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { getHandOverRules } from '../../chains/hand-overs.ts';
-import { KeyFolder } from '../../chains/key-folder.ts';
-import type { Obstacle } from '../../chains/launch.ts';
+import { getHandOverRules } from '../../chains/registries/hand-overs.ts';
+import { KeyFolder } from '../../chains/shared/node/key-folder.ts';
+import type { Obstacle } from '../../chains/interface/launch.ts';
 import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';

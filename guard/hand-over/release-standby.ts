@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { findNodeHome, type NodeHome } from '../../chains/cometbft/node-home.ts';
-import { getChain } from '../../chains/registry.ts';
+import { findNodeHome, type NodeHome } from '../../chains/cometbft/node/node-home.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
 import { setSignerAddress } from './cometbft.ts';
 import { closeRecord } from './files.ts';

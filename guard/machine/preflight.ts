@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
 import { findClockFault } from '../../adapters/os/clock.ts';
 import type { GuardConfig } from '../config.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { RunProgram } from '../../chains/node.ts';
+import type { RunProgram } from '../../chains/shared/node/node.ts';
 import { thisMachine, type FileFacts, type Machine } from './machine-facts.ts';
 import { createCommandRunner } from './programs.ts';
 

@@ -1,8 +1,8 @@
 import { basename, dirname, join, resolve } from 'node:path';
-import type { AdminCommand } from '../../chains/client-check.ts';
-import type { RunProgram } from '../../chains/node.ts';
+import type { AdminCommand } from '../../chains/interface/client-check.ts';
+import type { RunProgram } from '../../chains/shared/node/node.ts';
 import { bundledBlstNames } from '../../adapters/os/native-libraries.ts';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
 import { runCommand, Systemctl } from '../../adapters/os/commands.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';

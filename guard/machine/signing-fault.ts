@@ -1,4 +1,4 @@
-import { makeTrialSignature } from '../../chains/trial-signature.ts';
+import { makeTrialSignature } from '../../chains/registries/trial-signature.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatDistress, type Distress, type DistressCode } from '../../core/guard/distress.ts';

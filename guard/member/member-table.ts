@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { clearArbiterVersions } from '../../chains/arbiter-versions.ts';
-import { realDisk, type Disk } from '../../chains/watermark-file.ts';
+import { clearArbiterVersions } from '../../chains/shared/signer/arbiter-versions.ts';
+import { realDisk, type Disk } from '../../chains/shared/signer/watermark-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasSigningKey, type Member } from '../../core/guard/member.ts';
 import {

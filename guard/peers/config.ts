@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { findDuplicate } from '../../core/config/check.ts';
 import { checkAskTiming } from '../../core/config/check-timing.ts';
 import { BatonError } from '../../core/errors.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { realDisk } from '../../chains/watermark-file.ts';
+import { realDisk } from '../../chains/shared/signer/watermark-file.ts';
 import type { TableFacts } from '../../core/safety/table-identity.ts';
 import { birch, makeLease, makeReport, t } from '../../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../../test/support/guard/guard-harness.ts';

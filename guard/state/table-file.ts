@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { realDisk, type Disk } from '../../chains/watermark-file.ts';
+import { realDisk, type Disk } from '../../chains/shared/signer/watermark-file.ts';
 import type { TableFacts } from '../../core/safety/table-identity.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { realDisk, type Disk } from '../../chains/watermark-file.ts';
+import { realDisk, type Disk } from '../../chains/shared/signer/watermark-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';

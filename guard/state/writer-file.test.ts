@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { realDisk } from '../../chains/watermark-file.ts';
+import { realDisk } from '../../chains/shared/signer/watermark-file.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { WriterFile, getLockScope } from './writer-file.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { realDisk, type Disk } from '../../chains/watermark-file.ts';
+import { realDisk, type Disk } from '../../chains/shared/signer/watermark-file.ts';
 import {
   findWriterRecord,
   withClosed,

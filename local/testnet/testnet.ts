@@ -4,8 +4,8 @@ import { openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { toAddress } from '../../chains/cometbft/identity.ts';
-import { getJson } from '../../chains/http.ts';
+import { toAddress } from '../../chains/cometbft/protocol/identity.ts';
+import { getJson } from '../../chains/shared/rpc/http.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { freePort } from '../loopback.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createChains } from '../../chains/index.ts';
+import { createChains } from '../../chains/queries/index.ts';
 import { assess } from '../../functions/failover/assess.ts';
 import { verify } from '../../functions/failover/verify.ts';
 import { probeUntilVerdict } from '../../functions/watch/probe-vantages.ts';

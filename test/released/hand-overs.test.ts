@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { StateFile } from '../../chains/watermark-file.ts';
+import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
 import { keyFiles } from '../../core/guard/key-files.ts';
 import { handBack } from '../../guard/hand-over/hand-back.ts';
 import { handOver } from '../../guard/hand-over/hand-over.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { getAppendLimit, HistoryStore } from '../../chains/ethereum/signer/store.ts';
+import { getAppendLimit, HistoryStore } from '../../chains/ethereum/node/signer/store.ts';
 import {
   chainRoot,
   folder,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { registry } from '../../chains/registry.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { buildProgram } from '../../cli/baton.ts';
 import { verifyBundle } from '../../cli/commands/verify-bundle/verify-bundle.ts';
 import { toExitCode, exitCodes } from '../../cli/io/exit-codes.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import { validatorsFile } from '../../chains/registry.ts';
+import { validatorsFile } from '../../chains/registries/chains.ts';
 import { member } from '../../core/guard/member.ts';
 import { decisionResponse, decisionRequest } from '../../core/approvals/decision.ts';
 import { arbiter } from '../../core/safety/arbiter.ts';

@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { KeyRecord } from '../../chains/polkadot/key-record.ts';
-import type { StashKeys } from '../../chains/polkadot/stash-keys.ts';
+import { KeyRecord } from '../../chains/polkadot/node/key-record.ts';
+import type { StashKeys } from '../../chains/polkadot/protocol/stash-keys.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import { tempDirForTest } from '../support/temp-dir.ts';
 import { releasedTree } from './tree.ts';

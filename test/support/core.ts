@@ -1,4 +1,4 @@
-import { validatorsFile } from '../../chains/registry.ts';
+import { validatorsFile } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';

@@ -1,5 +1,5 @@
-import type { HttpRequest } from '../../chains/http.ts';
-import { createChains, RoundCache } from '../../chains/index.ts';
+import type { HttpRequest } from '../../chains/shared/rpc/http.ts';
+import { createChains, RoundCache } from '../../chains/queries/index.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { emptyHealthRecord, type HealthRecord } from '../../core/health/record.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';

@@ -1,6 +1,6 @@
-import type { HttpRequest } from '../../chains/http.ts';
-import type { ChainMonitor, HealthQuery } from '../../chains/monitor.ts';
-import { RoundCache, type Endpoint } from '../../chains/round-cache.ts';
+import type { HttpRequest } from '../../chains/shared/rpc/http.ts';
+import type { ChainMonitor, HealthQuery } from '../../chains/interface/monitor.ts';
+import { RoundCache, type Endpoint } from '../../chains/shared/rpc/round-cache.ts';
 import type { ConditionType } from '../../core/config/health.ts';
 import { combineChecks } from '../../core/health/checks.ts';
 import type { Condition, HealthReading } from '../../core/health/reading.ts';

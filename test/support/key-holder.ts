@@ -1,9 +1,9 @@
 import { chmodSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { base58 } from '../../chains/base58.ts';
-import type { ClientName } from '../../chains/ethereum/clients/client.ts';
-import { hashKeySet } from '../../chains/ethereum/key-set.ts';
+import { base58 } from '../../chains/shared/keys/base58.ts';
+import type { ClientName } from '../../chains/ethereum/node/clients/client.ts';
+import { hashKeySet } from '../../chains/ethereum/keys/key-set.ts';
 import { quoteForShell } from '../../cli/io/shell.ts';
 import type { KeyIdentity } from '../../cli/operations/seal/compare-key.ts';
 import type { SshHost } from '../../cli/operations/ssh/host.ts';

@@ -1,4 +1,4 @@
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { getChainRules } from '../../../core/config/chain-rules.ts';
 import {
   hasNodes,

@@ -1,4 +1,4 @@
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Assessment } from '../../../core/failover/assess/assess.ts';

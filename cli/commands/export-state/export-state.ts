@@ -1,5 +1,5 @@
 import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
-import { getStateWriter } from '../../../chains/sign-states.ts';
+import { getStateWriter } from '../../../chains/registries/sign-states.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { isEnded } from '../../../core/safety/lease.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';

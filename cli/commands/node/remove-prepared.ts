@@ -1,5 +1,5 @@
 import { isMap } from 'yaml';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import { checkValidator } from '../../../core/config/check.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';

@@ -1,4 +1,4 @@
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { checkValidator } from '../../../core/config/check.ts';
 import { hasId } from '../../../core/config/draft.ts';

@@ -1,5 +1,5 @@
 import { isExported, type Retirement } from '../../../adapters/aws/stores/past-configs.ts';
-import { getDutyNumbering, registry } from '../../../chains/registry.ts';
+import { getDutyNumbering, registry } from '../../../chains/registries/chains.ts';
 import { checkValidator } from '../../../core/config/check.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';

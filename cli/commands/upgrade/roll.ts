@@ -1,4 +1,4 @@
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';

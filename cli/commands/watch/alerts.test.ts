@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { Selection } from '../../../adapters/alerts/index.ts';
 import { createNotifier } from '../../../adapters/alerts/notifier.ts';
 import type { Send } from '../../../adapters/os/http-client.ts';
-import { createChains, createConnect } from '../../../chains/index.ts';
+import { createChains, createConnect } from '../../../chains/queries/index.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { findNetwork } from '../../../core/config/networks.ts';
 import { resolveFromEnv } from '../../../core/config/secret-reference.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createChains } from '../../../chains/index.ts';
+import { createChains } from '../../../chains/queries/index.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import {
   createCosmosChain,

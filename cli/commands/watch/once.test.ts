@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { createChains, type Chains } from '../../../chains/index.ts';
-import { noDutyDue } from '../../../chains/probe.ts';
+import { createChains, type Chains } from '../../../chains/queries/index.ts';
+import { noDutyDue } from '../../../chains/interface/probe.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';

@@ -1,4 +1,4 @@
-import type { Chains } from '../../../chains/index.ts';
+import type { Chains } from '../../../chains/queries/index.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { hasDutyHealth } from '../../../core/health/checks.ts';
 import { dutySymbols, isActive, isFiring, type HealthRecord } from '../../../core/health/record.ts';

@@ -4,7 +4,7 @@ import {
   setFailureLog,
   throttleFailures,
 } from '../../../adapters/os/failure-log.ts';
-import type { Chains } from '../../../chains/index.ts';
+import type { Chains } from '../../../chains/queries/index.ts';
 import { chainLabel, type MonitoredConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ListenAddress } from '../../../core/listen-address.ts';

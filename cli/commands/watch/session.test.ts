@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Recipient } from '../../../adapters/alerts/notifier.ts';
-import { createChains, type Chains } from '../../../chains/index.ts';
+import { createChains, type Chains } from '../../../chains/queries/index.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';

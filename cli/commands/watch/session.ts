@@ -1,5 +1,5 @@
 import type { Notifier } from '../../../adapters/alerts/notifier.ts';
-import type { Chains } from '../../../chains/index.ts';
+import type { Chains } from '../../../chains/queries/index.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { Pause } from '../../../core/failover/limits/pause.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';

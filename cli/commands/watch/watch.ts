@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { createConnect, createWatchChains, type Chains } from '../../../chains/index.ts';
-import { monitors } from '../../../chains/monitors.ts';
-import { lookupPolicy } from '../../../chains/request-policy.ts';
+import { createConnect, createWatchChains, type Chains } from '../../../chains/queries/index.ts';
+import { monitors } from '../../../chains/registries/monitors.ts';
+import { lookupPolicy } from '../../../chains/shared/rpc/request-policy.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { resolveFromEnv } from '../../../core/config/secret-reference.ts';
 import { listReferences } from '../../../core/config/vantage.ts';

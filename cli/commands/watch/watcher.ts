@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { RoundCache, type Chains } from '../../../chains/index.ts';
+import { RoundCache, type Chains } from '../../../chains/queries/index.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { ConditionType } from '../../../core/config/health.ts';
 import { emptyHealthRecord, type HealthRecord } from '../../../core/health/record.ts';

@@ -9,7 +9,7 @@ import {
 } from '../../../core/admission/plan.ts';
 import { requireSafeTable } from '../../../core/admission/table.ts';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';

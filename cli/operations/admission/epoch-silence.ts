@@ -1,6 +1,6 @@
 import { combineVantages, type VantageSilence } from '../../../core/admission/silence.ts';
-import { readEpochSilence } from '../../../chains/ethereum/epoch-silence.ts';
-import { openEndpoint, RoundCache } from '../../../chains/index.ts';
+import { readEpochSilence } from '../../../chains/ethereum/observe/epoch-silence.ts';
+import { openEndpoint, RoundCache } from '../../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { SigningCheck } from '../../../core/watch/still-signing.ts';

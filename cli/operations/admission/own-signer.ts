@@ -3,7 +3,7 @@ import {
   getLastSigned,
   hasSignedNothing,
 } from '../../../core/admission/silence.ts';
-import { getChain, getDutyNumbering } from '../../../chains/registry.ts';
+import { getChain, getDutyNumbering } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import type { Evidence } from '../../../core/safety/evidence.ts';

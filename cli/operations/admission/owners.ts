@@ -15,7 +15,7 @@ import {
 } from '../../../core/admission/owners.ts';
 import { KeyClaims, type KeyClaim } from '../../../adapters/aws/stores/key-claims.ts';
 import { isExported, type Retirement } from '../../../adapters/aws/stores/past-configs.ts';
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';

@@ -1,6 +1,6 @@
 import { addDutyPeriod, needsDutyPeriod } from '../../../core/admission/silence.ts';
-import { RoundCache } from '../../../chains/round-cache.ts';
-import { dutyPeriods, getRequiredSilence } from '../../../chains/still-signing.ts';
+import { RoundCache } from '../../../chains/shared/rpc/round-cache.ts';
+import { dutyPeriods, getRequiredSilence } from '../../../chains/queries/still-signing.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { durationMs, type DurationMs } from '../../../core/safety/time.ts';

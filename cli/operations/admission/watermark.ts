@@ -5,7 +5,7 @@ import {
   requireUsableLane,
   type PastDuties,
 } from '../../../core/admission/watermark.ts';
-import { getDutyNumbering } from '../../../chains/registry.ts';
+import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { attemptId } from '../../../core/safety/ids.ts';

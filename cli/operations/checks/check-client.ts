@@ -1,4 +1,4 @@
-import { testedClients } from '../../../chains/tested-clients.ts';
+import { testedClients } from '../../../chains/registries/tested-clients.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import {
   findTestedRelease,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { makeConfig, robin, withOneNode } from '../../../test/support/core.ts';
 import {

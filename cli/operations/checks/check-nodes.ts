@@ -1,5 +1,5 @@
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { readCompanions } from '../../../functions/queries/companions.ts';
 import { createLoadReader } from '../../../functions/queries/placement.ts';

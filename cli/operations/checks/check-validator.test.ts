@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import {

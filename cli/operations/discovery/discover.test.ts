@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { HttpRequest } from '../../../chains/http.ts';
-import type { ChainMonitor } from '../../../chains/monitor.ts';
-import { monitors } from '../../../chains/monitors.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
+import type { ChainMonitor } from '../../../chains/interface/monitor.ts';
+import { monitors } from '../../../chains/registries/monitors.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import { PlainCometbft } from '../../../test/support/chains/plain-cometbft.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';

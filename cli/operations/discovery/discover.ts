@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
-import { RoundCache, type Connect } from '../../../chains/index.ts';
-import type { ChainMonitor, FoundValidator } from '../../../chains/monitor.ts';
-import { findNetworkMismatch } from '../../../chains/network.ts';
-import { noCache, type Endpoint } from '../../../chains/round-cache.ts';
+import { RoundCache, type Connect } from '../../../chains/queries/index.ts';
+import type { ChainMonitor, FoundValidator } from '../../../chains/interface/monitor.ts';
+import { findNetworkMismatch } from '../../../chains/queries/network.ts';
+import { noCache, type Endpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import { chainLabel, type ChainConfig, type Vantage } from '../../../core/config/config.ts';
 import { redactUrl, toBaseUrl } from '../../../core/config/vantage.ts';

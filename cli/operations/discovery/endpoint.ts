@@ -1,8 +1,8 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { isLoopback } from '../../../adapters/os/proxy.ts';
-import { joinUrl } from '../../../chains/http.ts';
-import { isGatewayError, isTimeout } from '../../../chains/request-policy.ts';
-import type { Endpoint } from '../../../chains/round-cache.ts';
+import { joinUrl } from '../../../chains/shared/rpc/http.ts';
+import { isGatewayError, isTimeout } from '../../../chains/shared/rpc/request-policy.ts';
+import type { Endpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import type { Vantage } from '../../../core/config/config.ts';
 import { getEndpointId, redactUrl } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';

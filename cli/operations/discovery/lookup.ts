@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { createConnect } from '../../../chains/index.ts';
-import { monitors } from '../../../chains/monitors.ts';
-import { lookupPolicy } from '../../../chains/request-policy.ts';
+import { createConnect } from '../../../chains/queries/index.ts';
+import { monitors } from '../../../chains/registries/monitors.ts';
+import { lookupPolicy } from '../../../chains/shared/rpc/request-policy.ts';
 import { chainLabel, type Vantage } from '../../../core/config/config.ts';
 import { resolveFromEnv } from '../../../core/config/secret-reference.ts';
 import { listVantageWarnings } from '../../../core/config/vantage.ts';

@@ -1,5 +1,5 @@
 import { Document, isMap, isNode, isSeq, visit, type YAMLMap } from 'yaml';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { ValidatorConfig, ValidatorsFile } from '../../../core/config/config.ts';

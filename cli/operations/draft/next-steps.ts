@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import {
   formatConfirmCommand,

@@ -4,7 +4,7 @@ import { armor, Decrypter } from 'age-encryption';
 import * as z from 'zod';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { decodeText, readBytes, readTextFile } from '../../../adapters/os/text-file.ts';
-import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
+import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { tryParseJson } from '../../../core/parse.ts';

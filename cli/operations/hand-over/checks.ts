@@ -1,8 +1,8 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { parseConfig } from '../../../chains/cometbft/config.ts';
-import { toAddress } from '../../../chains/cometbft/identity.ts';
-import { readPowerShare } from '../../../chains/cometbft/vantage-rpc.ts';
-import { openEndpoint } from '../../../chains/index.ts';
+import { toAddress } from '../../../chains/cometbft/protocol/identity.ts';
+import { readPowerShare } from '../../../chains/cometbft/observe/vantage-rpc.ts';
+import { openEndpoint } from '../../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs, listDistinct } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';

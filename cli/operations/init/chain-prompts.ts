@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { findNetwork, getIdField, listNetworks } from '../../../core/config/networks.ts';
 import { prompt, splitList, type Terminal } from '../../io/prompt.ts';

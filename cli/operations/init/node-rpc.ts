@@ -4,7 +4,7 @@ import { parse as parseToml } from 'smol-toml';
 import { z } from 'zod';
 import { readClientFile } from '../../../adapters/os/client-files.ts';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
-import { toRpcUrl } from '../../../chains/cometbft/node-home.ts';
+import { toRpcUrl } from '../../../chains/cometbft/node/node-home.ts';
 
 /** The address at which a guard reaches its own node. */
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { explainTiming } from '../../../core/config/check-timing.ts';
 import {
   policy,

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type {
   ChainConfig,

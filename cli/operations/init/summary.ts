@@ -1,4 +1,4 @@
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import type { ChainConfig, NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { FieldError } from '../../../core/config/field-error.ts';
 import { lossRemedy } from '../../../core/config/machine-loss.ts';

@@ -1,4 +1,4 @@
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 
 /** The order of a list of keys does not matter. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import { formatPosition } from '../../../core/config/field-error.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';

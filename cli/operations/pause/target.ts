@@ -1,4 +1,4 @@
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';

@@ -1,5 +1,5 @@
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
-import { getDutyNumbering } from '../../../chains/registry.ts';
+import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';

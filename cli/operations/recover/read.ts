@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { getChain } from '../../../chains/registry.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { findUnavailability } from '../../../core/failover/placement/placement.ts';

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { toAddress } from '../../../chains/cometbft/identity.ts';
+import { toAddress } from '../../../chains/cometbft/protocol/identity.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { cometbftBinary } from '../../../local/testnet/binary.ts';
 import { Testnet, type TestedValidator } from '../../../local/testnet/testnet.ts';

@@ -25,7 +25,7 @@ import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { StackSecrets } from '../../../adapters/aws/secrets/secrets.ts';
 import { TableCheck } from '../../../adapters/aws/stores/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow/workflow.ts';
-import { chains } from '../../../chains/index.ts';
+import { chains } from '../../../chains/queries/index.ts';
 import type { Context } from '../context.ts';
 import { createStackReader } from '../stack/stack-reader-aws.ts';
 import type { Output } from '../../io/output.ts';

@@ -1,8 +1,8 @@
 import type { FileSource } from '../../../adapters/os/file-source.ts';
 import { decodeText, type FileKind } from '../../../adapters/os/text-file.ts';
-import type { ParsedKey } from '../../../chains/key-format.ts';
-import { findKeyFormat, keyFormats } from '../../../chains/key-formats.ts';
-import { parseKeyName, readSessionKeys } from '../../../chains/polkadot/keystore-folder.ts';
+import type { ParsedKey } from '../../../chains/interface/key-format.ts';
+import { findKeyFormat, keyFormats } from '../../../chains/registries/key-formats.ts';
+import { parseKeyName, readSessionKeys } from '../../../chains/polkadot/keys/keystore-folder.ts';
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';

@@ -1,8 +1,11 @@
 import * as z from 'zod';
 import { readSourceText, type FileSource } from '../../../adapters/os/file-source.ts';
-import { findPublicKeys } from '../../../chains/ethereum/clients/key-files.ts';
-import { listWalletKeys } from '../../../chains/ethereum/clients/prysm-wallet.ts';
-import { listPasswordNames, maxPasswordBytes } from '../../../chains/ethereum/find-keystores.ts';
+import { findPublicKeys } from '../../../chains/ethereum/node/clients/key-files.ts';
+import { listWalletKeys } from '../../../chains/ethereum/keys/prysm-wallet.ts';
+import {
+  listPasswordNames,
+  maxPasswordBytes,
+} from '../../../chains/ethereum/keys/find-keystores.ts';
 import { getOriginalName } from '../../../core/guard/key-files.ts';
 import { tryParseJson } from '../../../core/parse.ts';
 import {

@@ -1,7 +1,7 @@
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
-import { openEndpoint } from '../../../chains/index.ts';
-import { findKeyFormat } from '../../../chains/key-formats.ts';
-import type { Endpoint } from '../../../chains/round-cache.ts';
+import { openEndpoint } from '../../../chains/queries/index.ts';
+import { findKeyFormat } from '../../../chains/registries/key-formats.ts';
+import type { Endpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';

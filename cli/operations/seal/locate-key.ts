@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
 import type { FileSource } from '../../../adapters/os/file-source.ts';
 import { parseConfig as ethereumConfig } from '../../../chains/ethereum/config.ts';
-import { findKeystores, isBadInput } from '../../../chains/ethereum/find-keystores.ts';
-import { hasPasswords } from '../../../chains/ethereum/keystore-files.ts';
-import { findKeyFormat } from '../../../chains/key-formats.ts';
+import { findKeystores, isBadInput } from '../../../chains/ethereum/keys/find-keystores.ts';
+import { hasPasswords } from '../../../chains/ethereum/keys/keystore-files.ts';
+import { findKeyFormat } from '../../../chains/registries/key-formats.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import { quoteForShell } from '../../io/shell.ts';

@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
+import { cometbftKey } from '../../../chains/cometbft/keys/key-format.ts';
 import { parseConfig as ethereumConfig } from '../../../chains/ethereum/config.ts';
-import { decryptKeystores, type KeystorePaths } from '../../../chains/ethereum/keystore-files.ts';
-import { UnsupportedKey, type ParsedKey } from '../../../chains/key-format.ts';
-import { findKeyFormat, keyFormats } from '../../../chains/key-formats.ts';
+import {
+  decryptKeystores,
+  type KeystorePaths,
+} from '../../../chains/ethereum/keys/keystore-files.ts';
+import { UnsupportedKey, type ParsedKey } from '../../../chains/interface/key-format.ts';
+import { findKeyFormat, keyFormats } from '../../../chains/registries/key-formats.ts';
 import type { ChainConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { tryParseAnyJson } from '../../../core/parse.ts';

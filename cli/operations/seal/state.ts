@@ -1,8 +1,8 @@
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
-import { condenseInterchange } from '../../../chains/ethereum/condense-interchange.ts';
-import { describeInterchange } from '../../../chains/ethereum/interchange.ts';
-import { getDutyNumbering } from '../../../chains/registry.ts';
-import { importState } from '../../../chains/sign-states.ts';
+import { condenseInterchange } from '../../../chains/ethereum/keys/condense-interchange.ts';
+import { describeInterchange } from '../../../chains/ethereum/keys/interchange.ts';
+import { getDutyNumbering } from '../../../chains/registries/chains.ts';
+import { importState } from '../../../chains/registries/sign-states.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { maxLeadOverHead } from '../../../core/failover/far-watermark.ts';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
-import { findKeyFormat } from '../../../chains/key-formats.ts';
+import { findKeyFormat } from '../../../chains/registries/key-formats.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { requireNodesInFile } from '../../../core/config/monitored.ts';
 import { BatonError } from '../../../core/errors.ts';

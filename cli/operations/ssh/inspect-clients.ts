@@ -1,20 +1,20 @@
 import { posix } from 'node:path';
-import { base58 } from '../../../chains/base58.ts';
-import { getProgramName } from '../../../chains/client-search.ts';
+import { base58 } from '../../../chains/shared/keys/base58.ts';
+import { getProgramName } from '../../../chains/shared/node/client-search.ts';
 import {
   findNamedHome,
   findOverride,
   listUsualHomes,
   toRpcUrl,
-} from '../../../chains/cometbft/node-home.ts';
-import { listFlagValues } from '../../../chains/launch.ts';
-import { isNeard } from '../../../chains/near/layout.ts';
-import { isNode, nodeFlags } from '../../../chains/polkadot/layout.ts';
+} from '../../../chains/cometbft/node/node-home.ts';
+import { listFlagValues } from '../../../chains/interface/launch.ts';
+import { isNeard } from '../../../chains/near/node/layout.ts';
+import { isNode, nodeFlags } from '../../../chains/polkadot/node/layout.ts';
 import {
   findFiredancerFile,
   isAgave,
   isFiredancer,
-} from '../../../chains/solana/start-settings.ts';
+} from '../../../chains/solana/node/start-settings.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import type { GuardSettings } from '../draft/guard-settings.ts';
 import { ifDefaultApplies, ifKnown, listSettings, type UnitCommand } from './inspect-output.ts';

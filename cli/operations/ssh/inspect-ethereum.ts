@@ -1,9 +1,9 @@
-import type { Client, ClientName } from '../../../chains/ethereum/clients/client.ts';
+import type { Client, ClientName } from '../../../chains/ethereum/node/clients/client.ts';
 import {
   allRules,
   beaconOptions,
   listClients,
-} from '../../../chains/ethereum/clients/find-client.ts';
+} from '../../../chains/ethereum/node/clients/find-client.ts';
 import { posix } from 'node:path';
 import { toKnownUrl, type ClientReader } from './inspect-clients.ts';
 import { ifDefaultApplies, ifKnown, listSettings, type UnitCommand } from './inspect-output.ts';

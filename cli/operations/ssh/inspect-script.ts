@@ -1,4 +1,4 @@
-import { normalize } from '../../../chains/ethereum/clients/settings.ts';
+import { normalize } from '../../../chains/ethereum/node/clients/settings.ts';
 
 /**
  * The read-only script that lists a machine's identity and its units' commands. Command lines,

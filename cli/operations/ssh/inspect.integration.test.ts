@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { base58 } from '../../../chains/base58.ts';
+import { base58 } from '../../../chains/shared/keys/base58.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import {
   cometbftFiles,

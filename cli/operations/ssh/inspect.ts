@@ -1,4 +1,4 @@
-import { getProgramName } from '../../../chains/client-search.ts';
+import { getProgramName } from '../../../chains/shared/node/client-search.ts';
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { accountId, regionName, type NamedSite } from '../../../core/config/site.ts';

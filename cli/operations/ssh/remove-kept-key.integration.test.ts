@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
+import { loadBls } from '../../../chains/ethereum/keys/bls.ts';
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import * as layouts from '../../../test/support/chains/ethereum-layouts.ts';
 import { hubKey, makeConfig, makeKeyFromSeed } from '../../../test/support/core.ts';

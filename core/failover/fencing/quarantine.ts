@@ -71,7 +71,7 @@ const sparesDaemon = (report: NodeReport): boolean =>
 
 /**
  * Classifies the failure of the holder that a plan replaces, or returns null if it has not failed.
- * @param holder `runsOnlyWithKey`: see the field of the same name in chains/chain.ts. `isSilent`:
+ * @param holder `runsOnlyWithKey`: see the field of the same name in chains/interface/chain.ts. `isSilent`:
  * Watch has found that its guard stopped reporting.
  */
 export const findHolderFault = (

@@ -21,7 +21,7 @@ import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { StackSecrets } from '../../../adapters/aws/secrets/secrets.ts';
 import { TableCheck } from '../../../adapters/aws/stores/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow/workflow.ts';
-import { unobservable } from '../../../chains/probe.ts';
+import { unobservable } from '../../../chains/interface/probe.ts';
 import { adoptTable } from '../../../cli/commands/adopt-table/adopt-table.ts';
 import { alertTest } from '../../../cli/commands/alert-test/alert-test.ts';
 import { apply } from '../../../cli/operations/apply/apply.ts';

@@ -8,7 +8,7 @@ import { SlackParameter } from '../../../adapters/aws/secrets/slack-settings.ts'
 import { SlackThreads } from '../../../adapters/aws/stores/slack-threads.ts';
 import { DecisionSender, TaskCanceller } from '../../../adapters/aws/workflow/task-tokens.ts';
 import { Workflow } from '../../../adapters/aws/workflow/workflow.ts';
-import { chains } from '../../../chains/index.ts';
+import { chains } from '../../../chains/queries/index.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import { announce as contract } from '../../../functions/contract.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { bundledBlstNames } from '../../../adapters/os/native-libraries.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
+import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import { cliJson } from '../../../cli/program/json.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { PlainCometbft } from '../../support/chains/plain-cometbft.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { KeyClaims } from '../../../adapters/aws/stores/key-claims.ts';
-import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
+import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import { listKeys } from '../../../cli/operations/admission/keys.ts';
 import { apply } from '../../../cli/operations/apply/apply.ts';
 import { gate } from '../../../cli/operations/gate/gate.ts';

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
-import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
-import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
+import { cometbftKey } from '../../../chains/cometbft/keys/key-format.ts';
+import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import {

@@ -13,7 +13,7 @@ import { MemberStore } from '../../../adapters/aws/stores/members.ts';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { TableCheck } from '../../../adapters/aws/stores/table.ts';
 import { Recorder } from '../../../bench/gate/recorder.ts';
-import { delimited } from '../../../chains/cometbft/privval/write.ts';
+import { delimited } from '../../../chains/cometbft/node/privval/write.ts';
 import { adoptTable } from '../../../cli/commands/adopt-table/adopt-table.ts';
 import { apply } from '../../../cli/operations/apply/apply.ts';
 import { gate } from '../../../cli/operations/gate/gate.ts';

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import type { Connect } from '../../../chains/index.ts';
-import { registry } from '../../../chains/registry.ts';
+import type { Connect } from '../../../chains/queries/index.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { init, type InitOptions } from '../../../cli/operations/init/init.ts';
 import * as prompts from '../../../cli/io/prompt.ts';
 import { guardFilePath } from '../../../cli/operations/draft/next-steps.ts';

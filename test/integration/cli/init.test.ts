@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { guardFilePath } from '../../../cli/operations/draft/next-steps.ts';
 import { parseYaml } from '../../../cli/io/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';

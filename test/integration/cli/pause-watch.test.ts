@@ -2,7 +2,7 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { createChains } from '../../../chains/index.ts';
+import { createChains } from '../../../chains/queries/index.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { createControlListener } from '../../../cli/commands/watch/control.ts';
 import { WatchSession } from '../../../cli/commands/watch/session.ts';

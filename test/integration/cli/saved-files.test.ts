@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { parseAt } from '../../../cli/operations/move/move-window.ts';
 import { readValidatorsText, parseYaml } from '../../../cli/io/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
+import { loadBls } from '../../../chains/ethereum/keys/bls.ts';
 import { serveRpc } from '../../system/chains/fakes/rpc-server.ts';
 import { randomPair, type Pair } from '../../system/chains/fakes/solana/pair.ts';
 import { SolanaCluster } from '../../system/chains/fakes/solana/server.ts';

@@ -1,7 +1,7 @@
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
-import { base58 } from '../../../chains/base58.ts';
+import { base58 } from '../../../chains/shared/keys/base58.ts';
 import { seal as sealCommand } from '../../../cli/operations/seal/seal.ts';
 import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import {

@@ -2,9 +2,9 @@ import { armor, Decrypter, generateIdentity, identityToRecipient } from 'age-enc
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { base58 } from '../../../chains/base58.ts';
-import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
-import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
+import { base58 } from '../../../chains/shared/keys/base58.ts';
+import { sealKeystore } from '../../../chains/ethereum/keys/keystore.ts';
+import { loadBls } from '../../../chains/ethereum/keys/bls.ts';
 import { serveRpc } from '../../system/chains/fakes/rpc-server.ts';
 import {
   dir,

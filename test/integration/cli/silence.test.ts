@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { chains } from '../../../chains/index.ts';
+import { chains } from '../../../chains/queries/index.ts';
 import { createOutput } from '../../../cli/io/output.ts';
 import { requireSilence } from '../../../cli/operations/admission/silence.ts';
 import type { BatonError } from '../../../core/errors.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Send } from '../../../adapters/os/http-client.ts';
-import { createConnect, createWatchChains } from '../../../chains/index.ts';
-import { monitors } from '../../../chains/monitors.ts';
-import { lookupPolicy } from '../../../chains/request-policy.ts';
+import { createConnect, createWatchChains } from '../../../chains/queries/index.ts';
+import { monitors } from '../../../chains/registries/monitors.ts';
+import { lookupPolicy } from '../../../chains/shared/rpc/request-policy.ts';
 import { discover, graceMs } from '../../../cli/operations/discovery/discover.ts';
 import { parseFleet } from '../../../cli/operations/discovery/fleet.ts';
 import { watchOnce } from '../../../cli/commands/watch/once.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { ensureStopped } from '../../../chains/node.ts';
+import { ensureStopped } from '../../../chains/shared/node/node.ts';
 import { formatObstacle } from '../../../core/guard/client.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { createValidatorUnit } from '../../../guard/machine/unit-host.ts';

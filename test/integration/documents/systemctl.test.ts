@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { createHangUp } from '../../../chains/near/driver.ts';
+import { createHangUp } from '../../../chains/near/node/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { runCommand, Systemctl } from '../../../adapters/os/commands.ts';
 import { FakeNode, systemdVersions } from './fake-node.ts';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { StateFile } from '../../../chains/watermark-file.ts';
+import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { FakeNode } from './fake-node.ts';
 

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import type { Activation } from '../../../chains/driver.ts';
+import type { Activation } from '../../../chains/interface/driver.ts';
 import { node } from '../../../chains/systemd/config.ts';
-import { SystemdDriver } from '../../../chains/systemd/driver.ts';
-import { StateFile } from '../../../chains/watermark-file.ts';
+import { SystemdDriver } from '../../../chains/systemd/node/driver.ts';
+import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';

@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync 
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseNode } from '../../../chains/systemd/config.ts';
-import { SystemdDriver } from '../../../chains/systemd/driver.ts';
-import { StateFile } from '../../../chains/watermark-file.ts';
+import { SystemdDriver } from '../../../chains/systemd/node/driver.ts';
+import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
 import { guardConfig, loadGuardConfig } from '../../../guard/config.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';

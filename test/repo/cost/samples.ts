@@ -1,4 +1,4 @@
-import type { Chains } from '../../../chains/index.ts';
+import type { Chains } from '../../../chains/queries/index.ts';
 import {
   validatorConfig,
   type MonitoredConfig,

@@ -38,11 +38,11 @@ beforeAll(() => {
     mkdirSync(dirname(join(copy, path)), { recursive: true });
     writeFileSync(join(copy, path), text);
   }
-  const registry = join(copy, 'chains', 'registry.ts');
+  const registry = join(copy, 'chains', 'registries', 'chains.ts');
   const before = readFileSync(registry, 'utf8');
   writeFileSync(
     registry,
-    `import { tally } from './tally/index.ts';\n${before.replace('  systemd,\n', '  systemd,\n  tally,\n')}`,
+    `import { tally } from '../tally/index.ts';\n${before.replace('  systemd,\n', '  systemd,\n  tally,\n')}`,
   );
   cpSync(
     join(root, 'test', 'repo', 'docs', 'tally-run.ts'),
@@ -101,7 +101,7 @@ test('it compiles', async () => {
     join(copy, 'tsconfig.json'),
     JSON.stringify({
       ...(JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')) as object),
-      include: ['chains/tally', 'chains/registry.ts'],
+      include: ['chains/tally', 'chains/registries/chains.ts'],
     }),
   );
   const { stdout } = await run(

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { healthStates } from '../../../cli/operations/checks/finding.ts';
 import { checkClients } from '../../../cli/operations/checks/check-client.ts';
 import {

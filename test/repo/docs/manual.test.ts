@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import { validatorsFile } from '../../../chains/registry.ts';
+import { validatorsFile } from '../../../chains/registries/chains.ts';
 import { runbookByConcern } from '../../../core/view/findings.ts';
 import { metricTable } from '../../../functions/middleware/metrics.ts';
 import { guardConfig } from '../../../guard/config.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { replaceSection } from '../../../bench/page.ts';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { node, policy, validatorConfig } from '../../../core/config/config.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { guardConfig } from '../../../guard/config.ts';

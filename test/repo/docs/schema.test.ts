@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { validatorsFile } from '../../../chains/registry.ts';
+import { validatorsFile } from '../../../chains/registries/chains.ts';
 import { cliJson } from '../../../cli/program/json.ts';
 import { yaml } from '../../support/core.ts';
 import { renderNetworksPage } from './networks-page.ts';

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { format, resolveConfig } from 'prettier';
 import ts from 'typescript';
 import { z } from 'zod';
-import { validatorsFile } from '../../../chains/registry.ts';
+import { validatorsFile } from '../../../chains/registries/chains.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { cliJson } from '../../../cli/program/json.ts';
 import { renderCliPage } from './cli-page.ts';

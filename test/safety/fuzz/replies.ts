@@ -3,8 +3,8 @@ import {
   parseJsonResponse,
   type getJson,
   type HttpRequest,
-} from '../../../chains/http.ts';
-import { createChains } from '../../../chains/index.ts';
+} from '../../../chains/shared/rpc/http.ts';
+import { createChains } from '../../../chains/queries/index.ts';
 
 /** A fake endpoint behind the global `fetch`, and behind the probes of `chains`. */
 

@@ -1,12 +1,12 @@
-import type { Chains } from '../../../chains/index.ts';
+import type { Chains } from '../../../chains/queries/index.ts';
 import {
   advancedHead,
   unchangedHead,
   unobservable,
   type ProbeReading,
-} from '../../../chains/probe.ts';
-import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
-import { toAddress } from '../../../chains/cometbft/identity.ts';
+} from '../../../chains/interface/probe.ts';
+import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/node/privval/read.ts';
+import { toAddress } from '../../../chains/cometbft/protocol/identity.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { consensusState, voterAddresses } from '../../support/chains/cometbft-round.ts';
@@ -27,7 +27,7 @@ const maxCommits = 5;
 const keptHeights = 40;
 const requestIntervalMs = 300;
 const broadcastMs = 100;
-/** The same as in chains/cometbft/probe.ts. */
+/** The same as in chains/cometbft/observe/probe.ts. */
 const stuckMs = 5_000;
 
 interface View {

@@ -1,4 +1,4 @@
-import { validatorsFile } from '../../../chains/registry.ts';
+import { validatorsFile } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { nodeId, type NodeId } from '../../../core/safety/ids.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';

@@ -1,4 +1,4 @@
-import { validatorsFile } from '../../../chains/registry.ts';
+import { validatorsFile } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { amber, birch, cedar, yaml } from '../../support/core.ts';
 

@@ -1,5 +1,5 @@
 import { createServer, type ServerResponse } from 'node:http';
-import type { HttpRequest } from '../../../chains/http.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
 

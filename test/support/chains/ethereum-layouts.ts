@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
-import type { ClientName } from '../../../chains/ethereum/clients/client.ts';
-import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
+import type { ClientName } from '../../../chains/ethereum/node/clients/client.ts';
+import { sealKeystore } from '../../../chains/ethereum/keys/keystore.ts';
 import { publicKeys, secrets } from './ethereum.ts';
 
 /**

@@ -1,5 +1,5 @@
-import type { HttpRequest } from '../../../chains/http.ts';
-import { createChains, type Chains } from '../../../chains/index.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
+import { createChains, type Chains } from '../../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { respondAsBeaconNode } from '../../system/watch/ethereum-api.ts';
 import {

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
-import type { EthereumWatermark } from '../../../chains/ethereum/watermark.ts';
-import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
-import { EthereumSigner } from '../../../chains/ethereum/signer/signer.ts';
-import { HistoryStore, type StoreDisk } from '../../../chains/ethereum/signer/store.ts';
+import type { EthereumWatermark } from '../../../chains/ethereum/protocol/watermark.ts';
+import { loadBls } from '../../../chains/ethereum/keys/bls.ts';
+import { EthereumSigner } from '../../../chains/ethereum/node/signer/signer.ts';
+import { HistoryStore, type StoreDisk } from '../../../chains/ethereum/node/signer/store.ts';
 
 /** Ethereum fixtures: keys, signing requests, and a signer in a temporary folder. */
 

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { StoreDisk } from '../../../chains/ethereum/signer/store.ts';
+import type { StoreDisk } from '../../../chains/ethereum/node/signer/store.ts';
 import type { Prng } from '../../safety/sim/prng.ts';
 
 interface Inode {

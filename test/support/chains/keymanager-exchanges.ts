@@ -1,13 +1,13 @@
 import { tryParseAnyJson } from '../../../core/parse.ts';
-import { toHistory } from '../../../chains/ethereum/eip3076.ts';
-import { writeInterchange } from '../../../chains/ethereum/interchange.ts';
+import { toHistory } from '../../../chains/ethereum/protocol/eip3076.ts';
+import { writeInterchange } from '../../../chains/ethereum/keys/interchange.ts';
 import {
   callKeymanager,
   type KeymanagerEndpoint,
   type KeymanagerRequest,
-} from '../../../chains/ethereum/keymanager-api.ts';
-import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
-import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
+} from '../../../chains/ethereum/node/keymanager-api.ts';
+import { sealKeystore } from '../../../chains/ethereum/keys/keystore.ts';
+import { loadBls } from '../../../chains/ethereum/keys/bls.ts';
 
 /** Requests that are sent to both a real client and its fake, for a key that is on no chain. */
 

@@ -1,11 +1,15 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { mergeHistories, noHistory, type KeyHistory } from '../../../chains/ethereum/eip3076.ts';
-import type { Messages } from '../../../chains/ethereum/backfill.ts';
-import { readInterchange, writeMessages } from '../../../chains/ethereum/interchange.ts';
-import { openKeystore } from '../../../chains/ethereum/keystore.ts';
-import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
+import {
+  mergeHistories,
+  noHistory,
+  type KeyHistory,
+} from '../../../chains/ethereum/protocol/eip3076.ts';
+import type { Messages } from '../../../chains/ethereum/protocol/backfill.ts';
+import { readInterchange, writeMessages } from '../../../chains/ethereum/keys/interchange.ts';
+import { openKeystore } from '../../../chains/ethereum/keys/keystore.ts';
+import { loadBls } from '../../../chains/ethereum/keys/bls.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
 

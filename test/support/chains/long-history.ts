@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { Tag } from '../../../adapters/os/tag.ts';
-import type { KeyHistory } from '../../../chains/ethereum/eip3076.ts';
+import type { KeyHistory } from '../../../chains/ethereum/protocol/eip3076.ts';
 
 export const makeKeys = (count: number): string[] =>
   Array.from(

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { RequestListener } from 'node:http';
-import type { HttpRequest } from '../../../chains/http.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 
 /** A CometBFT chain without Cosmos SDK modules, whose validators a test stops and starts. */

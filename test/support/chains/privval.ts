@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
-import { CometbftDriver, type CometbftOptions } from '../../../chains/cometbft/driver.ts';
-import type { BlockId, Proposal, Vote } from '../../../chains/cometbft/privval/read.ts';
-import { Signer, type SignOutcome } from '../../../chains/cometbft/privval/signer.ts';
-import { StateFile } from '../../../chains/watermark-file.ts';
+import { CometbftDriver, type CometbftOptions } from '../../../chains/cometbft/node/driver.ts';
+import type { BlockId, Proposal, Vote } from '../../../chains/cometbft/node/privval/read.ts';
+import { Signer, type SignOutcome } from '../../../chains/cometbft/node/privval/signer.ts';
+import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
@@ -14,7 +14,7 @@ import { amber, t, v } from '../core.ts';
 import {
   MemberSigner,
   type MemberSignerOptions,
-} from '../../../chains/cometbft/privval/member-signer.ts';
+} from '../../../chains/cometbft/node/privval/member-signer.ts';
 
 /** Privval fixtures: duties and a signer. */
 

@@ -1,4 +1,4 @@
-import type { PreviousProbe, ProbeReading } from '../../../chains/probe.ts';
+import type { PreviousProbe, ProbeReading } from '../../../chains/interface/probe.ts';
 
 /** What a probe remembers of the one before it. */
 export const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({

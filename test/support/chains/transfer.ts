@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../../adapters/os/commands.ts';
-import { toHistory } from '../../../chains/ethereum/eip3076.ts';
-import { writeInterchange } from '../../../chains/ethereum/interchange.ts';
-import type { EthereumWatermark } from '../../../chains/ethereum/watermark.ts';
-import type { ClientLaunch } from '../../../chains/launch.ts';
-import type { StateTransfer, TransferContext } from '../../../chains/transfer.ts';
+import { toHistory } from '../../../chains/ethereum/protocol/eip3076.ts';
+import { writeInterchange } from '../../../chains/ethereum/keys/interchange.ts';
+import type { EthereumWatermark } from '../../../chains/ethereum/protocol/watermark.ts';
+import type { ClientLaunch } from '../../../chains/interface/launch.ts';
+import type { StateTransfer, TransferContext } from '../../../chains/interface/transfer.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { chainRoot, publicKeys } from './ethereum.ts';

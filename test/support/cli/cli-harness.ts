@@ -22,8 +22,8 @@ import type {
   ExecutionSummary,
   WorkflowEvent,
 } from '../../../adapters/aws/workflow/workflow.ts';
-import { chains } from '../../../chains/index.ts';
-import { getChain } from '../../../chains/registry.ts';
+import { chains } from '../../../chains/queries/index.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import type { Context } from '../../../cli/operations/context.ts';
 import type { StackReader } from '../../../cli/operations/stack/stack-reader.ts';

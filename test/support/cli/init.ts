@@ -1,6 +1,6 @@
 import { systemClock } from '../../../adapters/os/clock.ts';
-import type { HttpRequest } from '../../../chains/http.ts';
-import { monitors } from '../../../chains/monitors.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
+import { monitors } from '../../../chains/registries/monitors.ts';
 import type { LookupDeps } from '../../../cli/operations/discovery/lookup.ts';
 import type { Terminal } from '../../../cli/io/prompt.ts';
 import { PlainCometbft } from '../chains/plain-cometbft.ts';

@@ -4,7 +4,7 @@ import { BatchReads } from '../../../adapters/aws/stores/batch.ts';
 import type { Table } from '../../../adapters/aws/stores/items.ts';
 import { createRecords, type Records } from '../../../adapters/aws/stores/records.ts';
 import type { Send } from '../../../adapters/os/http-client.ts';
-import { createChains, createConnect, type Chains } from '../../../chains/index.ts';
+import { createChains, createConnect, type Chains } from '../../../chains/queries/index.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { hasNodes, type MonitoredConfig } from '../../../core/config/config.ts';
 import { resolveFromEnv } from '../../../core/config/secret-reference.ts';

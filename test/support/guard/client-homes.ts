@@ -1,8 +1,8 @@
 import { sign } from 'node:crypto';
 import { join } from 'node:path';
 import { toPrivateKey } from '../../../adapters/os/ed25519.ts';
-import type { ClientName } from '../../../chains/ethereum/clients/client.ts';
-import { votesFile } from '../../../chains/solana/saved-votes.ts';
+import type { ClientName } from '../../../chains/ethereum/node/clients/client.ts';
+import { votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import {
   clientNames,
   testKeys,

@@ -1,4 +1,4 @@
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { buildNodeSteps } from '../../../cli/operations/draft/next-steps.ts';
 import { validatorConfig } from '../../../core/config/config.ts';
 import { buildChainSchema } from '../../../core/config/validators-file.ts';

@@ -1,10 +1,10 @@
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
-import { NodeHealth } from '../../../chains/cometbft/node-health.ts';
-import { toAddress } from '../../../chains/cometbft/identity.ts';
-import { getJson } from '../../../chains/http.ts';
-import { chains } from '../../../chains/index.ts';
-import { RoundCache } from '../../../chains/round-cache.ts';
+import { NodeHealth } from '../../../chains/cometbft/node/node-health.ts';
+import { toAddress } from '../../../chains/cometbft/protocol/identity.ts';
+import { getJson } from '../../../chains/shared/rpc/http.ts';
+import { chains } from '../../../chains/queries/index.ts';
+import { RoundCache } from '../../../chains/shared/rpc/round-cache.ts';
 import { type Clock, epochMs, monotonicMs, durationMs } from '../../../core/safety/time.ts';
 import { probeUntilVerdict } from '../../../functions/watch/probe-vantages.ts';
 import { watchValidator } from '../../../functions/watch/watch-round.ts';

@@ -1,6 +1,6 @@
-import type { PreviousProbe, ChainProbe, ProbeReading } from '../../../chains/probe.ts';
-import { registry } from '../../../chains/registry.ts';
-import { createEndpoint } from '../../../chains/round-cache.ts';
+import type { PreviousProbe, ChainProbe, ProbeReading } from '../../../chains/interface/probe.ts';
+import { registry } from '../../../chains/registries/chains.ts';
+import { createEndpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import type { ChainConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import type { Observation } from '../../../core/watch/verdict.ts';

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { delimiter, join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { NearNode } from '../../../chains/near/config.ts';
-import { NearDriver } from '../../../chains/near/driver.ts';
+import { NearDriver } from '../../../chains/near/node/driver.ts';
 import { FakeNear, fakedClient, type FakeNearNode } from './fakes/near/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
-import { createPolkadotDriver } from '../../../chains/polkadot/driver.ts';
-import { type RpcCall, callRpc } from '../../../chains/rpc.ts';
-import { UnitMonitor } from '../../../chains/unit-monitor.ts';
+import { createPolkadotDriver } from '../../../chains/polkadot/node/driver.ts';
+import { type RpcCall, callRpc } from '../../../chains/shared/rpc/rpc.ts';
+import { UnitMonitor } from '../../../chains/shared/node/unit-monitor.ts';
 import { term } from '../../../core/safety/ids.ts';
 import { durationMs, epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { type FakePolkadotNode, createSessionKeys } from './fakes/polkadot/server.ts';
@@ -12,7 +12,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { createUnits } from './harness.ts';
 import { PolkadotHarness } from './polkadot.ts';
-import type { Driver } from '../../../chains/driver.ts';
+import type { Driver } from '../../../chains/interface/driver.ts';
 
 /**
  * A machine that loses power and returns in the same term, and one whose guard was never activated.

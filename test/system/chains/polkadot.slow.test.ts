@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { polkadotHandOver } from '../../../chains/polkadot/hand-over.ts';
+import { polkadotHandOver } from '../../../chains/polkadot/node/hand-over.ts';
 import { rules } from '../../../chains/polkadot/rules.ts';
-import { callRpc } from '../../../chains/rpc.ts';
+import { callRpc } from '../../../chains/shared/rpc/rpc.ts';
 import { createSessionKeys } from './fakes/polkadot/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';

@@ -10,11 +10,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
-import { readCarriedWatermark } from '../../../chains/ethereum/carried-state.ts';
-import { toHistory } from '../../../chains/ethereum/eip3076.ts';
-import { writeInterchange } from '../../../chains/ethereum/interchange.ts';
-import { transfer } from '../../../chains/ethereum/transfer.ts';
-import type { TransferContext } from '../../../chains/transfer.ts';
+import { readCarriedWatermark } from '../../../chains/ethereum/node/carried-state.ts';
+import { toHistory } from '../../../chains/ethereum/protocol/eip3076.ts';
+import { writeInterchange } from '../../../chains/ethereum/keys/interchange.ts';
+import { transfer } from '../../../chains/ethereum/node/transfer.ts';
+import type { TransferContext } from '../../../chains/interface/transfer.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/chains/ethereum.ts';
 import { makeInvocation, makeLaunch } from '../../support/guard/launch.ts';
 import {

@@ -122,7 +122,7 @@ const ethereum = async (): Promise<Row[]> => {
     return {
       chain: `ethereum, ${mode}`,
       against: 'real Prysm and geth, recorders at each client; drivers without a lease',
-      probe: 'recorded replies: npm test -- chains/ethereum/probe.test.ts',
+      probe: 'recorded replies: npm test -- chains/ethereum/observe/probe.test.ts',
       planned: `${conflicts.length} conflicts, ${missedVotes.plannedSwitch} votes of ${keys} keys missed, closed to open ${planned?.closedToOpenMs ?? '?'} ms`,
       crash: `${missedVotes.crash} votes of ${keys} keys missed`,
       watermark: `floor ${JSON.stringify(crash?.floor ?? null)}`,

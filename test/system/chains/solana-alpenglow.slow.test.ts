@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { votesFile } from '../../../chains/solana/saved-votes.ts';
+import { votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import { buildTower, buildVoteHistory } from './fakes/solana/saved.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../support/core.ts';

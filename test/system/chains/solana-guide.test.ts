@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { registry } from '../../../chains/registry.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import { parseConfig, parseNode } from '../../../chains/solana/config.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';

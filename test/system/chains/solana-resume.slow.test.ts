@@ -1,8 +1,8 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { TermRecordFile } from '../../../chains/term-record.ts';
-import { votesFile } from '../../../chains/solana/saved-votes.ts';
+import { TermRecordFile } from '../../../chains/shared/node/term-record.ts';
+import { votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import { keypairFile } from './fakes/solana/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../support/core.ts';

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { Driver } from '../../../chains/driver.ts';
-import { invalidateTermRecord } from '../../../chains/term-record.ts';
-import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
+import type { Driver } from '../../../chains/interface/driver.ts';
+import { invalidateTermRecord } from '../../../chains/shared/node/term-record.ts';
+import { readVotes, votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import { randomPair } from './fakes/solana/pair.ts';
 import { buildTower } from './fakes/solana/saved.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';

@@ -1,9 +1,9 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RunProgram } from '../../../chains/node.ts';
+import type { RunProgram } from '../../../chains/shared/node/node.ts';
 import type { SolanaNode } from '../../../chains/solana/config.ts';
-import { SolanaDriver } from '../../../chains/solana/driver.ts';
-import { votesFile, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
+import { SolanaDriver } from '../../../chains/solana/node/driver.ts';
+import { votesFile, type SolanaConsensus } from '../../../chains/solana/node/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from './fakes/solana/agave-validator.ts';
 import type { Program } from './fakes/solana/admin-client.ts';

@@ -1,13 +1,16 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { CometbftDriver } from '../../../chains/cometbft/driver.ts';
-import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
-import { OwnVote } from '../../../chains/cometbft/own-vote.ts';
-import { Connection, type ConnectionOptions } from '../../../chains/cometbft/privval/connection.ts';
-import { toWatermark } from '../../../chains/cometbft/privval/duty.ts';
-import { hashContent } from '../../../chains/cometbft/privval/write.ts';
-import { TermRecordFile } from '../../../chains/term-record.ts';
-import { StateFile } from '../../../chains/watermark-file.ts';
+import { CometbftDriver } from '../../../chains/cometbft/node/driver.ts';
+import { cometbftKey } from '../../../chains/cometbft/keys/key-format.ts';
+import { OwnVote } from '../../../chains/cometbft/node/own-vote.ts';
+import {
+  Connection,
+  type ConnectionOptions,
+} from '../../../chains/cometbft/node/privval/connection.ts';
+import { toWatermark } from '../../../chains/cometbft/node/privval/duty.ts';
+import { hashContent } from '../../../chains/cometbft/node/privval/write.ts';
+import { TermRecordFile } from '../../../chains/shared/node/term-record.ts';
+import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';

@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
-import { NodeHealth } from '../../../chains/cometbft/node-health.ts';
-import { cometbftProbe } from '../../../chains/cometbft/probe.ts';
-import { getJson } from '../../../chains/http.ts';
-import { createEndpoint } from '../../../chains/round-cache.ts';
+import { NodeHealth } from '../../../chains/cometbft/node/node-health.ts';
+import { cometbftProbe } from '../../../chains/cometbft/observe/probe.ts';
+import { getJson } from '../../../chains/shared/rpc/http.ts';
+import { createEndpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';

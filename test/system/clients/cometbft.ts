@@ -3,9 +3,9 @@ import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Connection } from '../../../chains/cometbft/privval/connection.ts';
-import { Signer } from '../../../chains/cometbft/privval/signer.ts';
-import { StateFile } from '../../../chains/watermark-file.ts';
+import { Connection } from '../../../chains/cometbft/node/privval/connection.ts';
+import { Signer } from '../../../chains/cometbft/node/privval/signer.ts';
+import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
 import { buildGoPrograms } from '../../support/chains/go-programs.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';

@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { cometbftMonitor } from '../../../chains/cometbft/monitor.ts';
-import { cometbftProbe } from '../../../chains/cometbft/probe.ts';
-import type { HttpRequest } from '../../../chains/http.ts';
-import type { FoundValidator } from '../../../chains/monitor.ts';
-import type { ProbeResult } from '../../../chains/probe.ts';
-import { RoundCache, type Endpoint } from '../../../chains/round-cache.ts';
+import { cometbftMonitor } from '../../../chains/cometbft/observe/monitor.ts';
+import { cometbftProbe } from '../../../chains/cometbft/observe/probe.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
+import type { FoundValidator } from '../../../chains/interface/monitor.ts';
+import type { ProbeResult } from '../../../chains/interface/probe.ts';
+import { RoundCache, type Endpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import type { HealthReading } from '../../../core/health/reading.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { makeConfig } from '../../support/core.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { request } from '../../../chains/http.ts';
+import { request } from '../../../chains/shared/rpc/http.ts';
 import type { ChangeEvent, WatchEvent } from '../../../cli/commands/watch/json.ts';
 import type { ConditionType } from '../../../core/config/health.ts';
 import { until } from '../../../local/until.ts';

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fromBase58 } from '../../../chains/base58.ts';
+import { fromBase58 } from '../../../chains/shared/keys/base58.ts';
 import { toAddress } from '../watch/rpc-network.ts';
 
 /**

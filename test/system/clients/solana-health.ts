@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { nearMonitor } from '../../../chains/near/monitor.ts';
-import { RoundCache, type Endpoint } from '../../../chains/round-cache.ts';
-import type { RpcCall } from '../../../chains/rpc.ts';
-import { solanaMonitor } from '../../../chains/solana/monitor.ts';
-import { solanaProbe } from '../../../chains/solana/probe.ts';
-import type { SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
+import { nearMonitor } from '../../../chains/near/observe/monitor.ts';
+import { RoundCache, type Endpoint } from '../../../chains/shared/rpc/round-cache.ts';
+import type { RpcCall } from '../../../chains/shared/rpc/rpc.ts';
+import { solanaMonitor } from '../../../chains/solana/observe/monitor.ts';
+import { solanaProbe } from '../../../chains/solana/observe/probe.ts';
+import type { SolanaConsensus } from '../../../chains/solana/node/saved-votes.ts';
 import type { HealthReading } from '../../../core/health/reading.ts';
 import { makeConfig } from '../../support/core.ts';
 import { readMonitor } from '../../support/health-reader.ts';

@@ -1,17 +1,25 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pollUntil } from '../../../chains/node.ts';
-import type { PreviousProbe } from '../../../chains/probe.ts';
-import { createEndpoint } from '../../../chains/round-cache.ts';
-import { callRpc } from '../../../chains/rpc.ts';
-import { fetchBlockProduction } from '../../../chains/solana/cluster.ts';
-import { ticketsByFeature } from '../../../chains/solana/feature-gates.ts';
-import { parseKeys } from '../../../chains/solana/keys.ts';
-import { fetchGenesisHash, fetchSlot, fetchSlotMs } from '../../../chains/solana/node-rpc.ts';
-import { solanaProbe } from '../../../chains/solana/probe.ts';
-import { isValidVotesFile, readVotes, getVotesStamp } from '../../../chains/solana/saved-votes.ts';
-import { fetchVoteAccount } from '../../../chains/solana/vote-accounts.ts';
+import { pollUntil } from '../../../chains/shared/node/node.ts';
+import type { PreviousProbe } from '../../../chains/interface/probe.ts';
+import { createEndpoint } from '../../../chains/shared/rpc/round-cache.ts';
+import { callRpc } from '../../../chains/shared/rpc/rpc.ts';
+import { fetchBlockProduction } from '../../../chains/solana/observe/cluster.ts';
+import { ticketsByFeature } from '../../../chains/solana/observe/feature-gates.ts';
+import { parseKeys } from '../../../chains/solana/keys/keys.ts';
+import {
+  fetchGenesisHash,
+  fetchSlot,
+  fetchSlotMs,
+} from '../../../chains/solana/protocol/node-rpc.ts';
+import { solanaProbe } from '../../../chains/solana/observe/probe.ts';
+import {
+  isValidVotesFile,
+  readVotes,
+  getVotesStamp,
+} from '../../../chains/solana/node/saved-votes.ts';
+import { fetchVoteAccount } from '../../../chains/solana/observe/vote-accounts.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
 import { stopSupervised, startSupervised } from '../../support/guard/supervised-process.ts';

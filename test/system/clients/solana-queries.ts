@@ -1,5 +1,5 @@
-import { noCache, type Endpoint } from '../../../chains/round-cache.ts';
-import { RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
+import { noCache, type Endpoint } from '../../../chains/shared/rpc/round-cache.ts';
+import { RpcRefused, type RpcCall } from '../../../chains/shared/rpc/rpc.ts';
 import {
   fetchBalance,
   fetchConsensus,
@@ -10,8 +10,8 @@ import {
   fetchLeaderSlots,
   fetchSlot,
   fetchSlotMs,
-} from '../../../chains/solana/node-rpc.ts';
-import { fetchVoteAccount } from '../../../chains/solana/vote-accounts.ts';
+} from '../../../chains/solana/protocol/node-rpc.ts';
+import { fetchVoteAccount } from '../../../chains/solana/observe/vote-accounts.ts';
 
 /**
  * Every query that Baton sends to a Solana node. They run against the real node, its recording, and

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
+import type { SolanaConsensus } from '../../../chains/solana/node/saved-votes.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { testValidator } from './solana-build.ts';
 

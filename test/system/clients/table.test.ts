@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { testedClients } from '../../../chains/tested-clients.ts';
+import { testedClients } from '../../../chains/registries/tested-clients.ts';
 import { clientTests } from './client-tests.ts';
 import { pageFile, updatePage, findResult } from './table.ts';
 

@@ -1,6 +1,6 @@
-import { getBackfillRange } from '../../../chains/ethereum/backfill.ts';
-import { Keymanager } from '../../../chains/ethereum/keymanager.ts';
-import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
+import { getBackfillRange } from '../../../chains/ethereum/protocol/backfill.ts';
+import { Keymanager } from '../../../chains/ethereum/node/keymanager.ts';
+import { sealKeystore } from '../../../chains/ethereum/keys/keystore.ts';
 import type { PrysmNet } from './prysm/net.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { interopSecret } from './keys.ts';

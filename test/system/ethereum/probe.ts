@@ -1,5 +1,5 @@
-import type { KeymanagerEndpoint } from '../../../chains/ethereum/keymanager-api.ts';
-import { chains, createChains, type PreviousProbe } from '../../../chains/index.ts';
+import type { KeymanagerEndpoint } from '../../../chains/ethereum/node/keymanager-api.ts';
+import { chains, createChains, type PreviousProbe } from '../../../chains/queries/index.ts';
 import { ethereumClients } from './prysm/install.ts';
 import type { PrysmNet } from './prysm/net.ts';
 import { makeConfig } from '../../support/core.ts';

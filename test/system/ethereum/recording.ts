@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../../adapters/os/installation.ts';
-import { request, type HttpRequest } from '../../../chains/http.ts';
+import { request, type HttpRequest } from '../../../chains/shared/rpc/http.ts';
 import { getReplyKey, type RecordedReplies } from '../../support/chains/beacon.ts';
 
 /** Records a beacon node's responses. A repeated request gets the first one, so the head stays. */

@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { toEthereumWatermark } from '../../../chains/ethereum/watermark.ts';
+import { toEthereumWatermark } from '../../../chains/ethereum/protocol/watermark.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import {
   maxWatermark,

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { HttpRequest } from '../../../chains/http.ts';
-import { createChains } from '../../../chains/index.ts';
-import { monitors } from '../../../chains/monitors.ts';
-import type { ProbeResult } from '../../../chains/probe.ts';
-import { createEndpoint } from '../../../chains/round-cache.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
+import { createChains } from '../../../chains/queries/index.ts';
+import { monitors } from '../../../chains/registries/monitors.ts';
+import type { ProbeResult } from '../../../chains/interface/probe.ts';
+import { createEndpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
 import { makeConfig } from '../../support/core.ts';
 import { readThrough } from '../../support/health-attempt.ts';

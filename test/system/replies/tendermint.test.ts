@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HttpRequest } from '../../../chains/http.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
 import { readRecording, watchRecorded } from './replay.ts';
 
 /**

@@ -17,12 +17,12 @@ const detectMs = 90_000;
 export const codeRemoved: Readonly<Partial<Record<Removal, readonly Edit[]>>> = {
   gate: [
     {
-      file: 'chains/cometbft/driver.ts',
+      file: 'chains/cometbft/node/driver.ts',
       find: 'isOpen: () => this.#isGateOpen && options.maySign()',
       replace: 'isOpen: () => true',
     },
     {
-      file: 'chains/cometbft/driver.ts',
+      file: 'chains/cometbft/node/driver.ts',
       find: '    this.#isGateOpen = false;\n    this.#signer.unload();',
       replace: '    this.#isGateOpen = false;',
     },

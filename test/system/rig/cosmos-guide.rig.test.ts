@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { fromSignState } from '../../../chains/cometbft/sign-state.ts';
+import { fromSignState } from '../../../chains/cometbft/keys/sign-state.ts';
 import { formatDuty, getHeight } from '../../../core/safety/watermark.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
 import { freePort } from '../../../local/loopback.ts';

@@ -2,7 +2,7 @@ import { chmodSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
+import { sealKeystore } from '../../../chains/ethereum/keys/keystore.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { Guide } from '../../support/guide.ts';

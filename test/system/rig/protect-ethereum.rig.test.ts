@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { decryptSecret } from '../../../chains/ethereum/keystore.ts';
+import { decryptSecret } from '../../../chains/ethereum/keys/keystore.ts';
 import { interopSecret } from '../ethereum/keys.ts';
 import { findConflicts } from '../ethereum/prysm/conflicts.ts';
 import { EthereumSite, indices, type MachineName } from './ethereum-site.ts';

@@ -1,7 +1,7 @@
 import type { Send } from '../../../adapters/os/http-client.ts';
-import { createConnect } from '../../../chains/connect.ts';
-import { createChains, type Chains } from '../../../chains/index.ts';
-import { registry } from '../../../chains/registry.ts';
+import { createConnect } from '../../../chains/shared/rpc/connect.ts';
+import { createChains, type Chains } from '../../../chains/queries/index.ts';
+import { registry } from '../../../chains/registries/chains.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { healthRecord, type HealthRecord } from '../../../core/health/record.ts';

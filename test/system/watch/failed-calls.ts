@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { HttpRequest } from '../../../chains/http.ts';
+import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { ConditionType } from '../../../core/config/health.ts';
 import { conditionsByCheck, listUnknownChecks } from '../../../core/health/checks.ts';

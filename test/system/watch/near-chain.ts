@@ -1,4 +1,4 @@
-import { workKinds, type Tally, type WorkKind } from '../../../chains/near/validators.ts';
+import { workKinds, type Tally, type WorkKind } from '../../../chains/near/observe/validators.ts';
 import { formatBlock, toBlockHash } from './near-block.ts';
 import { dayStartMs, type SimulatedNetwork } from './network.ts';
 import {

@@ -1,4 +1,4 @@
-import { disabledValidators } from '../../../chains/polkadot/storage.ts';
+import { disabledValidators } from '../../../chains/polkadot/protocol/storage.ts';
 import {
   encodeList,
   encodeNumber,

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { base58 } from '../../../chains/base58.ts';
+import { base58 } from '../../../chains/shared/keys/base58.ts';
 import type { NetworkRequest } from './network.ts';
 
 /** What the simulated Solana and NEAR networks share. */

@@ -1,5 +1,5 @@
 import recorded from '../../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
-import type { PreviousProbe } from '../../../../chains/index.ts';
+import type { PreviousProbe } from '../../../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { makeConfig } from '../../../support/core.ts';
 import { chains, stubFetch, restoreFetch } from '../replies.ts';
@@ -39,7 +39,7 @@ export const beacon = target<{
   before: PreviousProbe | null;
 }>({
   name: 'beacon',
-  about: 'chains/ethereum/probe.ts, beacon.ts on recorded replies of Prysm',
+  about: 'chains/ethereum/observe/probe.ts, beacon.ts on recorded replies of Prysm',
   make: (random, valid) => ({
     replies: Object.fromEntries(
       Object.entries(replies).map(([path, { status, body }]) => [

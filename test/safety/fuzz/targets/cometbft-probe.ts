@@ -1,5 +1,5 @@
-import type { PreviousProbe } from '../../../../chains/index.ts';
-import { toAddress } from '../../../../chains/cometbft/identity.ts';
+import type { PreviousProbe } from '../../../../chains/queries/index.ts';
+import { toAddress } from '../../../../chains/cometbft/protocol/identity.ts';
 import type { Observation } from '../../../../core/watch/verdict.ts';
 import { makeConfig } from '../../../support/core.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
@@ -139,7 +139,7 @@ const never = new AbortController().signal;
 
 export const cometbftProbe = target<Input>({
   name: 'cometbft-probe',
-  about: 'chains/cometbft/probe.ts, chains/index.ts',
+  about: 'chains/cometbft/observe/probe.ts, chains/queries/index.ts',
   // Up to eight responses of up to two million bytes each.
   budgetMs: ({ status, commit, validators }) =>
     Math.max(250, (status.length + commit.length + validators.length) / 2_000),

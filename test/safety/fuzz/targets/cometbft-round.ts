@@ -1,4 +1,4 @@
-import { lacksVoteFrom, parseAwaitedRound } from '../../../../chains/cometbft/round.ts';
+import { lacksVoteFrom, parseAwaitedRound } from '../../../../chains/cometbft/protocol/round.ts';
 import { consensusState, voterAddresses } from '../../../support/chains/cometbft-round.ts';
 import { mutate, mutateText, type Plain } from '../mutate.ts';
 import { ensure, target } from '../target.ts';
@@ -9,7 +9,7 @@ const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 
 export const cometbftRound = target<{ readonly text: string }>({
   name: 'cometbft-round',
-  about: 'chains/cometbft/round.ts parseAwaitedRound and lacksVoteFrom',
+  about: 'chains/cometbft/protocol/round.ts parseAwaitedRound and lacksVoteFrom',
   make: (random, valid) => {
     const prevotes = random.pick([[], voterAddresses, [...voterAddresses, own]] as const);
     const shown = {

@@ -3,12 +3,12 @@ import {
   getExportWatermark,
   getInterchangeWatermark,
   readInterchange,
-} from '../../../../chains/ethereum/interchange.ts';
-import { Keymanager } from '../../../../chains/ethereum/keymanager.ts';
-import { openKeystore, sealKeystore } from '../../../../chains/ethereum/keystore.ts';
-import type { EthereumWatermark } from '../../../../chains/ethereum/watermark.ts';
-import { EthereumSigner } from '../../../../chains/ethereum/signer/signer.ts';
-import { HistoryStore, type StoreDisk } from '../../../../chains/ethereum/signer/store.ts';
+} from '../../../../chains/ethereum/keys/interchange.ts';
+import { Keymanager } from '../../../../chains/ethereum/node/keymanager.ts';
+import { openKeystore, sealKeystore } from '../../../../chains/ethereum/keys/keystore.ts';
+import type { EthereumWatermark } from '../../../../chains/ethereum/protocol/watermark.ts';
+import { EthereumSigner } from '../../../../chains/ethereum/node/signer/signer.ts';
+import { HistoryStore, type StoreDisk } from '../../../../chains/ethereum/node/signer/store.ts';
 import { systemClock } from '../../../../adapters/os/clock.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
 import type { Random } from '../random.ts';
@@ -77,7 +77,7 @@ const findHighest = (text: string): EthereumWatermark => {
 const interchange = target<string>({
   name: 'eip3076',
   about:
-    'chains/ethereum/interchange.ts readInterchange, getInterchangeWatermark, getExportWatermark',
+    'chains/ethereum/keys/interchange.ts readInterchange, getInterchangeWatermark, getExportWatermark',
   make: (random, valid) => jsonText(random, exported(random), valid),
   run: (text) => {
     const watermark = getInterchangeWatermark(text);
@@ -109,7 +109,7 @@ const interchange = target<string>({
 
 const keyExport = target<string>({
   name: 'eip3076-export',
-  about: 'chains/ethereum/interchange.ts getExportWatermark',
+  about: 'chains/ethereum/keys/interchange.ts getExportWatermark',
   make: (random, valid) => jsonText(random, exported(random), valid),
   run: (text) => {
     const watermark = getExportWatermark({
@@ -139,7 +139,7 @@ interface Replies {
 
 const keymanager = target<Replies>({
   name: 'keymanager',
-  about: 'chains/ethereum/keymanager.ts',
+  about: 'chains/ethereum/node/keymanager.ts',
   make: (random, valid) => ({
     list: jsonText(
       random,
@@ -259,7 +259,7 @@ const conflict = (a: Signed, b: Signed): boolean => {
 
 const web3signer = target<string[]>({
   name: 'web3signer',
-  about: 'chains/ethereum/signer/signer.ts sign, duties.ts',
+  about: 'chains/ethereum/node/signer/signer.ts sign, duties.ts',
   make: (random, valid) => {
     const targetEpoch = random.between(3, 9);
     return Array.from({ length: random.between(1, 6) }, (_, at) => {
@@ -342,7 +342,7 @@ const web3signer = target<string[]>({
 let good = { keystore: '', password: '' };
 const keystore = target<{ text: string; password: string }>({
   name: 'keystore',
-  about: 'chains/ethereum/keystore.ts openKeystore',
+  about: 'chains/ethereum/keys/keystore.ts openKeystore',
   open: async () => {
     good = await sealKeystore({ publicKey: keys[0] ?? '', secret: Buffer.from(secret, 'hex') });
   },

@@ -1,5 +1,5 @@
-import { FrameReader, maxFrameBytes } from '../../../../chains/cometbft/privval/frames.ts';
-import { readRequest } from '../../../../chains/cometbft/privval/read.ts';
+import { FrameReader, maxFrameBytes } from '../../../../chains/cometbft/node/privval/frames.ts';
+import { readRequest } from '../../../../chains/cometbft/node/privval/read.ts';
 import { toFrame, decodeIndependently, requestBytes } from '../privval.ts';
 import { mutateBytes } from '../mutate.ts';
 import { ensure, ensureEqual, target } from '../target.ts';
@@ -52,7 +52,7 @@ export const isFrameRefusal = (error: unknown): boolean =>
 export const frames = target<Input>({
   name: 'privval-frames',
   about:
-    'chains/cometbft/privval/frames.ts FrameReader, chains/cometbft/privval/read.ts readRequest',
+    'chains/cometbft/node/privval/frames.ts FrameReader, chains/cometbft/node/privval/read.ts readRequest',
   refuses: isFrameRefusal,
   make: (random, valid) => {
     const bytes = Buffer.concat(

@@ -1,8 +1,8 @@
-import { fromSignState } from '../../../../chains/cometbft/sign-state.ts';
+import { fromSignState } from '../../../../chains/cometbft/keys/sign-state.ts';
 import { parseGuardConfig } from '../../../../guard/config.ts';
-import { parseHealth, parseSlot } from '../../../../chains/systemd/driver.ts';
-import { signedFrame } from '../../../../chains/cometbft/privval/write.ts';
-import { parseSignState } from '../../../../chains/watermark-file.ts';
+import { parseHealth, parseSlot } from '../../../../chains/systemd/node/driver.ts';
+import { signedFrame } from '../../../../chains/cometbft/node/privval/write.ts';
+import { parseSignState } from '../../../../chains/shared/signer/watermark-file.ts';
 import { vote } from '../../../support/chains/privval.ts';
 import * as check from '../check.ts';
 import { amber, birch, preserves, validator, randomWatermark } from '../examples.ts';
@@ -11,7 +11,7 @@ import type { Random } from '../random.ts';
 import { ensure, target, type Target } from '../target.ts';
 import { supportsPeerPromises, isTiming, isSafeTiming } from './validators-file.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
-import { cometbftKey } from '../../../../chains/cometbft/key-format.ts';
+import { cometbftKey } from '../../../../chains/cometbft/keys/key-format.ts';
 
 /** Fuzzes files and program output on a node, and the files given to `baton seal`. */
 
@@ -204,7 +204,8 @@ const isState = check.isShape({
 
 const stateFile = target<Input>({
   name: 'guard-state',
-  about: 'chains/watermark-file.ts parseSignState, and the response that is replayed from it',
+  about:
+    'chains/shared/signer/watermark-file.ts parseSignState, and the response that is replayed from it',
   make: (random, valid) => {
     const detail = {
       content: random.hex(64),
@@ -249,7 +250,7 @@ const number = (value: unknown): number | undefined => {
 
 const signState = target<Input>({
   name: 'sign-state',
-  about: 'chains/cometbft/sign-state.ts fromSignState',
+  about: 'chains/cometbft/keys/sign-state.ts fromSignState',
   make: (random, valid) => {
     const randomInteger = (max: number): unknown =>
       random.once(2) ? random.below(max) : String(random.below(max));
@@ -318,7 +319,7 @@ const parsed = (text: string): unknown => {
 
 const keyFile = target<Input>({
   name: 'key-file',
-  about: 'chains/cometbft/key-format.ts read',
+  about: 'chains/cometbft/keys/key-format.ts read',
   make: (random, valid) => {
     const { file } = randomKeyFile(random);
     if (valid) {
@@ -354,7 +355,7 @@ const keyFile = target<Input>({
 
 const health = target<Input>({
   name: 'health-output',
-  about: 'chains/systemd/driver.ts parseHealth and parseSlot',
+  about: 'chains/systemd/node/driver.ts parseHealth and parseSlot',
   make: (random, valid) => {
     if (random.once(2)) {
       return {

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { readLimited } from '../../../../adapters/os/http-client.ts';
-import { getJson, parseJsonResponse } from '../../../../chains/http.ts';
+import { getJson, parseJsonResponse } from '../../../../chains/shared/rpc/http.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { systemClock } from '../../../../adapters/os/clock.ts';
 import { longLength, mutateText, noise } from '../mutate.ts';
@@ -51,7 +51,7 @@ const toStream = ({ bytes, chunk, trick }: Input): ReadableStream<Uint8Array> =>
 
 export const http = target<Input>({
   name: 'http-reader',
-  about: 'chains/http.ts getJson',
+  about: 'chains/shared/rpc/http.ts getJson',
   refuses: (error) => error instanceof Error && error.message.length < 3_000,
   // A dripping body times out after 60 ms, but a slow machine may need longer to decompress the
   // others.

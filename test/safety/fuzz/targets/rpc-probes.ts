@@ -1,5 +1,8 @@
-import type { PreviousProbe } from '../../../../chains/index.ts';
-import { paraValidatorIndices, sessionValidators } from '../../../../chains/polkadot/storage.ts';
+import type { PreviousProbe } from '../../../../chains/queries/index.ts';
+import {
+  paraValidatorIndices,
+  sessionValidators,
+} from '../../../../chains/polkadot/protocol/storage.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { makeConfig } from '../../../support/core.ts';
@@ -117,7 +120,7 @@ const mayBeSigning = ({ kind, replies }: Input): boolean => {
 
 export const rpcProbes = target<Input>({
   name: 'rpc-probes',
-  about: 'chains/rpc.ts, the probes of chains/{solana,near,polkadot}',
+  about: 'chains/shared/rpc/rpc.ts, the probes of chains/{solana,near,polkadot}',
   make: (random, valid) => {
     const kind = random.pick(['solana', 'near', 'polkadot'] as const);
     const head = random.pick([random.between(100, 200), random.between(100, 1e9)]);

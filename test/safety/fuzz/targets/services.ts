@@ -8,7 +8,7 @@ import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import { executionName, nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
 import { provePoweredOff } from '../../../../core/safety/power-proof.ts';
 import { ec2Switch } from '../../../../adapters/power/ec2.ts';
-import { CometbftDriver, type CometbftOptions } from '../../../../chains/cometbft/driver.ts';
+import { CometbftDriver, type CometbftOptions } from '../../../../chains/cometbft/node/driver.ts';
 import { fencing, makeApproval, robin } from '../../../support/core.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import * as check from '../check.ts';
@@ -266,7 +266,7 @@ const approver = target<{ by: string; requester: string; statement: string }>({
 
 const rpc = target<{ status: string; http: number }>({
   name: 'guard-status',
-  about: 'chains/cometbft/driver.ts health',
+  about: 'chains/cometbft/node/driver.ts health',
   make: (random, valid) => {
     const value = {
       result: {

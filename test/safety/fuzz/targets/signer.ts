@@ -1,9 +1,13 @@
 import { createPublicKey, verify } from 'node:crypto';
 import type { Watermark } from '../../../../core/safety/watermark.ts';
-import { readRequest, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
-import { Signer } from '../../../../chains/cometbft/privval/signer.ts';
-import { signBytes, signedFrame } from '../../../../chains/cometbft/privval/write.ts';
-import type { SignState, StateFile } from '../../../../chains/watermark-file.ts';
+import {
+  readRequest,
+  type Proposal,
+  type Vote,
+} from '../../../../chains/cometbft/node/privval/read.ts';
+import { Signer } from '../../../../chains/cometbft/node/privval/signer.ts';
+import { signBytes, signedFrame } from '../../../../chains/cometbft/node/privval/write.ts';
+import type { SignState, StateFile } from '../../../../chains/shared/signer/watermark-file.ts';
 import { toPrivateKey } from '../../../../adapters/os/ed25519.ts';
 import { requestBytes } from '../privval.ts';
 import { mutateBytes } from '../mutate.ts';
@@ -61,7 +65,7 @@ const formatContent = (duty: Vote | Proposal): string =>
 export const signer = target<Input>({
   name: 'privval-signer',
   about:
-    'chains/cometbft/privval/signer.ts on what read.ts read, and the response frames of write.ts',
+    'chains/cometbft/node/privval/signer.ts on what read.ts read, and the response frames of write.ts',
   refuses: isFrameRefusal,
   make: (random, valid) => ({
     floorHeight: random.pick([0, 4, 5]),

@@ -64,7 +64,7 @@ const buildDocument = (pointer: number, value: number): unknown =>
 
 export const systemdProbe = target<Input>({
   name: 'systemd-probe',
-  about: 'chains/systemd/probe.ts, core/safety/watermark.ts findLastPossibleDuty',
+  about: 'chains/systemd/observe/probe.ts, core/safety/watermark.ts findLastPossibleDuty',
   make: (random, valid) => {
     const pointer = random.below(pointers.length);
     const head = random.pick([random.below(100), Number.MAX_SAFE_INTEGER, random.below(1e9)]);

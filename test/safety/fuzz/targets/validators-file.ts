@@ -1,4 +1,4 @@
-import { registry } from '../../../../chains/registry.ts';
+import { registry } from '../../../../chains/registries/chains.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import * as check from '../check.ts';
 import { randomFile, preserves } from '../examples.ts';

@@ -1,4 +1,4 @@
-import { registry } from '../../../../chains/registry.ts';
+import { registry } from '../../../../chains/registries/chains.ts';
 import { stringify } from 'yaml';
 import { parseYaml } from '../../../../cli/io/yaml.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';

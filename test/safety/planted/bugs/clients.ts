@@ -17,7 +17,11 @@ export const clientBugs: readonly Bug[] = [
         'return client !== null && !isDown(client);',
       ),
       edit('guard/gate.ts', "error instanceof NotReadyError ? 'closed' : 'closing'", "'closing'"),
-      edit('chains/hot-driver.ts', 'if (await this.#isStillKeyless(signal)) return;', ''),
+      edit(
+        'chains/shared/node/hot-driver.ts',
+        'if (await this.#isStillKeyless(signal)) return;',
+        '',
+      ),
     ],
     catchers: [event('solana', 'reboot')],
   },
@@ -46,7 +50,11 @@ export const clientBugs: readonly Bug[] = [
     name: 'crashed-voter-keeps-its-keys',
     story: 'A crashed Polkadot node restarts with its keys, although it has lost its last vote.',
     edits: [
-      edit('chains/polkadot/driver-insert-key.ts', "onRestart: 'forgets'", "onRestart: 'resumes'"),
+      edit(
+        'chains/polkadot/node/driver-insert-key.ts',
+        "onRestart: 'forgets'",
+        "onRestart: 'resumes'",
+      ),
     ],
     catchers: [event('polkadot-insert-key', 'crash-without-finality')],
   },
@@ -63,7 +71,7 @@ export const clientBugs: readonly Bug[] = [
       'A daemon that is restarted between two health checks finds its old key and watermark, and skips its rest.',
     edits: [
       edit('guard/gate.ts', "runsOnce = keyMode === 'cold'", 'runsOnce = false'),
-      edit('chains/systemd/driver.ts', 'check(this.keyRun)', 'check()'),
+      edit('chains/systemd/node/driver.ts', 'check(this.keyRun)', 'check()'),
     ],
     catchers: [sim('--driver', 'systemd', '--from', '41', '--seeds', '5')],
   },

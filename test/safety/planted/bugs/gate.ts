@@ -53,12 +53,12 @@ export const gateBugs: readonly Bug[] = [
     story: 'A member sends its own signature, although the arbiter holds another.',
     edits: [
       edit(
-        'chains/cometbft/privval/member-signer.ts',
+        'chains/cometbft/node/privval/member-signer.ts',
         "if (outcome.outcome === 'refused') return explainRefusal(outcome, prepared.claim.duty);",
         "const claimed = outcome.outcome === 'refused' ? prepared.claim.claimed : outcome.claimed;",
       ),
       edit(
-        'chains/cometbft/privval/member-signer.ts',
+        'chains/cometbft/node/privval/member-signer.ts',
         'return this.#release(duty, outcome.claimed, {\n      key,\n      extensionSignature: prepared.extensionSignature,\n    });',
         'return this.#release(duty, claimed, { key, extensionSignature: prepared.extensionSignature });',
       ),
@@ -70,7 +70,7 @@ export const gateBugs: readonly Bug[] = [
     story: 'A member sends its signature when the arbiter does not respond.',
     edits: [
       edit(
-        'chains/cometbft/privval/member-signer.ts',
+        'chains/cometbft/node/privval/member-signer.ts',
         "if (outcome === null) return refuse(refusalCodes.arbiter, 'the arbiter does not answer');",
         'if (outcome === null) return this.#release(duty, prepared.claim.claimed, { key, extensionSignature: prepared.extensionSignature });',
       ),

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { ArbiterStore } from '../../../../adapters/aws/stores/arbiter.ts';
 import { KmsKey } from '../../../../adapters/aws/kms/kms-key.ts';
-import type { ClaimDuty } from '../../../../chains/arbiter-client.ts';
-import { MemberSigner } from '../../../../chains/cometbft/privval/member-signer.ts';
-import type { Vote } from '../../../../chains/cometbft/privval/read.ts';
-import type { Signed } from '../../../../chains/cometbft/privval/write.ts';
-import type { MemberKey } from '../../../../chains/member-driver.ts';
-import { StateFile } from '../../../../chains/watermark-file.ts';
+import type { ClaimDuty } from '../../../../chains/shared/signer/arbiter-client.ts';
+import { MemberSigner } from '../../../../chains/cometbft/node/privval/member-signer.ts';
+import type { Vote } from '../../../../chains/cometbft/node/privval/read.ts';
+import type { Signed } from '../../../../chains/cometbft/node/privval/write.ts';
+import type { MemberKey } from '../../../../chains/interface/member-driver.ts';
+import { StateFile } from '../../../../chains/shared/signer/watermark-file.ts';
 import { nodeId, type NodeId, type ValidatorId } from '../../../../core/safety/ids.ts';
 import { kmsKeyArn } from '../../../../core/config/kms-key.ts';
 import { createClients, type Services } from '../cloud/clients.ts';

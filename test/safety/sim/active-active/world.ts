@@ -2,10 +2,10 @@ import { sign, verify } from 'node:crypto';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { ArbiterStore } from '../../../../adapters/aws/stores/arbiter.ts';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
-import type { ClaimDuty } from '../../../../chains/arbiter-client.ts';
-import { toWatermark } from '../../../../chains/cometbft/privval/duty.ts';
-import type { Vote } from '../../../../chains/cometbft/privval/read.ts';
-import { signBytes, type Signed } from '../../../../chains/cometbft/privval/write.ts';
+import type { ClaimDuty } from '../../../../chains/shared/signer/arbiter-client.ts';
+import { toWatermark } from '../../../../chains/cometbft/node/privval/duty.ts';
+import type { Vote } from '../../../../chains/cometbft/node/privval/read.ts';
+import { signBytes, type Signed } from '../../../../chains/cometbft/node/privval/write.ts';
 import { attemptId, validatorId } from '../../../../core/safety/ids.ts';
 import {
   compareWatermarks,

@@ -5,7 +5,11 @@ import { hashJson } from '../../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { endClaim, type Lease } from '../../../../core/safety/lease.ts';
 import { covers, type Watermark } from '../../../../core/safety/watermark.ts';
-import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
+import {
+  voteTypes,
+  type Proposal,
+  type Vote,
+} from '../../../../chains/cometbft/node/privval/read.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import type { RunResult } from '../../../../local/asl/interpreter.ts';
 import type { ApprovalLedger } from './approval-ledger.ts';

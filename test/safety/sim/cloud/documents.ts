@@ -1,6 +1,6 @@
 import { makeInspectOutput } from '../../../support/power/remote-power.ts';
 import type { Machine } from '../node/machine.ts';
-import { StateFile } from '../../../../chains/watermark-file.ts';
+import { StateFile } from '../../../../chains/shared/signer/watermark-file.ts';
 import type { WriterProgress } from '../../../../core/safety/writer-record.ts';
 import { watermarkFile, termFile } from '../node/guard-run.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
-import { getChain } from '../../../../chains/registry.ts';
+import { getChain } from '../../../../chains/registries/chains.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import { isGuardSigner, type GuardConfig } from '../../../../guard/config.ts';
 import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';

@@ -1,7 +1,7 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
-import { createChains, type Chains } from '../../../../chains/index.ts';
-import { registry } from '../../../../chains/registry.ts';
+import { createChains, type Chains } from '../../../../chains/queries/index.ts';
+import { registry } from '../../../../chains/registries/chains.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import {
   isQuarantined,

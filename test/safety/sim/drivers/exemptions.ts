@@ -1,4 +1,4 @@
-import { getChain } from '../../../../chains/registry.ts';
+import { getChain } from '../../../../chains/registries/chains.ts';
 import type { Deployment, Problem } from './deployment.ts';
 
 /**

@@ -21,7 +21,7 @@ const replacements: readonly (readonly [object, object])[] = [
   [http, { request, createServer }],
   [https, { request }],
   [systemClock, { timeout: (length: DurationMs) => getSockets().clock.timeout(length) }],
-  // All guards share the limiter of chains/http.ts here, and a killed one would keep its places.
+  // All guards share the limiter of chains/shared/rpc/http.ts here, and a killed one would keep its places.
   [FairLimiter.prototype, { acquire: async () => () => undefined }],
   // Each command copies the environment, and the real one is slow to read.
   [process, { env: {} }],

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
-import { registry } from '../../../../chains/registry.ts';
+import { registry } from '../../../../chains/registries/chains.ts';
 import { listAttempts } from '../on-call.ts';
 import { Prng } from '../prng.ts';
 import { advance } from '../unattended.ts';

@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import type { Disk } from '../../../../chains/watermark-file.ts';
+import type { Disk } from '../../../../chains/shared/signer/watermark-file.ts';
 import type { Prng } from '../prng.ts';
 
 /**
@@ -116,7 +116,7 @@ export class SimDisk {
     return found;
   }
 
-  /** Implements the calls that chains/watermark-file.ts makes. */
+  /** Implements the calls that chains/shared/signer/watermark-file.ts makes. */
   asDisk(): Disk {
     const disk: Record<keyof Disk, unknown> = {
       openSync: (file: string, flags: string): number => {

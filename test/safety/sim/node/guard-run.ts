@@ -1,32 +1,36 @@
 import { createRecords, type Records } from '../../../../adapters/aws/stores/records.ts';
 import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
-import type { Driver, DriverOptions } from '../../../../chains/driver.ts';
+import type { Driver, DriverOptions } from '../../../../chains/interface/driver.ts';
 import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import { inspectLaunch, watchClient } from '../../../../guard/reporting/client-watch.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
 import { dirname } from 'node:path';
-import { OwnVote } from '../../../../chains/cometbft/own-vote.ts';
+import { OwnVote } from '../../../../chains/cometbft/node/own-vote.ts';
 import { Keys } from '../../../../adapters/aws/kms/keys.ts';
 import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
 import { TableCheck } from '../../../../adapters/aws/stores/table.ts';
 import { BatonError } from '../../../../core/errors.ts';
 import { durationMs, type Clock } from '../../../../core/safety/time.ts';
 import { guardConfig, isGuardSigner, type GuardConfig } from '../../../../guard/config.ts';
-import { CometbftDriver } from '../../../../chains/cometbft/driver.ts';
-import type { ConnectionOptions } from '../../../../chains/cometbft/privval/connection.ts';
-import type { CometbftMemberOptions } from '../../../../chains/cometbft/member-driver.ts';
+import { CometbftDriver } from '../../../../chains/cometbft/node/driver.ts';
+import type { ConnectionOptions } from '../../../../chains/cometbft/node/privval/connection.ts';
+import type { CometbftMemberOptions } from '../../../../chains/cometbft/node/member-driver.ts';
 import type { Member } from '../../../../core/guard/member.ts';
 import { Guard } from '../../../../guard/guard.ts';
 import type { GuardOptions, Succession } from '../../../../guard/options.ts';
 import { Observer } from '../../../../guard/hand-over/observer.ts';
 import { identifyHomeTable } from '../../../../guard/state/table-file.ts';
 import { WriterFile } from '../../../../guard/state/writer-file.ts';
-import { refusalCodes } from '../../../../chains/cometbft/privval/write.ts';
-import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
-import { Signer } from '../../../../chains/cometbft/privval/signer.ts';
+import { refusalCodes } from '../../../../chains/cometbft/node/privval/write.ts';
+import {
+  voteTypes,
+  type Proposal,
+  type Vote,
+} from '../../../../chains/cometbft/node/privval/read.ts';
+import { Signer } from '../../../../chains/cometbft/node/privval/signer.ts';
 import { Reporter } from '../../../../guard/reporting/reporter.ts';
 import { persistTerm, readHighestTerm } from '../../../../guard/state/term-file.ts';
-import { StateFile } from '../../../../chains/watermark-file.ts';
+import { StateFile } from '../../../../chains/shared/signer/watermark-file.ts';
 import { createClients, type Clients, type Services } from '../cloud/clients.ts';
 import { createMemberGuard, createMemberTable } from './member-guard.ts';
 import type { OwnKey } from './own-key.ts';

@@ -1,4 +1,4 @@
-import type { Proposal, Vote } from '../../../../chains/cometbft/privval/read.ts';
+import type { Proposal, Vote } from '../../../../chains/cometbft/node/privval/read.ts';
 import { SimDisk } from './disk.ts';
 import {
   GuardRun,

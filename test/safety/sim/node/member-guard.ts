@@ -6,8 +6,8 @@ import { parseNode } from '../../../../chains/cometbft/config.ts';
 import {
   CometbftMemberDriver,
   type CometbftMemberOptions,
-} from '../../../../chains/cometbft/member-driver.ts';
-import type { Disk } from '../../../../chains/watermark-file.ts';
+} from '../../../../chains/cometbft/node/member-driver.ts';
+import type { Disk } from '../../../../chains/shared/signer/watermark-file.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
 import { MemberGuard, type MemberGuardOptions } from '../../../../guard/member/member-guard.ts';

@@ -1,4 +1,8 @@
-import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
+import {
+  voteTypes,
+  type Proposal,
+  type Vote,
+} from '../../../../chains/cometbft/node/privval/read.ts';
 import { covers, type Watermark } from '../../../../core/safety/watermark.ts';
 
 /** A validator's plain key file and sign state. It signs every duty above that state. */

@@ -1,6 +1,10 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
+import {
+  voteTypes,
+  type Proposal,
+  type Vote,
+} from '../../../../chains/cometbft/node/privval/read.ts';
 import { systemd } from '../../../../chains/systemd/index.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';

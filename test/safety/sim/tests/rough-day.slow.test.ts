@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { MissDetector } from '../../../../chains/cometbft/miss-detector.ts';
-import { toAddress } from '../../../../chains/cometbft/identity.ts';
-import type { HttpRequest } from '../../../../chains/http.ts';
-import { createChains } from '../../../../chains/index.ts';
+import { MissDetector } from '../../../../chains/cometbft/node/miss-detector.ts';
+import { toAddress } from '../../../../chains/cometbft/protocol/identity.ts';
+import type { HttpRequest } from '../../../../chains/shared/rpc/http.ts';
+import { createChains } from '../../../../chains/queries/index.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { watch } from '../../../../functions/watch/watch.ts';
 import { WakeSchedule } from '../../../../guard/reporting/wake-schedule.ts';

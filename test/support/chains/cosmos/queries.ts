@@ -5,7 +5,7 @@ import {
   int32Field,
   readFields,
   stringField,
-} from '../../../../chains/cometbft/protobuf.ts';
+} from '../../../../chains/cometbft/protocol/protobuf.ts';
 import { keyTypes } from './keys.ts';
 import type { Ledger } from './ledger.ts';
 

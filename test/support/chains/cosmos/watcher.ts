@@ -1,6 +1,6 @@
-import type { HttpRequest } from '../../../../chains/http.ts';
-import { createChains } from '../../../../chains/index.ts';
-import { registry } from '../../../../chains/registry.ts';
+import type { HttpRequest } from '../../../../chains/shared/rpc/http.ts';
+import { createChains } from '../../../../chains/queries/index.ts';
+import { registry } from '../../../../chains/registries/chains.ts';
 import type { Notice } from '../../../../core/approvals/notice.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import { listUnknownChecks } from '../../../../core/health/checks.ts';

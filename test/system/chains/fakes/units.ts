@@ -1,4 +1,4 @@
-import type { Units } from '../../../../chains/node.ts';
+import type { Units } from '../../../../chains/shared/node/node.ts';
 
 /** systemd for one fake node. It has one unit, and reports it down only if the node is. */
 

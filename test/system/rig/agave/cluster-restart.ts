@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callRpc } from '../../../../chains/rpc.ts';
-import { fetchSlot } from '../../../../chains/solana/node-rpc.ts';
+import { callRpc } from '../../../../chains/shared/rpc/rpc.ts';
+import { fetchSlot } from '../../../../chains/solana/protocol/node-rpc.ts';
 import { slotsWithoutTower } from '../../../../chains/solana/rules.ts';
 import { findRoleNeed } from '../../../../cli/operations/stack/command-roles.ts';
 import { Guide } from '../../../support/guide.ts';

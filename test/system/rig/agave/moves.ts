@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { callRpc } from '../../../../chains/rpc.ts';
-import { fetchIdentity } from '../../../../chains/solana/node-rpc.ts';
-import { votesFile } from '../../../../chains/solana/saved-votes.ts';
+import { callRpc } from '../../../../chains/shared/rpc/rpc.ts';
+import { fetchIdentity } from '../../../../chains/solana/protocol/node-rpc.ts';
+import { votesFile } from '../../../../chains/solana/node/saved-votes.ts';
 import { unit, unitFile, validator, type Site } from '../hand-over/site.ts';
 import { exitCodes, guardUnit, type ValidatorMachine } from '../hand-over/validator-machine.ts';
 import { waitFor } from '../hand-over/wait.ts';

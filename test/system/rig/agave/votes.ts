@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createEndpoint } from '../../../../chains/round-cache.ts';
-import { fetchVoteAccount } from '../../../../chains/solana/vote-accounts.ts';
+import { createEndpoint } from '../../../../chains/shared/rpc/round-cache.ts';
+import { fetchVoteAccount } from '../../../../chains/solana/observe/vote-accounts.ts';
 import { clientLog, readFile } from '../hand-over/site.ts';
 import type { ValidatorMachine } from '../hand-over/validator-machine.ts';
 import { waitFor } from '../hand-over/wait.ts';

@@ -6,7 +6,7 @@ import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
 import { MemberStore } from '../../../../adapters/aws/stores/members.ts';
 import { createRecords } from '../../../../adapters/aws/stores/records.ts';
 import { systemClock as clock } from '../../../../adapters/os/clock.ts';
-import { getChain } from '../../../../chains/registry.ts';
+import { getChain } from '../../../../chains/registries/chains.ts';
 import { ids } from '../../../../cli/operations/sandbox/enrol.ts';
 import { nextVersion } from '../../../../core/guard/member.ts';
 import { attemptId, executionName, type Term } from '../../../../core/safety/ids.ts';

@@ -1,4 +1,4 @@
-import { disabledValidators } from '../../../../chains/polkadot/storage.ts';
+import { disabledValidators } from '../../../../chains/polkadot/protocol/storage.ts';
 import { encodeList, encodeNumber } from '../../chains/fakes/polkadot/relay-rpc.ts';
 import { getStash, ScriptedRelay } from '../../chains/fakes/polkadot/scripted-relay.ts';
 import { replyTo } from '../../chains/fakes/rpc-server.ts';

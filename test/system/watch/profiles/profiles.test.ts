@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { HttpRequest } from '../../../../chains/http.ts';
-import { createChains } from '../../../../chains/index.ts';
-import { monitors } from '../../../../chains/monitors.ts';
-import { registry } from '../../../../chains/registry.ts';
-import { createEndpoint } from '../../../../chains/round-cache.ts';
+import type { HttpRequest } from '../../../../chains/shared/rpc/http.ts';
+import { createChains } from '../../../../chains/queries/index.ts';
+import { monitors } from '../../../../chains/registries/monitors.ts';
+import { registry } from '../../../../chains/registries/chains.ts';
+import { createEndpoint } from '../../../../chains/shared/rpc/round-cache.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import { epochMs, monotonicMs } from '../../../../core/safety/time.ts';
 import { summarizeHealth, type HealthSummary } from '../../../../core/view/duty-health.ts';

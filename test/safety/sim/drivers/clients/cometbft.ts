@@ -1,9 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { CometbftOptions } from '../../../../../chains/cometbft/driver.ts';
-import { toAddress } from '../../../../../chains/cometbft/identity.ts';
-import type { ConnectionOptions } from '../../../../../chains/cometbft/privval/connection.ts';
-import { voteTypes, type Vote } from '../../../../../chains/cometbft/privval/read.ts';
-import { untilAborted } from '../../../../../chains/driver.ts';
+import type { CometbftOptions } from '../../../../../chains/cometbft/node/driver.ts';
+import { toAddress } from '../../../../../chains/cometbft/protocol/identity.ts';
+import type { ConnectionOptions } from '../../../../../chains/cometbft/node/privval/connection.ts';
+import { voteTypes, type Vote } from '../../../../../chains/cometbft/node/privval/read.ts';
+import { untilAborted } from '../../../../../chains/interface/driver.ts';
 import { consensusState } from '../../../../support/chains/cometbft-round.ts';
 import { makeCommit, makeStatus, makeValidators } from '../../../../support/chains/cometbft-rpc.ts';
 import { countRepeats } from '../../../../system/chains/fakes/node-head.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EthereumNode } from '../../../../../chains/ethereum/config.ts';
-import { loadBls } from '../../../../../chains/ethereum/signer/bls.ts';
+import { loadBls } from '../../../../../chains/ethereum/keys/bls.ts';
 import { systemClock } from '../../../../../adapters/os/clock.ts';
 import { buildReply, makeBeaconState } from '../../../../support/chains/beacon.ts';
 import {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { compact, u32, u64 } from '@polkadot-api/substrate-bindings';
-import { entryKey, storageKey } from '../../../../../chains/polkadot/storage.ts';
+import { entryKey, storageKey } from '../../../../../chains/polkadot/protocol/storage.ts';
 import { RpcError } from '../rpc-server.ts';
 
 /**

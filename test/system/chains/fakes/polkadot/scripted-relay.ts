@@ -1,5 +1,9 @@
-import { nextKeys } from '../../../../../chains/polkadot/storage.ts';
-import { noCache, type Endpoint, type VantageCache } from '../../../../../chains/round-cache.ts';
+import { nextKeys } from '../../../../../chains/polkadot/protocol/storage.ts';
+import {
+  noCache,
+  type Endpoint,
+  type VantageCache,
+} from '../../../../../chains/shared/rpc/round-cache.ts';
 import { replyTo, RpcError } from '../rpc-server.ts';
 import {
   babeSlot,

@@ -5,7 +5,7 @@ import {
   babeKeyOwner,
   nextKeys,
   storageKey,
-} from '../../../../../chains/polkadot/storage.ts';
+} from '../../../../../chains/polkadot/protocol/storage.ts';
 import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
 import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';

@@ -1,5 +1,5 @@
 import { createHash, type KeyObject } from 'node:crypto';
-import { base58 } from '../../../../../chains/base58.ts';
+import { base58 } from '../../../../../chains/shared/keys/base58.ts';
 import { randomHex } from '../../../../../adapters/os/clock.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../../../adapters/os/ed25519.ts';
 

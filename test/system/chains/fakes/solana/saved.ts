@@ -1,5 +1,5 @@
 import { createHash, sign } from 'node:crypto';
-import { fromBase58 } from '../../../../../chains/base58.ts';
+import { fromBase58 } from '../../../../../chains/shared/keys/base58.ts';
 import type { Pair } from './pair.ts';
 
 /** The files in which a validator saves its votes. */

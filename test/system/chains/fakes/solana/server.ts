@@ -3,7 +3,7 @@ import {
   readVotes,
   votesFile,
   type SolanaConsensus,
-} from '../../../../../chains/solana/saved-votes.ts';
+} from '../../../../../chains/solana/node/saved-votes.ts';
 import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
 import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';

@@ -5,8 +5,11 @@ import {
   mergeHistories,
   noHistory,
   type KeyHistory,
-} from '../../../../../chains/ethereum/eip3076.ts';
-import { readInterchange, writeInterchange } from '../../../../../chains/ethereum/interchange.ts';
+} from '../../../../../chains/ethereum/protocol/eip3076.ts';
+import {
+  readInterchange,
+  writeInterchange,
+} from '../../../../../chains/ethereum/keys/interchange.ts';
 
 export const genesisValidatorsRoot = `0x${'0a'.repeat(32)}`;
 

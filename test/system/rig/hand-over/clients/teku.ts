@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { parse } from 'yaml';
 import { randomHex } from '../../../../../adapters/os/clock.ts';
-import { openKeystore } from '../../../../../chains/ethereum/keystore.ts';
+import { openKeystore } from '../../../../../chains/ethereum/keys/keystore.ts';
 import { listen } from '../../../../../local/loopback.ts';
 import { genesisValidatorsRoot, SlashingRecords } from './teku-records.ts';
 import { followChain } from './timeline.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { systemClock as clock } from '../../../../../adapters/os/clock.ts';
-import { sealKeystore } from '../../../../../chains/ethereum/keystore.ts';
+import { sealKeystore } from '../../../../../chains/ethereum/keys/keystore.ts';
 import { interopSecret } from '../../../ethereum/keys.ts';
 import { installEthereum } from '../../../ethereum/prysm/install.ts';
 import { PrysmNet } from '../../../ethereum/prysm/net.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { sealKeystore } from '../../../../../chains/ethereum/keystore.ts';
+import { sealKeystore } from '../../../../../chains/ethereum/keys/keystore.ts';
 import { makeBeaconState, serveBeacon } from '../../../../support/chains/beacon.ts';
 import { keyFile, publicKeys, secrets } from '../../../../support/chains/ethereum.ts';
 import { genesisValidatorsRoot, SlashingRecords } from '../clients/teku-records.ts';

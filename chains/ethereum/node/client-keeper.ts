@@ -1,0 +1,89 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Systemctl } from '../../../adapters/os/commands.ts';
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import type { Distress } from '../../../core/guard/distress.ts';
+import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import { CrashBackoff } from '../../shared/node/crash-backoff.ts';
+import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
+
+/** Each poll starts a process. */
+const pollMs = durationMs(2_000);
+
+/**
+ * Exists once the client is handed over, or has run under a guard. Until then it may still be
+ * configured with keys of its own, so only the operator starts it.
+ */
+export const getStartMarker = (stateDir: string): string => join(stateDir, 'client-has-run');
+
+export interface ClientKeeperOptions {
+  readonly unit: string;
+  readonly stateDir: string;
+  readonly clock: Clock;
+  readonly systemctl: Pick<Systemctl, 'properties' | 'start'>;
+}
+
+/**
+ * Keeps the validator client running where the guard is the signer. The client has no key, so a
+ * restart needs no right to sign, and a standby's client is restarted too.
+ */
+export class ClientKeeper {
+  readonly #options: ClientKeeperOptions;
+  readonly #monitor: UnitMonitor;
+  readonly #backoff: CrashBackoff;
+  readonly #markerFile: string;
+  #stopped: Distress | null = null;
+
+  constructor(options: ClientKeeperOptions) {
+    this.#options = options;
+    this.#monitor = new UnitMonitor(options.systemctl, options.unit, options.clock);
+    this.#backoff = new CrashBackoff(options.unit, options.clock);
+    this.#markerFile = getStartMarker(options.stateDir);
+  }
+
+  /** Set while the client is down, or keeps crashing. */
+  get distress(): Distress | null {
+    return this.#backoff.distress ?? this.#stopped;
+  }
+
+  /** Runs until the signal aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    let isResumed = false;
+    while (!signal.aborted) {
+      // A start is refused for as long as the client would load a key.
+      isResumed ||= await this.#resume().then(
+        () => true,
+        logAndReturn('Starting the validator client', false),
+      );
+      await this.#poll(signal).catch(logAndReturn('Checking the validator client', undefined));
+      await this.#options.clock.sleep(pollMs, signal).catch(() => undefined);
+    }
+  }
+
+  /** The unit is not enabled, so nothing else starts it after a boot. */
+  async #resume(): Promise<void> {
+    if (!existsSync(this.#markerFile)) return;
+    const { state, loadState } = await this.#monitor.read();
+    if (state === 'active' || loadState === 'masked') return;
+    await this.#options.systemctl.start(this.#options.unit);
+  }
+
+  async #poll(signal: AbortSignal): Promise<void> {
+    const { systemctl, unit } = this.#options;
+    const { distress, hasCrashed, phase } = await this.#monitor.check();
+    this.#stopped = phase === 'stopped' ? distress : null;
+    if (!hasCrashed) {
+      this.#backoff.onStarted();
+      if (distress === null && !existsSync(this.#markerFile)) writeFileSync(this.#markerFile, '');
+      return;
+    }
+    if (!this.#backoff.isDown) this.#backoff.onCrash();
+    if (this.#backoff.isWaiting || signal.aborted) return;
+    try {
+      if (!(await systemctl.start(unit))) throw new Error(`${unit} does not start`);
+      this.#backoff.onStarted();
+    } catch (error) {
+      this.#backoff.onFailedStart((error as Error).message);
+    }
+  }
+}

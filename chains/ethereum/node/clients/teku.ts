@@ -1,0 +1,67 @@
+import { join } from 'node:path';
+import type { Obstacle } from '../../../interface/launch.ts';
+import type { ClientRules, ClientView } from './client.ts';
+import { listFiles, readRemoteKeys, toSigners } from './key-files.ts';
+
+const exitOption = 'exit-when-no-validator-keys-enabled';
+
+const findFolder = ({ settings, dataFolder }: ClientView): string =>
+  settings.get('data-validator-path') ?? join(dataFolder, 'validator');
+
+export const teku: ClientRules = {
+  name: 'Teku',
+  programName: /teku/,
+  subcommands: ['validator-client', 'vc'],
+  uniqueOptions: [
+    'validator-keys',
+    'validator-api-enabled',
+    'beacon-node-api-endpoint',
+    'beacon-node-api-endpoints',
+    'validators-proposer-default-fee-recipient',
+  ],
+  dataOptions: ['data-path', 'data-base-path'],
+  apiOptions: ['validator-api-enabled'],
+  signsInBeaconNode: true,
+  file: { options: ['config-file', 'c'], format: 'YAML' },
+  variablePrefix: /^TEKU_/,
+  defaultDataFolder: ({ dataHome }) => join(dataHome, 'teku'),
+  findSlashingProtection: (view) => join(findFolder(view), 'slashprotection'),
+  findKeys: (view, mode) => {
+    const { settings } = view;
+    const managed = join(findFolder(view), 'key-manager');
+    const imported = { keys: join(managed, 'local'), passwords: join(managed, 'local-passwords') };
+    const named = settings.list('validator-keys').map((pair) => {
+      const [keys = '', passwords = ''] = pair.split(':');
+      return { keys, passwords };
+    });
+    const urls = settings.list('validators-external-signer-url');
+
+    // Teku accepts an empty folder, but not a missing file.
+    const conflicts: Obstacle[] = named
+      .filter(({ keys }) => keys.endsWith('.json') || listFiles(view, keys, 0).length > 0)
+      .slice(0, 1)
+      .map(({ keys }) => ({
+        cause: `validator-keys names ${keys}, without which Teku does not start`,
+        fix: "Remove validator-keys from Teku's settings.",
+      }));
+    if (mode === 'keymanager' && settings.isOn(exitOption)) {
+      conflicts.push({
+        cause: `${exitOption} ends Teku before the guard can import the keys`,
+        fix: "Remove it from Teku's settings.",
+      });
+    }
+    return {
+      loaded: [imported, ...named].map(({ keys }) => keys),
+      unused: [],
+      importFolder: imported.keys,
+      passwordFolders: [imported, ...named],
+      signers: [
+        ...toSigners(urls, settings.list('validators-external-signer-public-keys')),
+        ...readRemoteKeys(view, listFiles(view, join(managed, 'remote')), urls[0]),
+      ],
+      conflicts,
+    };
+  },
+  explainSigner: (url) =>
+    `Set --validators-external-signer-url=${url} and --validators-external-signer-public-keys=external-signer.`,
+};

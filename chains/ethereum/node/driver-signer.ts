@@ -1,0 +1,131 @@
+import type { Term } from '../../../core/safety/ids.ts';
+import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
+import type { Declaration, Driver, DriverOptions, Health } from '../../interface/driver.ts';
+import type { UnitMonitor } from '../../shared/node/unit-monitor.ts';
+import type { ClientKeeper } from './client-keeper.ts';
+import type { EthereumNode } from '../config.ts';
+import { toEthereumWatermark } from '../protocol/watermark.ts';
+import { loadBls } from '../keys/bls.ts';
+import { SourceCeiling } from './signer/ceiling.ts';
+import { signRequest } from './signer/duties.ts';
+import { SignerHost } from './signer/host.ts';
+import { getSlashablePosition, type BlsOutcome } from './signer/signer.ts';
+
+/**
+ * The guard is the signer. Validator clients run on both holder and standby, and only the gate
+ * opens or closes.
+ */
+
+export type SignerDriverOptions = Pick<
+  DriverOptions<EthereumNode>,
+  'config' | 'state' | 'clock' | 'maySign' | 'unitUid' | 'containerUid'
+> & {
+  /** Without it, the guard does not notice a validator client that is down. */
+  readonly monitor?: Pick<UnitMonitor, 'findStandbyDistress'>;
+  /** Without it, a crashed validator client stays down. */
+  readonly keeper?: ClientKeeper;
+};
+
+/** A third of a slot. A vote that waits longer for the table is late anyway. */
+const maxWaitMs = 4_000;
+const pollMs = durationMs(20);
+
+export class SignerDriver implements Driver {
+  readonly #options: SignerDriverOptions;
+  readonly #host: SignerHost;
+  readonly #ceiling = new SourceCeiling(() => this.#host.signer.watermark());
+  #isGateOpen = false;
+
+  constructor(options: SignerDriverOptions) {
+    this.#options = options;
+    const { chain, paths } = options.config;
+    this.#host = new SignerHost({
+      chain,
+      stateDir: paths.stateDir,
+      state: options.state,
+      clock: options.clock,
+      unitUid: options.unitUid,
+      containerUid: options.containerUid,
+      isOpen: () => this.#isOpen(),
+    });
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    await Promise.all([
+      this.#host.run((publicKey, body) => this.#sign(publicKey, body), signal),
+      this.#options.keeper?.run(signal),
+    ]);
+  }
+
+  #isOpen(): boolean {
+    return this.#isGateOpen && this.#options.maySign();
+  }
+
+  // Nothing is awaited between the last check of the ceiling and the signature.
+  async #sign(publicKey: string, body: unknown): Promise<BlsOutcome> {
+    const { clock, config } = this.#options;
+    const duty = config.chain.declareSource ? signRequest.safeParse(body).data : undefined;
+    const watermark = duty && getSlashablePosition(duty);
+    const startedMs = clock.monotonicMs();
+    while (watermark && !this.#ceiling.allows(watermark)) {
+      if (!this.#isOpen() || elapsedMs(startedMs, clock.monotonicMs()) >= maxWaitMs) {
+        const reason = `source ${watermark.source} is above the ceiling in this node's report, and the table has not acknowledged a new one`;
+        return { ok: false, status: 412, reason };
+      }
+      this.#ceiling.request(watermark);
+      await clock.sleep(pollMs);
+    }
+    return this.#host.signer.sign(publicKey, body);
+  }
+
+  prepare(floor: Watermark, term?: Term): void {
+    this.#host.signer.raise(toEthereumWatermark(floor));
+    if (this.#options.config.chain.declareSource) this.#ceiling.begin(term);
+  }
+
+  declare(releasedTerm: Term | undefined): Declaration {
+    return this.#ceiling.declare(releasedTerm);
+  }
+
+  async activate({ key, floor }: { key: Buffer; floor: Watermark }): Promise<void> {
+    await this.#host.shrinker.wait();
+    const bls = await loadBls();
+    this.#host.signer.load(key, toEthereumWatermark(floor), bls);
+    this.#isGateOpen = true;
+  }
+
+  closeGate(): void {
+    this.#isGateOpen = false;
+    this.#host.shrinker.cancelWait();
+  }
+
+  // Signing is synchronous, so no signature is in progress here, and none can begin without keys.
+  async demote(): Promise<void> {
+    this.#isGateOpen = false;
+    this.#host.signer.unload();
+  }
+
+  async watermark(): Promise<Watermark | null> {
+    return this.#host.signer.watermark();
+  }
+
+  lostWatermark(): boolean {
+    return this.#options.state.load() === null || !this.#host.store.exists;
+  }
+
+  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
+    // Nothing starts the client after a move, so it must already run on the standby.
+    const fault = isHolder
+      ? null
+      : await this.#options.monitor?.findStandbyDistress({ mustRun: true });
+    const health = await this.#host.health(
+      {
+        isActivated: isHolder && this.#isGateOpen,
+        fault: fault ?? this.#options.keeper?.distress ?? null,
+      },
+      signal,
+    );
+    return this.#ceiling.wantsReport ? { ...health, wantsReport: true } : health;
+  }
+}

@@ -1,0 +1,29 @@
+import { writeFileSync } from 'node:fs';
+import type { HandOverRules } from '../../interface/hand-over.ts';
+import { getStartMarker } from './client-keeper.ts';
+import { isSigningClient } from './clients/find-client.ts';
+import { parseNode } from '../config.ts';
+import { recordForeignWallets } from './foreign-wallets.ts';
+import { checkBeaconHealth } from './health.ts';
+import { clearImportRecord, hasImportedKeys } from './import-record.ts';
+import { KeystoreFolders } from './keymanager-folders.ts';
+import { inspectLayout } from './layout.ts';
+import { transfer } from './transfer.ts';
+
+export const ethereumHandOver: HandOverRules = {
+  readProgress: async ({ chain }, _, signal) => {
+    const { synced, height } = await checkBeaconHealth(parseNode(chain).beacon, signal);
+    return { synced, height };
+  },
+  inspectLayout,
+  isClient: isSigningClient,
+  transfer,
+  allowStart: ({ paths }) => writeFileSync(getStartMarker(paths.stateDir), ''),
+  keepForeignFiles: ({ paths }, files) => recordForeignWallets(paths.stateDir, files),
+  removeGuardKeys: ({ chain, paths: { stateDir } }) => {
+    const { keymanager, publicKeys } = parseNode(chain);
+    if (!keymanager || !hasImportedKeys(stateDir)) return;
+    new KeystoreFolders({ folders: keymanager.keystoreDirs, publicKeys, stateDir }).removeKeys();
+    clearImportRecord(stateDir);
+  },
+};

@@ -1,0 +1,140 @@
+import { basename } from 'node:path';
+import type { Obstacle } from '../../interface/launch.ts';
+import type { InspectLayout, LayoutContext } from '../../interface/layout.ts';
+import type { InspectedClient } from './clients/client.ts';
+import { listAccessories, listSignRecords, readPublicKeys } from './clients/contents.ts';
+import { listImportSources } from './clients/eth-docker.ts';
+import { canSign, listClients, listImportsAtStart } from './clients/find-client.ts';
+import { describeForeignKey, findForeignSigner } from './clients/foreign-keys.ts';
+import { findPublicKeys } from './clients/key-files.ts';
+import { listObstacles } from './clients/obstacles.ts';
+import { locateAll } from './clients/paths.ts';
+import { describeSigner, isProvenOtherSigner, listOtherSigners } from './clients/signers.ts';
+import { parseNode, type EthereumNode } from '../config.ts';
+import { hasImportedKeys } from './import-record.ts';
+
+/** Where an Ethereum validator client keeps its keys. Each client's rules are in `clients/`. */
+
+const nameTheKeys =
+  "Pass the keystores with --key-file PATH, or the client's data folder with --home DIR.";
+const keepTheProject =
+  "First check that the container's volume exists: a Compose project with a new name has none of the old one's.";
+/** A variable after such a flag is its value. Anywhere else it may stand for more flags. */
+const takesValue =
+  /^-[^=]*(graffiti|recipient|address|host|port|endpoint|node|url|provider|dir)s?$/i;
+
+const unique = (paths: readonly string[]): string[] => [...new Set(paths)];
+
+const findHiddenPlace = (client: InspectedClient): string | null => {
+  const { name, invocation, program, settings, view, loaded, keyList } = client;
+  if (settings.failure !== null) return settings.failure;
+  const path = [...loaded, keyList].find((place) => place && view.locate(place) === null);
+  if (path) return `${name} reads its keys from ${path}, which Baton cannot find on this machine`;
+  const hidden = invocation.args
+    .slice(program.length)
+    .find((arg, index, args) => /^[$@]/.test(arg) && !takesValue.test(args[index - 1] ?? ''));
+  return hidden ? `${name} takes options from ${hidden}, which Baton cannot read` : null;
+};
+
+/** Why the clients' settings may not show all places. */
+const findGap = (context: LayoutContext, clients: readonly InspectedClient[]): Obstacle | null => {
+  const [gap] = context.launch.gaps;
+  if (gap) return { cause: gap.cause, fix: `${gap.fix} ${nameTheKeys}` };
+  const hiddenImport = listImportsAtStart(context).find(({ local }) => local === null);
+  const cause = [
+    clients.every(({ view }) => view.isRunning) &&
+      `${context.config.unit} starts no validator client of Lighthouse, Prysm, Teku, Nimbus or Lodestar`,
+    ...clients.map(findHiddenPlace),
+    hiddenImport && `keys are imported from ${hiddenImport.seen}, which Baton cannot find`,
+  ].find(Boolean);
+  if (!cause) return null;
+  const lacksVolume = clients.some(
+    ({ invocation, dataFolder }) => invocation.image !== null && dataFolder.local === null,
+  );
+  return { cause, fix: lacksVolume ? `${keepTheProject} ${nameTheKeys}` : nameTheKeys };
+};
+
+/** A source of signatures that is not a file. */
+const findOtherSource = (node: EthereumNode, client: InspectedClient): Obstacle | null => {
+  const [signer] = listOtherSigners(node, client);
+  const option = client.rules.derivingOptions?.find((name) => client.settings.get(name));
+  if (!signer && !option) return null;
+  return {
+    cause: `${client.name} may get these keys from ${signer ? describeSigner(signer) : `--${option}`}`,
+    fix: 'Remove that setting, and pass the files that hold the keys with --key-file PATH.',
+  };
+};
+
+export const inspectLayout: InspectLayout = async (context) => {
+  const { config, launch, home } = context;
+  const node = parseNode(config.chain);
+  const ours = new Set(node.publicKeys);
+  // The record of an import can outlive the guard that wrote it.
+  const hasGuardKeys =
+    node.mode === 'keymanager' &&
+    context.stage !== 'unbound' &&
+    hasImportedKeys(config.paths.stateDir);
+  const clients = [...listClients(context, 'next'), ...listClients(context, 'running')]
+    .filter(canSign)
+    .map((client) => ({ ...client, ...client.rules.findKeys(client.view, node.mode) }));
+  const collect = (
+    pick: (client: InspectedClient) => readonly (string | undefined)[] | undefined,
+  ): string[] => unique(clients.flatMap((client) => locateAll(client, pick(client))));
+
+  const gap = findGap(context, clients);
+  const keystoreDirs = node.keymanager?.keystoreDirs ?? [];
+  // The operator's word counts where the settings do not tell.
+  const declared = home === undefined ? keystoreDirs : [...keystoreDirs, home];
+  const nextPlaces = unique([
+    ...collect(({ view, loaded }) => (view.isRunning ? [] : loaded)),
+    ...listImportsAtStart(context).flatMap(({ local }) => local ?? []),
+    ...(gap ? declared : []),
+  ]);
+  const runningPlaces = collect(({ view, loaded }) => (view.isRunning ? loaded : []));
+  const loadedPlaces = new Set([...nextPlaces, ...runningPlaces]);
+  const caches = collect((client) => client.caches);
+  const unusedPlaces = unique([
+    ...collect((client) => client.unused),
+    ...caches,
+    ...declared,
+    ...listImportSources(launch),
+  ]).filter((place) => !loadedPlaces.has(place));
+  const importPlaces = [...collect((client) => [client.importFolder]), ...keystoreDirs, ...caches];
+
+  const otherSigner = clients
+    .flatMap((client) => listOtherSigners(node, client))
+    .find((signer) => isProvenOtherSigner(node, signer));
+  return {
+    nextPlaces,
+    runningPlaces,
+    unusedPlaces,
+    importSources: listImportSources(launch),
+    signRecords: collect((client) => [client.slashingProtection.seen]),
+    listSignRecords,
+    guardPlaces: hasGuardKeys ? importPlaces : [],
+    isImported: (path) =>
+      hasGuardKeys && findPublicKeys(basename(path)).some((key) => ours.has(key)),
+    ownSigner: otherSigner && `the client signs through ${describeSigner(otherSigner)}`,
+    foreignSigner: clients
+      .filter(({ view }) => !view.isRunning)
+      .map((client) => findForeignSigner(node, client))
+      .find(Boolean),
+    unknown:
+      clients.map((client) => findOtherSource(node, client)).find(Boolean) ??
+      (home === undefined ? gap : null),
+    // A client that has taken the guard's keys is past its hand-over.
+    obstacles: hasGuardKeys ? [] : await listObstacles(node, context, clients),
+    settingsFiles: unique([
+      ...clients.flatMap((client) => client.settings.files),
+      ...collect((client) => [client.keyList]),
+    ]),
+    recognize: async (file) => {
+      const publicKeys = await readPublicKeys(clients, file);
+      if (publicKeys === null) return 'possible';
+      return publicKeys.some((key) => ours.has(key)) ? 'key' : 'other';
+    },
+    describeForeignKey: (file) =>
+      describeForeignKey({ clients, ours, loadedPlaces, hasGuardKeys }, file),
+    listAccessories: (keyFile) => listAccessories(clients, keyFile),
+  };
+};

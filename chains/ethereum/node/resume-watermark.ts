@@ -1,0 +1,94 @@
+import { runCommand } from '../../../adapters/os/commands.ts';
+import { NotReadyError } from '../../../core/guard/distress.ts';
+import { findLastPossibleDuty } from '../../../core/safety/watermark.ts';
+import type { DriverOptions } from '../../interface/driver.ts';
+import { LastStop } from '../../shared/node/last-stop.ts';
+import type { EthereumNode } from '../config.ts';
+import {
+  getCoveringWatermark,
+  joinWatermarks,
+  noHistory,
+  type KeyHistory,
+} from '../protocol/eip3076.ts';
+import { checkBeaconHealth } from './health.ts';
+import { toEthereumWatermark, type EthereumWatermark } from '../protocol/watermark.ts';
+
+/** How far the client may have been ahead of the head that its beacon node reports now. */
+const slotsAhead = 2;
+const slotMs = 12_000;
+
+type ResumeOptions = Pick<DriverOptions<EthereumNode>, 'config' | 'clock' | 'run'>;
+type Histories = ReadonlyMap<string, KeyHistory> | null;
+
+/** Mode `keymanager`: where the keys start in a term in which this client has had them before. */
+export class ResumeWatermark {
+  readonly #options: ResumeOptions;
+  /** Recorded only if the client's own history is complete and on its disk. */
+  readonly #cleanStop: LastStop;
+  /** What was signed up to the last deletion. Null if unknown, and while the keys are loaded. */
+  #exported: EthereumWatermark | null = null;
+
+  constructor(options: ResumeOptions) {
+    const { clock, config } = options;
+    this.#options = options;
+    this.#cleanStop = new LastStop({ clock, minBlockMs: slotMs, stateDir: config.paths.stateDir });
+  }
+
+  onHead(slot: number): void {
+    this.#cleanStop.onHead(slot);
+  }
+
+  onExport(watermark: EthereumWatermark | null): void {
+    this.#exported = watermark;
+  }
+
+  /** The client has closed its database, but the kernel may not have written it yet. */
+  async onCleanExit(): Promise<void> {
+    const { run = runCommand, config } = this.#options;
+    const { exitCode } = await run(['sync'], { timeoutMs: config.timing.stopMs });
+    if (exitCode === 0) this.#cleanStop.record();
+  }
+
+  /** Call it before each import. */
+  forget(): void {
+    this.#exported = null;
+    this.#cleanStop.clear();
+  }
+
+  /** A history that lacks a key, or ends long before the stop, has been deleted or replaced. */
+  #isComplete(histories: Histories): boolean {
+    const { publicKeys, slotsPerEpoch } = this.#options.config.chain;
+    const { head } = this.#cleanStop;
+    const last = getCoveringWatermark(publicKeys.map((key) => histories?.get(key) ?? noHistory));
+    return head !== null && last !== null && last.target >= Math.floor(head / slotsPerEpoch) - 1;
+  }
+
+  /**
+   * With neither an export nor a complete history, the client may have signed up to the head.
+   * @param histories the client's own, which it goes on obeying.
+   * @throws NotReadyError if the head is needed but unknown.
+   */
+  async resolve(
+    floor: EthereumWatermark,
+    histories: Histories,
+    signal: AbortSignal,
+  ): Promise<EthereumWatermark> {
+    if (this.#exported !== null) return joinWatermarks(floor, this.#exported);
+    if (this.#isComplete(histories)) return floor;
+    const { beacon, slotsPerEpoch } = this.#options.config.chain;
+    const { height } = await checkBeaconHealth(beacon, signal);
+    const upToHead = findLastPossibleDuty({
+      duty: { kind: 'eip3076', slotsPerEpoch },
+      evidence: {},
+      head: height,
+      margin: slotsAhead,
+    });
+    if (upToHead === null) {
+      throw new NotReadyError(
+        null,
+        'the last signature of the client in this term is unknown, and the beacon node reports no head from which to derive a watermark',
+      );
+    }
+    return joinWatermarks(floor, toEthereumWatermark(upToHead));
+  }
+}

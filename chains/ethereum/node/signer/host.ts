@@ -1,0 +1,204 @@
+import { join } from 'node:path';
+import { logAndReturn } from '../../../../adapters/os/failure-log.ts';
+import type { Distress } from '../../../../core/guard/distress.ts';
+import { durationMs, type Clock } from '../../../../core/safety/time.ts';
+import { untilAborted, type Health, type DriverOptions } from '../../../interface/driver.ts';
+import { Horizon } from '../../../shared/signer/horizon.ts';
+import { createEndpoint, type Endpoint } from '../../../shared/rpc/round-cache.ts';
+import type { SignState, StateFile } from '../../../shared/signer/watermark-file.ts';
+import { beacon } from '../../protocol/beacon.ts';
+import { readCarriedWatermark } from '../carried-state.ts';
+import type { EthereumNode } from '../../config.ts';
+import { beaconDown, checkBeaconHealth } from '../health.ts';
+import { toEthereumWatermark, type EthereumWatermark } from '../../protocol/watermark.ts';
+import { Callers } from './callers.ts';
+import { getFeeRecipient, isForBuilders, signRequest } from './duties.ts';
+import { HistoryShrinker } from './history-shrinker.ts';
+import { serveSigner, type SignerService } from './server.ts';
+import { EthereumSigner, getSlashablePosition } from './signer.ts';
+import { HistoryStore } from './store.ts';
+
+const mainnetForkVersion = '0x00000000';
+
+const getWatermark = (state: SignState | null): EthereumWatermark | null =>
+  state === null ? null : toEthereumWatermark(state.watermark);
+
+/**
+ * A node's signer, with its on-disk history, loopback server and health. Used both under a lease
+ * and active-active.
+ */
+export class SignerHost {
+  readonly signer: EthereumSigner;
+  readonly store: HistoryStore;
+  readonly shrinker: HistoryShrinker;
+  readonly #chain: EthereumNode;
+  readonly #clock: Clock;
+  #forkVersion: string | undefined;
+  #capellaVersion: string | undefined;
+  readonly #horizon: Horizon;
+  readonly #callers: Callers;
+  #isServing = false;
+
+  /**
+   * @param options.isOpen whether this node may sign. Checked before each block or vote, and again
+   * before its signature is released.
+   */
+  constructor(options: {
+    readonly chain: EthereumNode;
+    readonly stateDir: string;
+    readonly state: StateFile;
+    readonly isOpen: () => boolean;
+    readonly clock: Clock;
+    readonly unitUid?: DriverOptions['unitUid'];
+    readonly containerUid?: DriverOptions['containerUid'];
+  }) {
+    const { chain, stateDir, state, isOpen } = options;
+    this.#chain = chain;
+    this.#clock = options.clock;
+    this.#forkVersion = chain.genesisForkVersion;
+    const { unitUid = async () => process.getuid?.() ?? null } = options;
+    const { clientUid } = chain;
+    this.#callers = new Callers(
+      clientUid === undefined
+        ? { clock: options.clock, unitUid, containerUid: options.containerUid }
+        : { clock: options.clock, unitUid: async () => clientUid },
+    );
+    this.#horizon = new Horizon({
+      clock: options.clock,
+      slack: chain.slotsPerEpoch,
+      minBlockMs: 4_000,
+      passesWithoutBlocks: true,
+      readHead: async (signal) => (await beacon.sync(createEndpoint(chain.beacon, signal))).nowSlot,
+      signed: () => this.#toSlot(this.signer.watermark()),
+    });
+    this.store = new HistoryStore({
+      file: join(stateDir, 'signed.jsonl'),
+      chain: chain.genesisValidatorsRoot,
+    });
+    this.shrinker = new HistoryShrinker(this.store, options.clock);
+    this.signer = new EthereumSigner({
+      publicKeys: chain.publicKeys,
+      genesisValidatorsRoot: chain.genesisValidatorsRoot,
+      genesisForkVersion: () => this.#forkVersion ?? mainnetForkVersion,
+      capellaForkVersion: () => this.#capellaVersion,
+      slotsPerEpoch: chain.slotsPerEpoch,
+      store: this.store,
+      readCarried: () => readCarriedWatermark(stateDir),
+      watermarkFile: {
+        load: () => getWatermark(state.load()),
+        loadPossiblyStale: () => getWatermark(state.loadPossiblyStale()),
+        save: (watermark) => {
+          state.save({ watermark, detail: null });
+        },
+      },
+      isOpen,
+    });
+  }
+
+  #toSlot(watermark: EthereumWatermark | null): number {
+    return watermark === null
+      ? 0
+      : Math.max(
+          watermark.slot,
+          Math.max(watermark.source, watermark.target) * this.#chain.slotsPerEpoch,
+        );
+  }
+
+  /**
+   * Returns the reason to refuse this request even from the client, or null. The signer itself
+   * refuses what it cannot parse.
+   */
+  async #checkPolicy(publicKey: string, body: unknown): Promise<string | null> {
+    const { data: duty } = signRequest.safeParse(body);
+    if (duty === undefined) return null;
+    const createBeaconEndpoint = (): Endpoint =>
+      createEndpoint(this.#chain.beacon, this.#clock.timeout(durationMs(1_000)));
+    if (duty.type === 'VOLUNTARY_EXIT') {
+      const key = `0x${publicKey.slice(-96).toLowerCase()}`;
+      if (this.#chain.exitKeys?.includes(key) !== true) {
+        return `${key} is not in chain.exitKeys of the guard. List it there only if it should exit, which cannot be undone`;
+      }
+      this.#capellaVersion ??= await beacon
+        .capellaForkVersion(createBeaconEndpoint())
+        .catch(logAndReturn('Reading a fork version', undefined));
+    }
+    if (isForBuilders(duty)) {
+      this.#forkVersion ??= await beacon
+        .genesisForkVersion(createBeaconEndpoint())
+        .catch(logAndReturn('Reading a fork version', undefined));
+    }
+    const recipient = getFeeRecipient(duty)?.toLowerCase();
+    if (recipient !== undefined) {
+      const isAllowed =
+        this.#chain.feeRecipients?.some((allowed) => allowed.toLowerCase() === recipient) ?? true;
+      return isAllowed ? null : `${recipient} is not in chain.feeRecipients of the guard`;
+    }
+    const position = getSlashablePosition(duty);
+    return position ? this.#horizon.check(this.#toSlot(position)) : null;
+  }
+
+  /** Serves until the signal aborts. */
+  async run(sign: SignerService['sign'], signal: AbortSignal): Promise<void> {
+    const { signerPort: port } = this.#chain;
+    if (port === undefined) throw new Error('signerPort is not set');
+    const shrinking = this.shrinker.run(signal);
+    const { ended } = await serveSigner({
+      signer: {
+        publicKeys: this.signer.publicKeys,
+        admits: (caller) => this.#callers.admits(caller),
+        sign: async (publicKey, body) => {
+          const reason = await this.#checkPolicy(publicKey, body);
+          return reason === null ? sign(publicKey, body) : { ok: false, status: 412, reason };
+        },
+      },
+      port,
+      signal,
+    });
+    this.#isServing = true;
+    await Promise.all([ended, shrinking, untilAborted(signal)]);
+    this.#isServing = false;
+  }
+
+  /**
+   * @param status.isActivated whether keys should be loaded.
+   * @param status.fault another reason why it cannot sign, reported if there is no worse one.
+   */
+  async health(
+    status: { readonly isActivated: boolean; readonly fault: Distress | null },
+    signal: AbortSignal,
+  ): Promise<Health> {
+    this.#callers.refresh();
+    const { synced, height, isReachable } = await checkBeaconHealth(this.#chain.beacon, signal);
+    this.#horizon.recordHead(height);
+    if (status.isActivated && !this.signer.loaded) {
+      return {
+        synced,
+        height,
+        stalled: true,
+        distress: {
+          code: 'SignerStopped',
+          message: 'the record of what was signed could not be written, so nothing more is signed.',
+        },
+      };
+    }
+    if (!this.#isServing) {
+      return {
+        synced,
+        height,
+        distress: {
+          code: 'SignerDown',
+          message: 'the guard is not listening on chain.signerPort.',
+        },
+      };
+    }
+    return {
+      synced,
+      height,
+      distress:
+        status.fault ??
+        this.shrinker.distress ??
+        this.#callers.fault ??
+        (isReachable ? null : beaconDown(this.#chain.beacon)),
+    };
+  }
+}

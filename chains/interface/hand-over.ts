@@ -1,0 +1,44 @@
+import type { Clock } from '../../core/safety/time.ts';
+import type { DriverConfig, Health } from './driver.ts';
+import type { ClientLaunch, Obstacle, Outsider } from './launch.ts';
+import type { ForeignFile, InspectLayout } from './layout.ts';
+import type { RunProgram } from '../shared/node/node.ts';
+import type { StateTransfer } from './transfer.ts';
+
+/** What the guard must know about a chain's client while that client has its own key. */
+
+export type Progress = Pick<Health, 'synced' | 'height'>;
+
+export interface StartContext {
+  readonly launch: ClientLaunch;
+  /** Reads a property of the client's unit. */
+  readonly property: (name: string) => Promise<string>;
+  readonly run: RunProgram;
+}
+
+export interface HandOverRules {
+  /** Unlike `Driver.health`, this never acts on a client that has the key. */
+  readProgress(config: DriverConfig, run: RunProgram, signal: AbortSignal): Promise<Progress>;
+  readonly inspectLayout: InspectLayout;
+  /** Whether any process on the machine is a client that loads keys. */
+  isClient?(program: Outsider): boolean;
+  /** What, apart from its keys, would keep the client from starting after the hand-over. */
+  checkStart?(context: StartContext): Promise<Obstacle[]>;
+  /** Without it, the starting watermark comes from the chain's head alone. */
+  readonly transfer?: StateTransfer;
+  /** Without `transfer`: when the client may sign on its own again after a lease. */
+  readonly safeStart?: string;
+  /** Each node has keys of its own, so none is searched for or moved. */
+  keepsOwnKeys?(config: DriverConfig): boolean;
+  /** Records for the driver what only a running client can say. @returns a warning, or null. */
+  beforeStop?(
+    config: Pick<DriverConfig, 'chain' | 'paths' | 'unit'>,
+    clock: Clock,
+  ): Promise<string | null>;
+  /** Tells the driver that the client is verified to have no key. */
+  allowStart?(config: DriverConfig): void;
+  /** Tells the driver which files it must leave where they are. */
+  keepForeignFiles?(config: DriverConfig, files: readonly ForeignFile[]): void;
+  /** For the way back: what a guard that was killed or fenced has left in the stopped client. */
+  removeGuardKeys?(config: DriverConfig): void;
+}

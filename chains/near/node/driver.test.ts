@@ -1,0 +1,98 @@
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { durationMs } from '../../../core/safety/time.ts';
+import { tempDirForTest } from '../../../test/support/temp-dir.ts';
+import { VirtualClock } from '../../../test/support/virtual-clock.ts';
+import { NearDriver } from './driver.ts';
+
+/**
+ * A neard that takes minutes to start, and is unresponsive until then. For a responsive one, see
+ * test/system/chains/near.slow.test.ts.
+ */
+
+let home = '';
+let rpc: Server;
+beforeEach(async () => {
+  rpc = createServer((_, response) => {
+    response.writeHead(503).end();
+  }).listen(0, '127.0.0.1');
+  await once(rpc, 'listening');
+  home = tempDirForTest('near-');
+  mkdirSync(join(home, 'run'));
+  writeFileSync(
+    join(home, 'config.json'),
+    `// neard allows comments\n${JSON.stringify({ validator_key_file: join(home, 'run', 'validator_key.json') })}`,
+  );
+});
+afterEach(() => {
+  rpc.close();
+});
+
+const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[] } => {
+  const clock = new VirtualClock();
+  const did: string[] = [];
+  let up = true;
+  const units = {
+    start: async () => {
+      did.push('start');
+      up = true;
+      return true;
+    },
+    stop: async () => {
+      did.push('stop');
+      up = false;
+    },
+    kill: async () => undefined,
+    isDown: async () => !up,
+    property: async () => '',
+    properties: async () =>
+      new Map([
+        ['ActiveState', up ? 'active' : 'inactive'],
+        ['InvocationID', 'a'],
+      ]),
+  };
+  const driver = new NearDriver({
+    ...{
+      unit: 'neard.service',
+      stopMs: durationMs(1_000),
+      paths: { keyDir: join(home, 'run'), stateDir: home },
+    },
+    ...{
+      clock,
+      units,
+      run: async () => ({ exitCode: 0, stdout: '' }),
+      clearWatermark: () => undefined,
+      startsWithoutKey: () => true,
+      hangUp: async () => true,
+    },
+    chain: {
+      kind: 'near',
+      accountId: 'a.near',
+      publicKey: 'ed25519:x',
+      home,
+      rpc: `http://127.0.0.1:${(rpc.address() as AddressInfo).port}`,
+    },
+  });
+  return { driver, clock, did };
+};
+
+const { signal } = new AbortController();
+
+test('a standby reports that neard would look for the key elsewhere', async () => {
+  const { driver, clock } = createDriver();
+  await clock.run(driver.demote(signal));
+  writeFileSync(join(home, 'config.json'), JSON.stringify({ validator_key_file: 'own.json' }));
+  expect((await driver.health(false, signal)).distress?.message).toContain('validator_key_file');
+});
+
+test('a neard started without its key is not restarted by the next demotion', async () => {
+  const { driver, clock, did } = createDriver();
+  await clock.run(driver.demote(signal));
+  await driver.start();
+  for (let round = 0; round < 3; round += 1) await clock.run(driver.demote(signal));
+  expect(did).toEqual(['stop', 'start']);
+});

@@ -1,0 +1,20 @@
+import { getProgramName } from '../../shared/node/client-search.ts';
+import type { HandOverRules } from '../../interface/hand-over.ts';
+import { getJson } from '../../shared/rpc/http.ts';
+import { listFlagValues } from '../../interface/launch.ts';
+import { parseNode } from '../config.ts';
+import { inspectLayout, isNeard } from './layout.ts';
+import { parseStatus } from '../protocol/node-rpc.ts';
+
+export const nearHandOver: HandOverRules = {
+  readProgress: async ({ chain }, _, signal) => {
+    const { sync_info: sync } = parseStatus(await getJson(parseNode(chain).rpc, '/status', signal));
+    return { synced: !sync.syncing, height: sync.latest_block_height };
+  },
+  inspectLayout,
+  // Many other programs have the command `run`.
+  isClient: (program) =>
+    isNeard(program) &&
+    (getProgramName(program).includes('near') || listFlagValues(program, ['--home']).length > 0),
+  safeStart: 'the chain is 30 blocks past its present height',
+};

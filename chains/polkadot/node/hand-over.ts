@@ -1,0 +1,32 @@
+import { durationMs } from '../../../core/safety/time.ts';
+import type { HandOverRules } from '../../interface/hand-over.ts';
+import { callRpc } from '../../shared/rpc/rpc.ts';
+import { parseNode } from '../config.ts';
+import { KeyInspector } from './key-inspector.ts';
+import { inspectLayout, isNode } from './layout.ts';
+import { fetchHeader, fetchHealth } from '../protocol/node-rpc.ts';
+
+const inspectionMs = durationMs(10_000);
+
+export const polkadotHandOver: HandOverRules = {
+  readProgress: async ({ chain }, _, signal) => {
+    const { rpc } = parseNode(chain);
+    const { isSyncing } = await fetchHealth(callRpc, rpc, signal);
+    const { number: height } = await fetchHeader(callRpc, { url: rpc }, signal);
+    return { synced: !isSyncing, height };
+  },
+  inspectLayout,
+  isClient: isNode,
+  keepsOwnKeys: ({ chain }) => parseNode(chain).mode === 'distinct-keys',
+  // The guard starts a standby only if it knows which keys that has.
+  beforeStop: async ({ chain: settings, paths, unit }, clock) => {
+    const chain = parseNode(settings);
+    if (chain.mode !== 'distinct-keys') return null;
+    const keys = new KeyInspector({ chain, paths, clock });
+    const { distress } = await keys.inspect(() => false, clock.timeout(inspectionMs));
+    return keys.record.role === null
+      ? `${distress?.message}. On a standby, run this afterwards: systemctl start ${unit}`
+      : null;
+  },
+  safeStart: 'finality is 10 blocks past the present head',
+};

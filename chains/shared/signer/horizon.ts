@@ -1,0 +1,72 @@
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
+
+/**
+ * Limits how far ahead of the head a signer signs. A watermark never falls, so one duty from the
+ * far future would block every honest one. While the node is unresponsive, the horizon advances
+ * with the clock, so signing continues.
+ */
+
+const readTimeoutMs = durationMs(1_000);
+
+export interface HorizonOptions {
+  readonly clock: Pick<Clock, 'monotonicMs' | 'timeout'>;
+  /** How many heights or slots a duty may be above the head. */
+  readonly slack: number;
+  /** The shortest block time of any network of this kind. */
+  readonly minBlockMs: number;
+  /** True for slots, which advance even without blocks; false for heights. */
+  readonly passesWithoutBlocks: boolean;
+  /** Queries the node for its head. */
+  readonly readHead: (signal: AbortSignal) => Promise<number>;
+  /** The signer's own watermark, used until the node has responded once. */
+  readonly signed: () => number;
+}
+
+export class Horizon {
+  readonly #options: HorizonOptions;
+  #head: number | null = null;
+  #sinceMs: MonotonicMs;
+  #pendingRead: Promise<void> | null = null;
+
+  constructor(options: HorizonOptions) {
+    this.#options = options;
+    this.#sinceMs = options.clock.monotonicMs();
+  }
+
+  recordHead(head: number | null): void {
+    if (head === null) return;
+    const { clock, passesWithoutBlocks } = this.#options;
+    // A resyncing beacon node reports an old head, while the client may be using another node.
+    if (passesWithoutBlocks && this.#head !== null && head <= this.#head) return;
+    this.#head = head;
+    this.#sinceMs = clock.monotonicMs();
+  }
+
+  /**
+   * Returns the reason to refuse this height or slot, or null. Queries the node only if it seems
+   * too far ahead.
+   */
+  async check(position: number): Promise<string | null> {
+    if (this.#head !== null && position <= this.#limit()) return null;
+    this.#pendingRead ??= this.#refreshHead().finally(() => (this.#pendingRead = null));
+    await this.#pendingRead;
+    // Read only once, or else each signature would move the horizon.
+    this.#head ??= this.#options.signed() || null;
+    return position <= this.#limit()
+      ? null
+      : `${position} is too far ahead: this node is at ${this.#head ?? 'no known height'}`;
+  }
+
+  #limit(): number {
+    const { clock, slack, minBlockMs } = this.#options;
+    return (this.#head ?? 0) + slack + elapsedMs(this.#sinceMs, clock.monotonicMs()) / minBlockMs;
+  }
+
+  async #refreshHead(): Promise<void> {
+    const { clock, readHead } = this.#options;
+    this.recordHead(
+      await readHead(clock.timeout(readTimeoutMs)).catch(logAndReturn('Reading the head', null)),
+    );
+  }
+}
