@@ -813,7 +813,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-assess
@@ -1012,7 +1011,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-request-approval
@@ -1156,7 +1154,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-take-term
@@ -1318,7 +1315,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-verify
@@ -1437,7 +1433,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-settle
@@ -1520,7 +1515,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-conclude
@@ -1666,7 +1660,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-fence
@@ -1832,7 +1825,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-rejoin
@@ -2017,7 +2009,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-fence-test
@@ -2426,7 +2417,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-release-key
@@ -2605,7 +2595,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-reinstate
@@ -2782,7 +2771,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-watch
@@ -3248,7 +3236,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-start-on-alarm
@@ -3351,7 +3338,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-survey
@@ -3905,7 +3891,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-drill
@@ -4049,7 +4034,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-self-test
@@ -4258,7 +4242,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-answer
@@ -4367,7 +4350,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-take-request
@@ -4502,7 +4484,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-relay
@@ -4623,7 +4604,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-alert-test
@@ -4802,7 +4782,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-slack
@@ -4931,7 +4910,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-announce
@@ -7072,7 +7050,6 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: [ ./node/driver*, ./node/member-driver*, ./node/client-check* ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-console

@@ -2,8 +2,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ArbiterStore } from '../adapters/aws/stores/arbiter.ts';
 import type { Driver, DriverOptions } from '../chains/interface/driver.ts';
-import { getHandOverRules } from '../chains/registries/hand-overs.ts';
 import type { MemberDriver, MemberDriverOptions } from '../chains/interface/member-driver.ts';
+import { getHandOverRules, getNodeCode } from '../chains/registries/nodes.ts';
 import { ensureStopped } from '../chains/shared/node/node.ts';
 import { getChain } from '../chains/registries/chains.ts';
 import { BatonError } from '../core/errors.ts';
@@ -238,12 +238,13 @@ export const createGuard = async (
   const lifecycle = { restartGuard, ownKey, succession: await inheritClient(ownKey, configFile) };
   const run = hasMachine ? await createCommandRunner(config, thisMachine) : undefined;
   if (ownKey.observes) return createObserver(config, notify, { ...lifecycle, run });
-  if (config.custody === 'gate' && chain.memberDriver) {
-    const createDriver = await chain.memberDriver();
+  const { driver, memberDriver } = getNodeCode(config.chain);
+  if (config.custody === 'gate' && memberDriver) {
+    const createDriver = await memberDriver();
     const publicKey = chain.getPublicKey(config.chain);
     return createMemberGuard(config, notify, { createDriver, publicKey, ...lifecycle });
   }
-  const createDriver = await chain.driver();
+  const createDriver = await driver();
   const createDriverWithRunner = (options: DriverOptions): Driver =>
     createDriver({ ...options, run });
   return createLeaseGuard(config, notify, { createDriver: createDriverWithRunner, ...lifecycle });

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Driver } from '../chains/interface/driver.ts';
-import { getChain } from '../chains/registries/chains.ts';
+import { getNodeCode } from '../chains/registries/nodes.ts';
 import { StateFile } from '../chains/shared/signer/watermark-file.ts';
 import { explainTiming } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
@@ -34,7 +34,7 @@ const maxRestartMs = durationMs(30_000);
  * A driver for planned work next to the running guard. It never activates or demotes the validator.
  */
 const createRestartDriver = async (config: GuardConfig): Promise<Driver> => {
-  const createDriver = await getChain({ id: config.validator, chain: config.chain }).driver();
+  const createDriver = await getNodeCode(config.chain).driver();
   const state = new StateFile(join(config.paths.stateDir, 'watermark.json'));
   return createDriver({
     config,

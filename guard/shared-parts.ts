@@ -6,8 +6,8 @@ import { LeaseStore } from '../adapters/aws/stores/lease.ts';
 import { MemberStore } from '../adapters/aws/stores/members.ts';
 import { createRecords } from '../adapters/aws/stores/records.ts';
 import { TableCheck } from '../adapters/aws/stores/table.ts';
+import { getNodeCode } from '../chains/registries/nodes.ts';
 import { invalidateTermRecord } from '../chains/shared/node/term-record.ts';
-import { getChain } from '../chains/registries/chains.ts';
 import { StateFile } from '../chains/shared/signer/watermark-file.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
 import type { KeyFiles } from '../core/guard/key-files.ts';
@@ -173,7 +173,7 @@ export const createSharedParts = (
           records.writeCompanions(config, states, AbortSignal.any([signal, timeout()])),
         log,
       });
-      const check = await getChain({ id: config.validator, chain: config.chain }).clientCheck?.();
+      const check = await getNodeCode(config.chain).clientCheck?.();
       const watch = {
         chain: config.chain,
         clock: systemClock,

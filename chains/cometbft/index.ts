@@ -9,16 +9,6 @@ export const cometbft: Chain = {
   ...rules,
   node,
   probe: cometbftProbe,
-  driver: async () => (await import('./node/driver.ts')).createDriver,
-  memberDriver: async () => {
-    const { CometbftMemberDriver } = await import('./node/member-driver.ts');
-    return (options) =>
-      new CometbftMemberDriver({
-        ...options,
-        config: { ...options.config, chain: parseNode(options.config.chain) },
-      });
-  },
-  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getPublicKey: (chain) => publicKey.parse(chain['publicKey']),
   setup: {
     node: (chain, { socket }) => {

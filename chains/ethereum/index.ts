@@ -1,6 +1,5 @@
-import { BatonError } from '../../core/errors.ts';
 import type { Chain } from '../interface/chain.ts';
-import { parseConfig, node, parseNode, type EthereumNode } from './config.ts';
+import { parseConfig, node, parseNode } from './config.ts';
 import { toHistory } from './protocol/eip3076.ts';
 import { isInterchange, getInterchangeWatermark, writeInterchange } from './keys/interchange.ts';
 import { hashKeySet } from './keys/key-set.ts';
@@ -15,50 +14,10 @@ const signerPort = 7_450;
 const noProposersWarning =
   'Fee recipients, gas limits and graffiti set in the client do not move with the keys. Name them in chain.keymanager.proposers.';
 
-const missingFieldError = (field: string, chain: EthereumNode): BatonError =>
-  new BatonError('ConfigInvalid', `chain.${field} is not set: mode ${chain.mode} needs it`, {
-    field: `chain.${field}`,
-    fix: `Add "${field}" to "chain" in the configuration of the guard.`,
-  });
-
 export const ethereum: Chain = {
   ...rules,
   node,
   probe: ethereumProbe,
-  driver: async () => {
-    const [{ SignerDriver }, { KeymanagerDriver }, { UnitMonitor }, { ClientKeeper }] =
-      await Promise.all([
-        import('./node/driver-signer.ts'),
-        import('./node/driver-keymanager.ts'),
-        import('../shared/node/unit-monitor.ts'),
-        import('./node/client-keeper.ts'),
-      ]);
-    return (options) => {
-      const chain = parseNode(options.config.chain);
-      const config = { ...options.config, chain };
-      if (chain.mode === 'signer') {
-        if (chain.signerPort === undefined) throw missingFieldError('signerPort', chain);
-        const monitor = new UnitMonitor(options.systemctl, config.unit, options.clock);
-        const keeper = new ClientKeeper({
-          ...options,
-          unit: config.unit,
-          stateDir: config.paths.stateDir,
-        });
-        return new SignerDriver({ ...options, config, monitor, keeper });
-      }
-      if (chain.keymanager === undefined) throw missingFieldError('keymanager', chain);
-      return new KeymanagerDriver({ ...options, config });
-    };
-  },
-  memberDriver: async () => {
-    const { EthereumMemberDriver } = await import('./node/member-driver.ts');
-    return (options) =>
-      new EthereumMemberDriver({
-        ...options,
-        config: { ...options.config, chain: parseNode(options.config.chain) },
-      });
-  },
-  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getWarning: (chain) => {
     const { mode, feeRecipients, keymanager } = parseNode(chain);
     if (mode === 'keymanager') return keymanager?.proposers === undefined ? noProposersWarning : '';

@@ -3,9 +3,6 @@ import type { ChainRules } from '../../core/config/chain-rules.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import type { Lane } from '../../core/safety/arbiter.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import type { ClientCheck } from './client-check.ts';
-import type { Driver, DriverOptions } from './driver.ts';
-import type { MemberDriver, MemberDriverOptions } from './member-driver.ts';
 import type { ChainProbe } from './probe.ts';
 
 /** Independent sequences of duties. The arbiter decides each lane separately. */
@@ -19,23 +16,11 @@ export interface Lanes {
   readonly combine: (parts: readonly Watermark[]) => Watermark;
 }
 
-/**
- * The interface of every chain. `chains/NAME/index.ts` exports one, and `chains/registries/chains.ts` lists
- * it.
- */
+/** What every program knows about a chain. `chains/NAME/index.ts` exports one. */
 export interface Chain extends ChainRules {
   /** `chain` in the guard's configuration file. */
   readonly node: z.ZodObject<{ readonly kind: z.ZodLiteral<string> }>;
   readonly probe: ChainProbe;
-  /** Loaded lazily and only by the guard, so that the functions and the CLI contain no signer. */
-  readonly driver: () => Promise<(options: DriverOptions) => Driver>;
-  /**
-   * The active-active signer (custody `gate`), which claims each duty from the arbiter. Present if
-   * the rules have `arbiter`.
-   */
-  readonly memberDriver?: () => Promise<(options: MemberDriverOptions) => MemberDriver>;
-  /** Loaded only by the guard. Reports the node's client version and settings to `baton doctor`. */
-  readonly clientCheck?: () => Promise<ClientCheck>;
   /** Active-active only: the arbiter's lanes, if duties form more than one sequence. */
   readonly lanes?: (chain: ChainConfig) => Lanes;
   /**

@@ -39,7 +39,7 @@ export interface FoundValidator {
   readonly name?: string;
 }
 
-/** Reads duty health. `chains/NAME/monitor.ts` exports one, and `chains/registries/monitors.ts` lists it. */
+/** Reads duty health. `chains/NAME/observe/monitor.ts` exports one. */
 export interface ChainMonitor {
   /** The kind that the strip of recent duties shows. */
   readonly mainDuty: DutyKind;

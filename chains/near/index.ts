@@ -15,8 +15,6 @@ export const near: Chain = {
   ...rules,
   node,
   probe: nearProbe,
-  driver: async () => (await import('./node/driver.ts')).createDriver,
-  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {
     node: (chain) => ({

@@ -7,8 +7,6 @@ export const polkadot: Chain = {
   ...rules,
   node,
   probe: polkadotProbe,
-  driver: async () => (await import('./node/driver.ts')).createDriver,
-  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {
     node: (chain) => ({

@@ -5,6 +5,7 @@ import { yaml } from '../../test/support/core.ts';
 import { testSchemaRows, long } from '../../test/support/schema.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { getChain, registry } from './chains.ts';
+import { getNodeCode } from './nodes.ts';
 
 const base = (): Record<string, unknown> => {
   const [item] = (yaml() as { validators: Record<string, unknown>[] }).validators;
@@ -35,7 +36,9 @@ test('an unknown chain is reported', () => {
 
 test('custody gate is available exactly for chains with a member driver, where the guard is the signer', () => {
   for (const chain of Object.values(registry)) {
-    expect(chain.memberDriver !== undefined, chain.kind).toBe(chain.arbiter !== undefined);
+    expect(getNodeCode(chain).memberDriver !== undefined, chain.kind).toBe(
+      chain.arbiter !== undefined,
+    );
   }
   expect(registry['cometbft']?.arbiter?.({ kind: 'cometbft' })).toBe(true);
   expect(registry['systemd']?.arbiter).toBe(undefined);

@@ -19,8 +19,6 @@ export const solana: Chain = {
   ...rules,
   node,
   probe: solanaProbe,
-  driver: async () => (await import('./node/driver.ts')).createDriver,
-  clientCheck: async () => (await import('./node/client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {
     node: (chain) => ({

@@ -7,14 +7,6 @@ export const systemd: Chain = {
   ...rules,
   node,
   probe: systemdProbe,
-  driver: async () => {
-    const { SystemdDriver } = await import('./node/driver.ts');
-    return (options) =>
-      new SystemdDriver({
-        ...options,
-        config: { ...options.config, chain: parseNode(options.config.chain) },
-      });
-  },
   runsOnlyWithKey: true,
   getPublicKey: () => null,
   getCommands: (chain) => {

@@ -5,7 +5,7 @@ import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
 import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
-import { getHandOverRules } from '../../chains/registries/hand-overs.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { ensureStopped } from '../../chains/shared/node/node.ts';
 import { refuse } from '../../chains/interface/transfer.ts';
 import { BatonError } from '../../core/errors.ts';

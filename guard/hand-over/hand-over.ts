@@ -1,9 +1,9 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { resolveLinks } from '../../adapters/os/client-files.ts';
-import { getHandOverRules } from '../../chains/registries/hand-overs.ts';
 import type { Obstacle } from '../../chains/interface/launch.ts';
 import { refuse } from '../../chains/interface/transfer.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isGuardSigner } from '../config.ts';

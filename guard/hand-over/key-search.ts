@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { identifyFile, listClientFolder } from '../../adapters/os/client-files.ts';
 import { getSetAsideFolder } from '../../adapters/os/set-aside.ts';
 import { readCarriedWatermark } from '../../chains/ethereum/node/carried-state.ts';
-import { getHandOverRules } from '../../chains/registries/hand-overs.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { formatInstallerCommand, maxKeyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { durationMs } from '../../core/safety/time.ts';

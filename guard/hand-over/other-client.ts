@@ -1,8 +1,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { identifyFile, isSameFile, listClientFolder } from '../../adapters/os/client-files.ts';
-import { getHandOverRules } from '../../chains/registries/hand-overs.ts';
 import type { Obstacle, Outsider } from '../../chains/interface/launch.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { isWithin } from '../machine/machine-facts.ts';
 import { ownSetupFile, type Inventory } from './inventory.ts';

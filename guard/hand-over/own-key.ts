@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { getHandOverRules } from '../../chains/registries/hand-overs.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { KeyFolder } from '../../chains/shared/node/key-folder.ts';
 import type { Obstacle } from '../../chains/interface/launch.ts';
 import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';

@@ -1,5 +1,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { AdminCommand } from '../../chains/interface/client-check.ts';
+import { getNodeCode } from '../../chains/registries/nodes.ts';
 import type { RunProgram } from '../../chains/shared/node/node.ts';
 import { bundledBlstNames } from '../../adapters/os/native-libraries.ts';
 import { registry } from '../../chains/registries/chains.ts';
@@ -163,7 +164,7 @@ const buildPrefix = async (
 export const loadAdminCommand = async ({
   chain,
 }: ChainSettings): Promise<AdminCommand | undefined> =>
-  (await registry[chain.kind]?.clientCheck?.())?.admin;
+  (await getNodeCode(chain).clientCheck?.())?.admin;
 
 type ClientSettings = Pick<GuardConfig, 'chain' | 'unit'>;
 

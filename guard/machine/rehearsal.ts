@@ -1,6 +1,6 @@
 import { systemClock } from '../../adapters/os/clock.ts';
-import { getHandOverRules } from '../../chains/registries/hand-overs.ts';
 import { refuse } from '../../chains/interface/transfer.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';
 import { thisMachine } from './machine-facts.ts';

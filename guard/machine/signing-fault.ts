@@ -1,4 +1,4 @@
-import { makeTrialSignature } from '../../chains/registries/trial-signature.ts';
+import { getNodeCode } from '../../chains/registries/nodes.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatDistress, type Distress, type DistressCode } from '../../core/guard/distress.ts';
@@ -9,7 +9,8 @@ const code: DistressCode = 'CannotSign';
 
 export const findSigningFault = async (chain: ChainConfig): Promise<Distress | null> => {
   try {
-    await makeTrialSignature(chain);
+    const isRight = await getNodeCode(chain).trySignature?.();
+    if (isRight === false) throw new Error('the signature is wrong');
     return null;
   } catch (error) {
     const cause = (error as Error).message.replaceAll(/\s+/g, ' ').slice(0, 250);

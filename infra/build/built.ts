@@ -19,7 +19,6 @@ export interface BuildProperties {
   readonly Minify: boolean;
   readonly Sourcemap: boolean;
   /** Modules that only the guard loads. */
-  readonly External: readonly string[];
   readonly Banner: readonly [string];
 }
 

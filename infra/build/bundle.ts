@@ -39,7 +39,6 @@ export const bundleFunctions = async (
     target: settings.Target,
     format: settings.Format,
     sourcemap: settings.Sourcemap,
-    external: [...settings.External],
     minify: settings.Minify,
     mainFields: settings.MainFields.split(','),
     banner: parseAssignment(settings.Banner[0]),

@@ -19,7 +19,7 @@ import {
 } from '../../../test/support/chains/ethereum.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
 import type { Driver } from '../../interface/driver.ts';
-import { registry } from '../../registries/chains.ts';
+import { getNodeCode } from '../../registries/nodes.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
 
 /** The guard as the signer, seen by a client on the node: over HTTP, on both holder and standby. */
@@ -39,8 +39,7 @@ let closeBeacon: () => Promise<void>;
 const world = makeBeaconState();
 
 const createDriver = async (chain: Record<string, unknown>): Promise<Driver> => {
-  const make = await registry['ethereum']?.driver();
-  if (make === undefined) throw new Error('no driver');
+  const make = await getNodeCode({ kind: 'ethereum' }).driver();
   const base = {
     kind: 'ethereum',
     publicKeys,

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { RunProgram } from '../../shared/node/node.ts';
 import type { SolanaNode } from '../config.ts';
-import type { SolanaConsensus } from './saved-votes.ts';
+import type { SolanaConsensus } from '../protocol/node-rpc.ts';
 import { readFiredancerAccess } from './start-settings.ts';
 
 /**

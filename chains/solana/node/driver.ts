@@ -19,7 +19,13 @@ import { createClient, type Client, type EarlierVotes } from './client.ts';
 import { parseNode, type SolanaNode } from '../config.ts';
 import { FinalVotes } from './final-votes.ts';
 import { parseKeys, startsWithIdentity, type SolanaKeys } from '../keys/keys.ts';
-import { fetchConsensus, requireHealthy, fetchIdentity, fetchSlot } from '../protocol/node-rpc.ts';
+import {
+  fetchConsensus,
+  requireHealthy,
+  fetchIdentity,
+  fetchSlot,
+  type SolanaConsensus,
+} from '../protocol/node-rpc.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
 import { slotsWithoutTower } from '../rules.ts';
 import {
@@ -31,7 +37,6 @@ import {
   archiveVotes,
   getVotesStamp,
   writeVotes,
-  type SolanaConsensus,
 } from './saved-votes.ts';
 
 /**

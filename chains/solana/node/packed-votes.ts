@@ -1,5 +1,6 @@
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import { isValidVotesFile, formats, type SolanaConsensus } from './saved-votes.ts';
+import type { SolanaConsensus } from '../protocol/node-rpc.ts';
+import { isValidVotesFile, formats } from './saved-votes.ts';
 
 /**
  * Compresses saved votes for the node's report. A vote history grows by 180 bytes per slot above

@@ -5,6 +5,7 @@ import { logUnlessMissing } from '../../../adapters/os/failure-log.ts';
 import { toPublicKey } from '../../../adapters/os/ed25519.ts';
 import { replaceForUser } from '../../../adapters/os/users-file.ts';
 import { fromBase58 } from '../../shared/keys/base58.ts';
+import type { SolanaConsensus } from '../protocol/node-rpc.ts';
 
 /**
  * A validator's record of its own votes: the tower, or under Alpenglow the vote history. Agave
@@ -17,7 +18,6 @@ export const formats = {
   tower: { name: 'tower', prefix: 'tower-1_9', version: 1, maxBytes: 16_384 },
   alpenglow: { name: 'vote history', prefix: 'vote_history', version: 0, maxBytes: 16_000_000 },
 } as const;
-export type SolanaConsensus = keyof typeof formats;
 export const consensusKinds = ['tower', 'alpenglow'] as const;
 const headerBytes = 4 + 64 + 8;
 

@@ -5,8 +5,7 @@ import type { HttpLimits } from '../../shared/rpc/http.ts';
 import { cachedRpc, type Endpoint } from '../../shared/rpc/round-cache.ts';
 import { createRpc, type RpcCall } from '../../shared/rpc/rpc.ts';
 import { joinBatch } from './batch.ts';
-import { fetchCertifiedConsensus } from '../protocol/node-rpc.ts';
-import type { SolanaConsensus } from '../node/saved-votes.ts';
+import { fetchCertifiedConsensus, type SolanaConsensus } from '../protocol/node-rpc.ts';
 
 /** Reads `getVoteAccounts`, for one account or for the whole cluster. */
 

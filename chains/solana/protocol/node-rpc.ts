@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { cachedRpc, type Endpoint } from '../../shared/rpc/round-cache.ts';
 import { RpcRefused, type RpcCall } from '../../shared/rpc/rpc.ts';
-import type { SolanaConsensus } from '../node/saved-votes.ts';
 
 /** Typed queries to a Solana RPC. Each throws if the response cannot be parsed. */
 
@@ -30,6 +29,8 @@ const onRpcError =
     if (error instanceof RpcRefused && error.code === code) return value;
     throw error;
   };
+
+export type SolanaConsensus = 'tower' | 'alpenglow';
 
 /** A cluster has this certificate once it has migrated to Alpenglow. */
 export const fetchCertifiedConsensus = async (

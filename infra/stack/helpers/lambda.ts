@@ -60,7 +60,6 @@ const esbuild = (entry: string): Properties => ({
     MainFields: 'module,main',
     Minify: true,
     Sourcemap: true,
-    External: ['./node/driver*', './node/member-driver*', './node/client-check*'],
     Banner: [
       "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
     ],

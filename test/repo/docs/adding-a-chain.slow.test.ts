@@ -23,7 +23,7 @@ const run = promisify(execFile);
 let copy: string;
 
 const page = readFileSync(join(root, 'docs', 'reference', 'adding-a-chain.md'), 'utf8');
-const files = [...page.matchAll(/^`(chains\/tally\/[a-z]+\.ts)`\n\n```ts\n([\s\S]*?)^```$/gm)].map(
+const files = [...page.matchAll(/^`(chains\/tally\/[a-z/]+\.ts)`\n\n```ts\n([\s\S]*?)^```$/gm)].map(
   ([, path = '', text = '']) => ({ path, text }),
 );
 
@@ -38,12 +38,14 @@ beforeAll(() => {
     mkdirSync(dirname(join(copy, path)), { recursive: true });
     writeFileSync(join(copy, path), text);
   }
-  const registry = join(copy, 'chains', 'registries', 'chains.ts');
-  const before = readFileSync(registry, 'utf8');
-  writeFileSync(
-    registry,
-    `import { tally } from '../tally/index.ts';\n${before.replace('  systemd,\n', '  systemd,\n  tally,\n')}`,
-  );
+  for (const [file, name, path] of [
+    ['chains.ts', 'tally', 'index.ts'],
+    ['nodes.ts', 'tallyNodeCode', 'node/index.ts'],
+  ] as const) {
+    const registry = join(copy, 'chains', 'registries', file);
+    const listed = readFileSync(registry, 'utf8').replace('\n  systemd', `\n  tally: ${name},$&`);
+    writeFileSync(registry, `import { ${name} } from '../tally/${path}';\n${listed}`);
+  }
   cpSync(
     join(root, 'test', 'repo', 'docs', 'tally-run.ts'),
     join(copy, 'test', 'repo', 'docs', 'tally-run.ts'),
@@ -56,7 +58,9 @@ afterAll(() => {
 
 test('the page contains the whole chain', () => {
   expect(files.map(({ path }) => path)).toEqual(
-    ['config', 'rules', 'probe', 'driver', 'index'].map((name) => `chains/tally/${name}.ts`),
+    ['config', 'rules', 'observe/probe', 'index', 'node/driver', 'node/index'].map(
+      (name) => `chains/tally/${name}.ts`,
+    ),
   );
 });
 
@@ -101,7 +105,7 @@ test('it compiles', async () => {
     join(copy, 'tsconfig.json'),
     JSON.stringify({
       ...(JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8')) as object),
-      include: ['chains/tally', 'chains/registries/chains.ts'],
+      include: ['chains/tally', 'chains/registries/chains.ts', 'chains/registries/nodes.ts'],
     }),
   );
   const { stdout } = await run(

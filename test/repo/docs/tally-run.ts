@@ -4,7 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chains } from '../../../chains/queries/index.ts';
-import { getChain, registry } from '../../../chains/registries/chains.ts';
+import { registry } from '../../../chains/registries/chains.ts';
+import { getNodeCode } from '../../../chains/registries/nodes.ts';
 import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -92,7 +93,7 @@ const guard = parseGuardConfig(
   }),
   'f',
 );
-const createDriver = await getChain({ id: 'hub-1', chain: guard.chain }).driver();
+const createDriver = await getNodeCode(guard.chain).driver();
 const state = new StateFile(join(dir, 'watermark.json'));
 const driver = createDriver({
   config: guard,

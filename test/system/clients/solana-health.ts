@@ -4,7 +4,7 @@ import { RoundCache, type Endpoint } from '../../../chains/shared/rpc/round-cach
 import type { RpcCall } from '../../../chains/shared/rpc/rpc.ts';
 import { solanaMonitor } from '../../../chains/solana/observe/monitor.ts';
 import { solanaProbe } from '../../../chains/solana/observe/probe.ts';
-import type { SolanaConsensus } from '../../../chains/solana/node/saved-votes.ts';
+import type { SolanaConsensus } from '../../../chains/solana/protocol/node-rpc.ts';
 import type { HealthReading } from '../../../core/health/reading.ts';
 import { makeConfig } from '../../support/core.ts';
 import { readMonitor } from '../../support/health-reader.ts';

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { SolanaConsensus } from '../../../chains/solana/node/saved-votes.ts';
 import { root } from '../../../adapters/os/installation.ts';
+import type { SolanaConsensus } from '../../../chains/solana/protocol/node-rpc.ts';
 import { testValidator } from './solana-build.ts';
 
 export { agave } from './solana-build.ts';

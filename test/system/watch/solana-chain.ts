@@ -1,4 +1,4 @@
-import type { SolanaConsensus } from '../../../chains/solana/node/saved-votes.ts';
+import type { SolanaConsensus } from '../../../chains/solana/protocol/node-rpc.ts';
 import type { SimulatedNetwork } from './network.ts';
 import {
   createBlockClock,

@@ -1,4 +1,4 @@
-import type { SolanaConsensus } from '../../../chains/solana/node/saved-votes.ts';
+import type { SolanaConsensus } from '../../../chains/solana/protocol/node-rpc.ts';
 import type { ScriptedFault, SimulatedNetwork } from './network.ts';
 import { during, hours, minutes } from './rpc-network.ts';
 import { createSolanaChain, epochEndMs, type Operator } from './solana-chain.ts';

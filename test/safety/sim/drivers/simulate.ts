@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
-import { registry } from '../../../../chains/registries/chains.ts';
+import { getNodeCode } from '../../../../chains/registries/nodes.ts';
 import { listAttempts } from '../on-call.ts';
 import { Prng } from '../prng.ts';
 import { advance } from '../unattended.ts';
@@ -124,8 +124,7 @@ const listFindings = (deployment: Deployment, { steps }: Plan): Finding[] => {
 
 export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
   const { model, seed, setup, policy, hosting, attester, pace } = plan;
-  const createDriver = await registry[model.kind]?.driver();
-  if (!createDriver) throw new TypeError(`there is no chain of kind ${model.kind}`);
+  const createDriver = await getNodeCode(model).driver();
   // A run never yields to the event loop, which frees what the previous one left behind.
   await setImmediate();
   const random = new Prng(-seed);

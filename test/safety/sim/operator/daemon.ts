@@ -5,7 +5,7 @@ import {
   type Proposal,
   type Vote,
 } from '../../../../chains/cometbft/node/privval/read.ts';
-import { systemd } from '../../../../chains/systemd/index.ts';
+import { getNodeCode } from '../../../../chains/registries/nodes.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
 import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
@@ -32,7 +32,7 @@ export interface DaemonOptions {
 }
 
 const settings = parseUnit(readShippedUnit('validator-bound.conf'));
-const createDriver = await systemd.driver();
+const createDriver = await getNodeCode({ kind: 'systemd' }).driver();
 
 export class SystemdDaemon implements Daemon {
   readonly guardFile: Daemon['guardFile'];

@@ -1,6 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { votesFile, type SolanaConsensus } from '../../../../../chains/solana/node/saved-votes.ts';
+import { votesFile } from '../../../../../chains/solana/node/saved-votes.ts';
+import type { SolanaConsensus } from '../../../../../chains/solana/protocol/node-rpc.ts';
 import { replyTo } from '../../../../system/chains/fakes/rpc-server.ts';
 import { createAdminHandler } from '../../../../system/chains/fakes/solana/admin.ts';
 import { agaveValidator } from '../../../../system/chains/fakes/solana/agave-validator.ts';

@@ -1,9 +1,6 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import {
-  readVotes,
-  votesFile,
-  type SolanaConsensus,
-} from '../../../../../chains/solana/node/saved-votes.ts';
+import { readVotes, votesFile } from '../../../../../chains/solana/node/saved-votes.ts';
+import type { SolanaConsensus } from '../../../../../chains/solana/protocol/node-rpc.ts';
 import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
 import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';

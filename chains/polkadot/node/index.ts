@@ -1,0 +1,8 @@
+import type { NodeCode } from '../../interface/node.ts';
+import { polkadotHandOver } from './hand-over.ts';
+
+export const polkadotNodeCode: NodeCode = {
+  driver: async () => (await import('./driver.ts')).createDriver,
+  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  handOver: polkadotHandOver,
+};

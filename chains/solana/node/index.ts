@@ -1,0 +1,10 @@
+import type { NodeCode } from '../../interface/node.ts';
+import { tryEd25519 } from '../../shared/node/trial-signature.ts';
+import { solanaHandOver } from './hand-over.ts';
+
+export const solanaNodeCode: NodeCode = {
+  driver: async () => (await import('./driver.ts')).createDriver,
+  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  handOver: solanaHandOver,
+  trySignature: tryEd25519,
+};
