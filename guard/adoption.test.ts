@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { InheritedClient } from '../chains/interface/driver.ts';
+import type { InheritedClient } from '../chains/interface/node/driver.ts';
 import { birch, fencing, makeLease, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Driver } from '../chains/interface/driver.ts';
+import type { Driver } from '../chains/interface/node/driver.ts';
 import { t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard/guard-harness.ts';
 

@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ArbiterStore } from '../adapters/aws/stores/arbiter.ts';
-import type { Driver, DriverOptions } from '../chains/interface/driver.ts';
-import type { MemberDriver, MemberDriverOptions } from '../chains/interface/member-driver.ts';
+import type { Driver, DriverOptions } from '../chains/interface/node/driver.ts';
+import type { MemberDriver, MemberDriverOptions } from '../chains/interface/node/member-driver.ts';
 import { getHandOverRules, getNodeCode } from '../chains/registries/nodes.ts';
 import { ensureStopped } from '../chains/shared/node/node.ts';
 import { getChain } from '../chains/registries/chains.ts';

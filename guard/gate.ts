@@ -1,4 +1,4 @@
-import type { Activation, Driver } from '../chains/interface/driver.ts';
+import type { Activation, Driver } from '../chains/interface/node/driver.ts';
 import { NotReadyError } from '../core/guard/distress.ts';
 import type { Term } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';

@@ -1,7 +1,7 @@
 import type { Distress } from '../core/guard/distress.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import { stoppedByOperator } from '../chains/shared/node/client-unit.ts';
-import { untilAborted, type Driver } from '../chains/interface/driver.ts';
+import { untilAborted, type Driver } from '../chains/interface/node/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import {
   maySign,

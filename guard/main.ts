@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Driver } from '../chains/interface/driver.ts';
+import type { Driver } from '../chains/interface/node/driver.ts';
 import { getNodeCode } from '../chains/registries/nodes.ts';
 import { StateFile } from '../chains/shared/signer/watermark-file.ts';
 import { explainTiming } from '../core/config/check-timing.ts';

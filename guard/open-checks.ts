@@ -1,4 +1,4 @@
-import type { Driver } from '../chains/interface/driver.ts';
+import type { Driver } from '../chains/interface/node/driver.ts';
 import { DistressError } from '../core/guard/distress.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';

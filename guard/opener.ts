@@ -1,5 +1,5 @@
 import type { CrashBackoff } from '../chains/shared/node/crash-backoff.ts';
-import type { Activation, Driver } from '../chains/interface/driver.ts';
+import type { Activation, Driver } from '../chains/interface/node/driver.ts';
 import { NotReadyError, type Distress } from '../core/guard/distress.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';

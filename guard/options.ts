@@ -1,4 +1,4 @@
-import type { Driver, InheritedClient } from '../chains/interface/driver.ts';
+import type { Driver, InheritedClient } from '../chains/interface/node/driver.ts';
 import type { UnitStatus } from '../chains/shared/node/unit-monitor.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';

@@ -1,5 +1,5 @@
 import { CrashBackoff } from '../chains/shared/node/crash-backoff.ts';
-import type { Driver, Health } from '../chains/interface/driver.ts';
+import type { Driver, Health } from '../chains/interface/node/driver.ts';
 import { NotReadyError, starting } from '../core/guard/distress.ts';
 import {
   chooseAction,

@@ -1,4 +1,4 @@
-import type { Driver } from '../chains/interface/driver.ts';
+import type { Driver } from '../chains/interface/node/driver.ts';
 import { BatonError } from '../core/errors.ts';
 import type { GuardConfig } from './config.ts';
 

@@ -9,7 +9,7 @@ import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { createLaunchSite, type Files } from '../../test/support/guard/launch-host.ts';
 import { makeInvocation } from '../../test/support/guard/launch.ts';
 import { base58 } from '../shared/keys/base58.ts';
-import type { InspectLayout } from '../interface/layout.ts';
+import type { InspectLayout } from '../interface/node/layout.ts';
 import { inspectLayout as near } from '../near/node/layout.ts';
 import { inspectLayout as polkadot } from '../polkadot/node/layout.ts';
 import { inspectLayout as solana } from '../solana/node/layout.ts';

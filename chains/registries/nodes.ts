@@ -1,8 +1,8 @@
 import type { ChainConfig } from '../../core/config/config.ts';
 import { cometbftNodeCode } from '../cometbft/node/index.ts';
 import { ethereumNodeCode } from '../ethereum/node/index.ts';
-import type { HandOverRules } from '../interface/hand-over.ts';
-import type { NodeCode } from '../interface/node.ts';
+import type { HandOverRules } from '../interface/node/hand-over.ts';
+import type { NodeCode } from '../interface/node/index.ts';
 import { nearNodeCode } from '../near/node/index.ts';
 import { polkadotNodeCode } from '../polkadot/node/index.ts';
 import { solanaNodeCode } from '../solana/node/index.ts';

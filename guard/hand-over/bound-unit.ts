@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path';
 import { readClientFile } from '../../adapters/os/client-files.ts';
 import { getChain } from '../../chains/registries/chains.ts';
-import { refuse } from '../../chains/interface/transfer.ts';
+import { refuse } from '../../chains/interface/node/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ClientSetup } from './client-setup.ts';
 import { getGuardUnit, writeDropIn, type NodeMachine } from './machine.ts';

@@ -18,8 +18,8 @@ import {
   type NodeHome,
 } from '../../chains/cometbft/node/node-home.ts';
 import { findVoteAbove, readNodeStatus } from '../../chains/cometbft/node/node-status.ts';
-import type { Invocation } from '../../chains/interface/launch.ts';
-import { refuse } from '../../chains/interface/transfer.ts';
+import type { Invocation } from '../../chains/interface/node/launch.ts';
+import { refuse } from '../../chains/interface/node/transfer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
 import { isWithin } from '../machine/machine-facts.ts';

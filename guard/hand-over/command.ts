@@ -7,7 +7,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { ensureStopped } from '../../chains/shared/node/node.ts';
-import { refuse } from '../../chains/interface/transfer.ts';
+import { refuse } from '../../chains/interface/node/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { connectToAws, requireRegion } from '../aws/aws-connection.ts';

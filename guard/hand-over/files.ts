@@ -24,8 +24,8 @@ import {
   writePrivate,
   type Ownership,
 } from '../../adapters/os/owned-files.ts';
-import type { ClientLayout } from '../../chains/interface/layout.ts';
-import { refuse } from '../../chains/interface/transfer.ts';
+import type { ClientLayout } from '../../chains/interface/node/layout.ts';
+import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getKeptFolder, listKeptFiles, writeRecord, type HandOverRecord } from './record.ts';
 import {
   findFreeName,

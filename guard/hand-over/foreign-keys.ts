@@ -1,10 +1,10 @@
-import type { Obstacle } from '../../chains/interface/launch.ts';
+import type { Obstacle } from '../../chains/interface/node/launch.ts';
 import type {
   ClientLayout,
   FileContent,
   ForeignFile,
   KeyMatch,
-} from '../../chains/interface/layout.ts';
+} from '../../chains/interface/node/layout.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { pluralize } from '../../core/format.ts';
 import { KeyWalk } from './key-walk.ts';

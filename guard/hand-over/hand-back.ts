@@ -1,7 +1,7 @@
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { refuse, type StateTransfer, type WayBack } from '../../chains/interface/transfer.ts';
+import { refuse, type StateTransfer, type WayBack } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { BatonError } from '../../core/errors.ts';

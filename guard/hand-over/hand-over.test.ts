@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { withOwnRpc } from '../../chains/cometbft/node/layout.ts';
 import { findNodeHome } from '../../chains/cometbft/node/node-home.ts';
-import type { Invocation } from '../../chains/interface/launch.ts';
+import type { Invocation } from '../../chains/interface/node/launch.ts';
 import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { endClaim } from '../../core/safety/lease.ts';

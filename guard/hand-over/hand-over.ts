@@ -1,8 +1,8 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { resolveLinks } from '../../adapters/os/client-files.ts';
-import type { Obstacle } from '../../chains/interface/launch.ts';
-import { refuse } from '../../chains/interface/transfer.ts';
+import type { Obstacle } from '../../chains/interface/node/launch.ts';
+import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';

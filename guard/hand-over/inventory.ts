@@ -3,8 +3,12 @@ import { uptime } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { identifyFile, resolveLinks } from '../../adapters/os/client-files.ts';
-import type { ClientLaunch, Obstacle } from '../../chains/interface/launch.ts';
-import type { ClientLayout, ForeignFile, LayoutContext } from '../../chains/interface/layout.ts';
+import type { ClientLaunch, Obstacle } from '../../chains/interface/node/launch.ts';
+import type {
+  ClientLayout,
+  ForeignFile,
+  LayoutContext,
+} from '../../chains/interface/node/layout.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';

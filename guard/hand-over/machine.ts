@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from
 import { join } from 'node:path';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 import type { RunProgram } from '../../chains/shared/node/node.ts';
-import type { TransferContext } from '../../chains/interface/transfer.ts';
+import type { TransferContext } from '../../chains/interface/node/transfer.ts';
 import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';

@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { identifyFile, isSameFile, listClientFolder } from '../../adapters/os/client-files.ts';
-import type { Obstacle, Outsider } from '../../chains/interface/launch.ts';
+import type { Obstacle, Outsider } from '../../chains/interface/node/launch.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { isWithin } from '../machine/machine-facts.ts';

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { KeyFolder } from '../../chains/shared/node/key-folder.ts';
-import type { Obstacle } from '../../chains/interface/launch.ts';
+import type { Obstacle } from '../../chains/interface/node/launch.ts';
 import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';

@@ -1,5 +1,5 @@
-import type { Obstacle } from '../../chains/interface/launch.ts';
-import { refuse } from '../../chains/interface/transfer.ts';
+import type { Obstacle } from '../../chains/interface/node/launch.ts';
+import { refuse } from '../../chains/interface/node/transfer.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import type { GuardConfig } from '../config.ts';
 import { getClientSetup } from './client-setups.ts';

@@ -1,5 +1,5 @@
 import { isAbsolute, join, relative, resolve } from 'node:path';
-import type { Invocation, Obstacle } from '../../chains/interface/launch.ts';
+import type { Invocation, Obstacle } from '../../chains/interface/node/launch.ts';
 import type { User } from './user.ts';
 
 /** A command and its surroundings. Any text that could not be determined contains a `$`. */

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { anyOf, type Launches } from '../../adapters/os/workload.ts';
-import type { Invocation } from '../../chains/interface/launch.ts';
+import type { Invocation } from '../../chains/interface/node/launch.ts';
 import { toGap, toInvocation, type Command, type Findings } from './command.ts';
 import { readCompose } from './compose.ts';
 import { readContainerRun } from './container-run.ts';

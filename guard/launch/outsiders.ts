@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { isMissing, isSameFile, listClientFolder } from '../../adapters/os/client-files.ts';
-import type { Outsider } from '../../chains/interface/launch.ts';
+import type { Outsider } from '../../chains/interface/node/launch.ts';
 import { parseVariables, toInvocation, type Command } from './command.ts';
 import { toProgramArgs } from './processes.ts';
 

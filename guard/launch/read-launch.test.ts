@@ -2,7 +2,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, symlinkSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { ClientLaunch } from '../../chains/interface/launch.ts';
+import type { ClientLaunch } from '../../chains/interface/node/launch.ts';
 import { createLaunchSite, type Files } from '../../test/support/guard/launch-host.ts';
 import { createLaunchHost } from './host.ts';
 

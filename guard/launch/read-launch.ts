@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { unlessMissing } from '../../adapters/os/client-files.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { parseProperties, type CommandResult } from '../../adapters/os/commands.ts';
-import type { ClientLaunch, Invocation } from '../../chains/interface/launch.ts';
+import type { ClientLaunch, Invocation } from '../../chains/interface/node/launch.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';
 import { removeDuplicates, toGap, toInvocation, type Command, type Findings } from './command.ts';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import * as z from 'zod';
 import { listClientFolder } from '../../adapters/os/client-files.ts';
 import { listFilters } from '../../adapters/os/containers.ts';
-import type { Storage } from '../../chains/interface/launch.ts';
+import type { Storage } from '../../chains/interface/node/launch.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import {
   parseVariables,

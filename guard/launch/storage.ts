@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { listClientFolder, readClientFile } from '../../adapters/os/client-files.ts';
-import type { Storage } from '../../chains/interface/launch.ts';
+import type { Storage } from '../../chains/interface/node/launch.ts';
 import { findHome, isUnknown, type Command } from './command.ts';
 import type { ContainerReader } from './containers.ts';
 import type { LaunchHost } from './host.ts';

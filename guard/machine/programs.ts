@@ -1,5 +1,5 @@
 import { basename, dirname, join, resolve } from 'node:path';
-import type { AdminCommand } from '../../chains/interface/client-check.ts';
+import type { AdminCommand } from '../../chains/interface/node/client-check.ts';
 import { getNodeCode } from '../../chains/registries/nodes.ts';
 import type { RunProgram } from '../../chains/shared/node/node.ts';
 import { bundledBlstNames } from '../../adapters/os/native-libraries.ts';

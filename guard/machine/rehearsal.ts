@@ -1,5 +1,5 @@
 import { systemClock } from '../../adapters/os/clock.ts';
-import { refuse } from '../../chains/interface/transfer.ts';
+import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { runCommand } from '../../adapters/os/commands.ts';
 import { logFailure, logUnlessMissing } from '../../adapters/os/failure-log.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
-import type { InheritedClient } from '../../chains/interface/driver.ts';
+import type { InheritedClient } from '../../chains/interface/node/driver.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { term } from '../../core/safety/ids.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { MemberStore } from '../../adapters/aws/stores/members.ts';
-import type { Health } from '../../chains/interface/driver.ts';
-import type { MemberDriver, MemberKey } from '../../chains/interface/member-driver.ts';
+import type { Health } from '../../chains/interface/node/driver.ts';
+import type { MemberDriver, MemberKey } from '../../chains/interface/node/member-driver.ts';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatDistress, type Distress } from '../../core/guard/distress.ts';

@@ -1,5 +1,5 @@
-import type { Health } from '../../chains/interface/driver.ts';
-import type { MemberDriver, MemberKey } from '../../chains/interface/member-driver.ts';
+import type { Health } from '../../chains/interface/node/driver.ts';
+import type { MemberDriver, MemberKey } from '../../chains/interface/node/member-driver.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
   toDistress,

@@ -1,7 +1,7 @@
 import { signingKms, type ClientOptions } from '../../adapters/aws/clients.ts';
 import type { Keys } from '../../adapters/aws/kms/keys.ts';
 import { KmsKey } from '../../adapters/aws/kms/kms-key.ts';
-import type { MemberKey } from '../../chains/interface/member-driver.ts';
+import type { MemberKey } from '../../chains/interface/node/member-driver.ts';
 import { getKeyRegion } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Member } from '../../core/guard/member.ts';

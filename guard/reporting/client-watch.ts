@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import type { ClientCheck, Launch } from '../../chains/interface/client-check.ts';
+import type { ClientCheck, Launch } from '../../chains/interface/node/client-check.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import {
   clientInfo,

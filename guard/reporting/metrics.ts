@@ -1,4 +1,4 @@
-import type { Health } from '../../chains/interface/driver.ts';
+import type { Health } from '../../chains/interface/node/driver.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import type { CompanionState } from '../../core/guard/companions.ts';
 import { buildInfo, formatMetrics, toSeconds, type Metric } from '../../core/prometheus.ts';

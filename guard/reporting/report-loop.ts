@@ -1,5 +1,5 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { Driver, Health } from '../../chains/interface/driver.ts';
+import type { Driver, Health } from '../../chains/interface/node/driver.ts';
 import {
   formatDistress,
   healthUnknown,

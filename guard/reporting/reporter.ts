@@ -1,4 +1,4 @@
-import type { Health } from '../../chains/interface/driver.ts';
+import type { Health } from '../../chains/interface/node/driver.ts';
 import { BatonError } from '../../core/errors.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { formatDistress, type Distress } from '../../core/guard/distress.ts';

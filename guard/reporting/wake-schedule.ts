@@ -1,4 +1,4 @@
-import type { Health } from '../../chains/interface/driver.ts';
+import type { Health } from '../../chains/interface/node/driver.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 
 /**

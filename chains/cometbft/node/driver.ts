@@ -8,7 +8,7 @@ import type {
   DriverOptions,
   Handover,
   Health,
-} from '../../interface/driver.ts';
+} from '../../interface/node/driver.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import { TermRecordFile } from '../../shared/node/term-record.ts';
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';

@@ -19,7 +19,7 @@ import {
 import { amber, v } from '../../../test/support/core.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
-import type { MemberKey } from '../../interface/member-driver.ts';
+import type { MemberKey } from '../../interface/node/member-driver.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
 import { CometbftMemberDriver } from './member-driver.ts';

@@ -1,4 +1,4 @@
-import type { NodeCode } from '../../interface/node.ts';
+import type { NodeCode } from '../../interface/node/index.ts';
 import { tryEd25519 } from '../../shared/node/trial-signature.ts';
 import { parseNode } from '../config.ts';
 import { cometbftHandOver } from './hand-over.ts';

@@ -5,9 +5,9 @@ import * as z from 'zod';
 import { readClientFile } from '../../../adapters/os/client-files.ts';
 import { getRawPublicKey, toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
 import { tryParseJson } from '../../../core/parse.ts';
-import type { Obstacle, Outsider } from '../../interface/launch.ts';
-import type { InspectLayout, LayoutContext } from '../../interface/layout.ts';
-import { refuse } from '../../interface/transfer.ts';
+import type { Obstacle, Outsider } from '../../interface/node/launch.ts';
+import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
+import { refuse } from '../../interface/node/transfer.ts';
 import { clientCheck } from './client-check.ts';
 import { parseNode, type CometbftNode } from '../config.ts';
 import {

@@ -1,12 +1,12 @@
 import { signerStopped } from '../../../core/guard/distress.ts';
 import { ArbiterVersions } from '../../shared/signer/arbiter-versions.ts';
-import type { Health } from '../../interface/driver.ts';
+import type { Health } from '../../interface/node/driver.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import type {
   MemberDriver,
   MemberDriverOptions,
   MemberKey,
-} from '../../interface/member-driver.ts';
+} from '../../interface/node/member-driver.ts';
 import type { CometbftNode } from '../config.ts';
 import { requireOwnSeed } from '../keys/key-file.ts';
 import { NodeHealth } from './node-health.ts';

@@ -3,7 +3,7 @@ import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { formatAddress } from '../../../core/guard/distress.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 import { getHeight, type Watermark } from '../../../core/safety/watermark.ts';
-import type { Health } from '../../interface/driver.ts';
+import type { Health } from '../../interface/node/driver.ts';
 import { Horizon } from '../../shared/signer/horizon.ts';
 import type { getJson } from '../../shared/rpc/http.ts';
 import { rpcReply, syncInfo } from '../protocol/reply.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
 import { listClientFolder, readClientFile } from '../../../adapters/os/client-files.ts';
-import { listFlagValues, type Invocation } from '../../interface/launch.ts';
+import { listFlagValues, type Invocation } from '../../interface/node/launch.ts';
 
 /** Finds a CometBFT node's home folder, and reads and edits its config.toml. */
 

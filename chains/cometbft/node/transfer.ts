@@ -13,7 +13,7 @@ import {
   maxWatermark,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { refuse, type StateTransfer, type TransferContext } from '../../interface/transfer.ts';
+import { refuse, type StateTransfer, type TransferContext } from '../../interface/node/transfer.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
 import { hasKeyFile, requireHome } from './layout.ts';
 import { OwnVote } from './own-vote.ts';

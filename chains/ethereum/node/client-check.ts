@@ -4,7 +4,7 @@ import {
   findConfigValue,
   type ClientCheck,
   type Launch,
-} from '../../interface/client-check.ts';
+} from '../../interface/node/client-check.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import { parseNode } from '../config.ts';
 

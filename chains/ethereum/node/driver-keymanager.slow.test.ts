@@ -16,7 +16,7 @@ import {
 } from '../../../test/support/chains/ethereum.ts';
 import { TestClient, token } from '../../../test/support/chains/keymanager.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
-import type { InheritedClient } from '../../interface/driver.ts';
+import type { InheritedClient } from '../../interface/node/driver.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
 import { node } from '../config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';

@@ -17,7 +17,7 @@ import {
   type DriverOptions,
   type Health,
   type InheritedClient,
-} from '../../interface/driver.ts';
+} from '../../interface/node/driver.ts';
 import { ensureStopped, pollUntil } from '../../shared/node/node.ts';
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
 import { raiseToCarried } from './carried-state.ts';

@@ -18,7 +18,7 @@ import {
   makeVoteRequest,
 } from '../../../test/support/chains/ethereum.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
-import type { Driver } from '../../interface/driver.ts';
+import type { Driver } from '../../interface/node/driver.ts';
 import { getNodeCode } from '../../registries/nodes.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
 

@@ -1,7 +1,7 @@
 import type { Term } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import type { Declaration, Driver, DriverOptions, Health } from '../../interface/driver.ts';
+import type { Declaration, Driver, DriverOptions, Health } from '../../interface/node/driver.ts';
 import type { UnitMonitor } from '../../shared/node/unit-monitor.ts';
 import type { ClientKeeper } from './client-keeper.ts';
 import type { EthereumNode } from '../config.ts';

@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { readClientFile } from '../../../adapters/os/client-files.ts';
 import { hashJson } from '../../../core/canonical.ts';
-import type { ForeignFile } from '../../interface/layout.ts';
+import type { ForeignFile } from '../../interface/node/layout.ts';
 import { walletFile } from './clients/prysm.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import type { HandOverRules } from '../../interface/hand-over.ts';
+import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { getStartMarker } from './client-keeper.ts';
 import { isSigningClient } from './clients/find-client.ts';
 import { parseNode } from '../config.ts';

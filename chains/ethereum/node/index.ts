@@ -1,5 +1,5 @@
 import { BatonError } from '../../../core/errors.ts';
-import type { NodeCode } from '../../interface/node.ts';
+import type { NodeCode } from '../../interface/node/index.ts';
 import { parseNode, type EthereumNode } from '../config.ts';
 import { ethereumHandOver } from './hand-over.ts';
 import { tryBls } from './trial-signature.ts';

@@ -28,9 +28,9 @@ import {
 import { createLaunchSite } from '../../../test/support/guard/launch-host.ts';
 import { makeInvocation, makeLaunch } from '../../../test/support/guard/launch.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
-import type { DriverConfig } from '../../interface/driver.ts';
-import type { ClientLaunch, Invocation } from '../../interface/launch.ts';
-import type { ClientLayout, LayoutContext } from '../../interface/layout.ts';
+import type { DriverConfig } from '../../interface/node/driver.ts';
+import type { ClientLaunch, Invocation } from '../../interface/node/launch.ts';
+import type { ClientLayout, LayoutContext } from '../../interface/node/layout.ts';
 import type { ClientName } from './clients/client.ts';
 import { findClient } from './clients/find-client.ts';
 import { recordImport } from './import-record.ts';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import type { Obstacle } from '../../interface/launch.ts';
-import type { InspectLayout, LayoutContext } from '../../interface/layout.ts';
+import type { Obstacle } from '../../interface/node/launch.ts';
+import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import type { InspectedClient } from './clients/client.ts';
 import { listAccessories, listSignRecords, readPublicKeys } from './clients/contents.ts';
 import { listImportSources } from './clients/eth-docker.ts';

@@ -3,12 +3,12 @@ import type { Distress } from '../../../core/guard/distress.ts';
 import { buildClaim } from '../../../core/safety/arbiter.ts';
 import { ArbiterVersions } from '../../shared/signer/arbiter-versions.ts';
 import { ArbiterClient } from '../../shared/signer/arbiter-client.ts';
-import type { Health } from '../../interface/driver.ts';
+import type { Health } from '../../interface/node/driver.ts';
 import type {
   MemberDriver,
   MemberDriverOptions,
   MemberKey,
-} from '../../interface/member-driver.ts';
+} from '../../interface/node/member-driver.ts';
 import { ClientKeeper } from './client-keeper.ts';
 import type { EthereumNode } from '../config.ts';
 import { blockLane, laneParts, voteLane } from '../protocol/lanes.ts';

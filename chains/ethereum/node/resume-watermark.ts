@@ -1,7 +1,7 @@
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { NotReadyError } from '../../../core/guard/distress.ts';
 import { findLastPossibleDuty } from '../../../core/safety/watermark.ts';
-import type { DriverOptions } from '../../interface/driver.ts';
+import type { DriverOptions } from '../../interface/node/driver.ts';
 import { LastStop } from '../../shared/node/last-stop.ts';
 import type { EthereumNode } from '../config.ts';
 import {

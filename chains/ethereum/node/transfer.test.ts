@@ -24,7 +24,7 @@ import {
   signerNode,
   writeExport,
 } from '../../../test/support/chains/transfer.ts';
-import type { TransferContext } from '../../interface/transfer.ts';
+import type { TransferContext } from '../../interface/node/transfer.ts';
 import { readCarriedWatermark } from './carried-state.ts';
 import { transfer } from './transfer.ts';
 

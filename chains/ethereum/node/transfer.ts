@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { writePrivate } from '../../../adapters/os/owned-files.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { covers, eip3076, formatDuty, maxWatermark } from '../../../core/safety/watermark.ts';
-import { refuse, type StateTransfer, type TransferContext } from '../../interface/transfer.ts';
+import { refuse, type StateTransfer, type TransferContext } from '../../interface/node/transfer.ts';
 import { getCarriedFile, raiseToCarried } from './carried-state.ts';
 import { findClient } from './clients/find-client.ts';
 import { parseNode } from '../config.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ClientCheck } from '../../interface/client-check.ts';
+import type { ClientCheck } from '../../interface/node/client-check.ts';
 import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode } from '../config.ts';
 

@@ -6,7 +6,7 @@ import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { KeyFolder } from '../../shared/node/key-folder.ts';
 import { LastStop } from '../../shared/node/last-stop.ts';
 import { replaceForUser } from '../../../adapters/os/users-file.ts';
-import type { Activation, Driver, DriverOptions } from '../../interface/driver.ts';
+import type { Activation, Driver, DriverOptions } from '../../interface/node/driver.ts';
 import { HotDriver, type ClientReply, type HotClientRules } from '../../shared/node/hot-driver.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import {

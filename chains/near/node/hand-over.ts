@@ -1,7 +1,7 @@
 import { getProgramName } from '../../shared/node/client-search.ts';
-import type { HandOverRules } from '../../interface/hand-over.ts';
+import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { getJson } from '../../shared/rpc/http.ts';
-import { listFlagValues } from '../../interface/launch.ts';
+import { listFlagValues } from '../../interface/node/launch.ts';
 import { parseNode } from '../config.ts';
 import { inspectLayout, isNeard } from './layout.ts';
 import { parseStatus } from '../protocol/node-rpc.ts';

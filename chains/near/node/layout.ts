@@ -11,8 +11,8 @@ import {
   readKeyCandidate,
 } from '../../shared/node/client-search.ts';
 import { getJson } from '../../shared/rpc/http.ts';
-import { listFlagValues, type Invocation, type Obstacle } from '../../interface/launch.ts';
-import type { InspectLayout, LayoutContext } from '../../interface/layout.ts';
+import { listFlagValues, type Invocation, type Obstacle } from '../../interface/node/launch.ts';
+import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { parseSettings } from './config-file.ts';
 import { parseNode, type NearNode } from '../config.ts';
 import { parseStatus } from '../protocol/node-rpc.ts';

@@ -16,7 +16,7 @@ import {
   type Driver,
   type Health,
   type InheritedClient,
-} from '../../interface/driver.ts';
+} from '../../interface/node/driver.ts';
 import { KeyFolder } from '../../shared/node/key-folder.ts';
 import { StartupDelay } from '../../shared/node/node.ts';
 import { callRpc, type RpcCall } from '../../shared/rpc/rpc.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { DistressError, type Distress } from '../../../core/guard/distress.ts';
 import { elapsedMs, type MonotonicMs } from '../../../core/safety/time.ts';
-import type { Activation, Health } from '../../interface/driver.ts';
+import type { Activation, Health } from '../../interface/node/driver.ts';
 import { HotDriver, type ClientReply, type HotClientRules } from '../../shared/node/hot-driver.ts';
 import { KeyFolder } from '../../shared/node/key-folder.ts';
 import { chownToUser, findUnitUser } from '../../shared/node/node.ts';

@@ -7,7 +7,7 @@ import { NodeUnits } from '../../../test/system/chains/fakes/units.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
 import { createPolkadotDriver } from './driver.ts';
-import type { Driver } from '../../interface/driver.ts';
+import type { Driver } from '../../interface/node/driver.ts';
 
 /**
  * A node with its own keys that is down and cannot be queried: whether and when its guard starts

@@ -1,4 +1,4 @@
-import type { Driver, DriverOptions } from '../../interface/driver.ts';
+import type { Driver, DriverOptions } from '../../interface/node/driver.ts';
 import { buildNodeDeps } from '../../shared/node/node.ts';
 import { parseNode } from '../config.ts';
 import { DistinctKeysDriver } from './driver-distinct-keys.ts';

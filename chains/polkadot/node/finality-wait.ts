@@ -1,7 +1,7 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { NotReadyError } from '../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
-import type { Activation } from '../../interface/driver.ts';
+import type { Activation } from '../../interface/node/driver.ts';
 import { LastStop } from '../../shared/node/last-stop.ts';
 import { pollUntil, RestartWatermark } from '../../shared/node/node.ts';
 import type { RpcCall } from '../../shared/rpc/rpc.ts';

@@ -1,5 +1,5 @@
 import { durationMs } from '../../../core/safety/time.ts';
-import type { HandOverRules } from '../../interface/hand-over.ts';
+import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode } from '../config.ts';
 import { KeyInspector } from './key-inspector.ts';

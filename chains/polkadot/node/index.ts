@@ -1,4 +1,4 @@
-import type { NodeCode } from '../../interface/node.ts';
+import type { NodeCode } from '../../interface/node/index.ts';
 import { polkadotHandOver } from './hand-over.ts';
 
 export const polkadotNodeCode: NodeCode = {

@@ -5,8 +5,8 @@ import {
   getProgramName,
   isFirstOfItsCause,
 } from '../../shared/node/client-search.ts';
-import { listFlagValues, type Invocation, type Obstacle } from '../../interface/launch.ts';
-import type { ClientLayout, InspectLayout, LayoutContext } from '../../interface/layout.ts';
+import { listFlagValues, type Invocation, type Obstacle } from '../../interface/node/launch.ts';
+import type { ClientLayout, InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { parseNode } from '../config.ts';
 
 /** A Substrate node signs with the files in `--keystore-path`, or else in BASE/chains/ID/keystore. */

@@ -6,8 +6,8 @@ import {
   readClientFile,
   unlessMissing,
 } from '../../../adapters/os/client-files.ts';
-import type { ClientLaunch, Invocation, Obstacle } from '../../interface/launch.ts';
-import type { LayoutContext } from '../../interface/layout.ts';
+import type { ClientLaunch, Invocation, Obstacle } from '../../interface/node/launch.ts';
+import type { LayoutContext } from '../../interface/node/layout.ts';
 
 /** What the layouts share: finding the client in a launch, and following its paths. */
 

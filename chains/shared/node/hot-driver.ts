@@ -10,7 +10,7 @@ import {
   type Driver,
   type Health,
   type InheritedClient,
-} from '../../interface/driver.ts';
+} from '../../interface/node/driver.ts';
 import type { KeyFolder } from './key-folder.ts';
 import type { NodeDeps } from './node.ts';
 

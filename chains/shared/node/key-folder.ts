@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { logFailure, logUnlessMissing } from '../../../adapters/os/failure-log.ts';
 import { hashKeyFile, wipeFile, writeNew } from '../../../adapters/os/key-files.ts';
 import { copyAside, moveAside } from '../../../adapters/os/set-aside.ts';
-import type { DriverConfig } from '../../interface/driver.ts';
+import type { DriverConfig } from '../../interface/node/driver.ts';
 
 /**
  * The tmpfs folder through which a driver gives its client the key. The guard erases only its own

@@ -8,7 +8,7 @@ import {
   type MonotonicMs,
 } from '../../../core/safety/time.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
-import type { Activation, DriverOptions } from '../../interface/driver.ts';
+import type { Activation, DriverOptions } from '../../interface/node/driver.ts';
 import { NotReadyError } from '../../../core/guard/distress.ts';
 
 /**

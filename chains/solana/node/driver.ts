@@ -5,7 +5,7 @@ import type { Term } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { decodeText } from '../../../adapters/os/text-file.ts';
-import type { Activation, Driver, DriverOptions, Handover } from '../../interface/driver.ts';
+import type { Activation, Driver, DriverOptions, Handover } from '../../interface/node/driver.ts';
 import { HotDriver, type ClientReply, type HotClientRules } from '../../shared/node/hot-driver.ts';
 import {
   RestartWatermark,

@@ -1,5 +1,5 @@
 import { getProgramName } from '../../shared/node/client-search.ts';
-import type { HandOverRules } from '../../interface/hand-over.ts';
+import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode } from '../config.ts';
 import { inspectLayout } from './layout.ts';

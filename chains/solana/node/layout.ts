@@ -6,8 +6,8 @@ import {
   listJsonFiles,
   readKeyCandidate,
 } from '../../shared/node/client-search.ts';
-import type { Invocation, Obstacle } from '../../interface/launch.ts';
-import type { InspectLayout, LayoutContext } from '../../interface/layout.ts';
+import type { Invocation, Obstacle } from '../../interface/node/launch.ts';
+import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode, type SolanaNode } from '../config.ts';
 import { parseKeys } from '../keys/keys.ts';

@@ -1,5 +1,5 @@
 import { isSameFile } from '../../../adapters/os/client-files.ts';
-import { listFlagValues, type Obstacle } from '../../interface/launch.ts';
+import { listFlagValues, type Obstacle } from '../../interface/node/launch.ts';
 import type { SolanaNode } from '../config.ts';
 import type { Setting, StartSettings } from './start-settings.ts';
 

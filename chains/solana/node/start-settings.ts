@@ -2,9 +2,9 @@ import { dirname } from 'node:path';
 import { parse, TomlError } from 'smol-toml';
 import * as z from 'zod';
 import { readClientFile } from '../../../adapters/os/client-files.ts';
-import type { AdminAccess } from '../../interface/client-check.ts';
+import type { AdminAccess } from '../../interface/node/client-check.ts';
 import { getProgramName } from '../../shared/node/client-search.ts';
-import { listFlagValues, type Invocation } from '../../interface/launch.ts';
+import { listFlagValues, type Invocation } from '../../interface/node/launch.ts';
 
 /** The settings of agave and Firedancer that concern a key, the tower or the admin commands. */
 

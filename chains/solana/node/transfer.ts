@@ -9,9 +9,9 @@ import {
   writePrivate,
 } from '../../../adapters/os/owned-files.ts';
 import { getHeight } from '../../../core/safety/watermark.ts';
-import { listFlagValues, type Invocation } from '../../interface/launch.ts';
+import { listFlagValues, type Invocation } from '../../interface/node/launch.ts';
 import { callRpc } from '../../shared/rpc/rpc.ts';
-import { refuse, type StateTransfer, type TransferContext } from '../../interface/transfer.ts';
+import { refuse, type StateTransfer, type TransferContext } from '../../interface/node/transfer.ts';
 import { parseNode, type SolanaNode } from '../config.ts';
 import { fetchIdentity } from '../protocol/node-rpc.ts';
 import { unpackVotes } from './packed-votes.ts';

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import type { StartContext } from '../../interface/hand-over.ts';
-import type { Invocation, Obstacle } from '../../interface/launch.ts';
+import type { StartContext } from '../../interface/node/hand-over.ts';
+import type { Invocation, Obstacle } from '../../interface/node/launch.ts';
 import { isAgave } from './start-settings.ts';
 
 /** A release of agave that knows `--no-xdp` uses XDP by default, and exits if it may not. */

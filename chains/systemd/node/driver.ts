@@ -10,7 +10,7 @@ import {
   type DriverOptions,
   type Health,
   type InheritedClient,
-} from '../../interface/driver.ts';
+} from '../../interface/node/driver.ts';
 import { ensureStopped, pollUntil, StartupDelay } from '../../shared/node/node.ts';
 import { UnitMonitor, type UnitCheck } from '../../shared/node/unit-monitor.ts';
 import type { SystemdNode } from '../config.ts';

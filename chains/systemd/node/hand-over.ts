@@ -1,4 +1,4 @@
-import type { HandOverRules } from '../../interface/hand-over.ts';
+import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { parseNode } from '../config.ts';
 import { parseHealth } from './driver.ts';
 import { inspectLayout } from './layout.ts';

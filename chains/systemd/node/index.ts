@@ -1,4 +1,4 @@
-import type { NodeCode } from '../../interface/node.ts';
+import type { NodeCode } from '../../interface/node/index.ts';
 import { parseNode } from '../config.ts';
 import { systemdHandOver } from './hand-over.ts';
 

@@ -1,8 +1,8 @@
 import { lstatSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { readClientFile, unlessMissing } from '../../../adapters/os/client-files.ts';
-import type { Invocation } from '../../interface/launch.ts';
-import type { InspectLayout } from '../../interface/layout.ts';
+import type { Invocation } from '../../interface/node/launch.ts';
+import type { InspectLayout } from '../../interface/node/layout.ts';
 
 /**
  * Baton knows neither the place nor the format of a daemon's key. Either the daemon's settings lead

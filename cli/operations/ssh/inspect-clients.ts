@@ -7,7 +7,7 @@ import {
   listUsualHomes,
   toRpcUrl,
 } from '../../../chains/cometbft/node/node-home.ts';
-import { listFlagValues } from '../../../chains/interface/launch.ts';
+import { listFlagValues } from '../../../chains/interface/node/launch.ts';
 import { isNeard } from '../../../chains/near/node/layout.ts';
 import { isNode, nodeFlags } from '../../../chains/polkadot/node/layout.ts';
 import {

@@ -1,5 +1,5 @@
 import { normalize } from '../../../chains/ethereum/node/clients/settings.ts';
-import type { Invocation } from '../../../chains/interface/launch.ts';
+import type { Invocation } from '../../../chains/interface/node/launch.ts';
 
 /** Parses what the script of inspect-script.ts prints. */
 

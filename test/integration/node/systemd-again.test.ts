@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import type { Activation } from '../../../chains/interface/driver.ts';
+import type { Activation } from '../../../chains/interface/node/driver.ts';
 import { node } from '../../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../../chains/systemd/node/driver.ts';
 import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';

@@ -8,7 +8,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runCommand } from '../../../adapters/os/commands.ts';
-import type { Invocation } from '../../../chains/interface/launch.ts';
+import type { Invocation } from '../../../chains/interface/node/launch.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import type { GuardConfig } from '../../../guard/config.ts';
 import type { NodeMachine } from '../../../guard/hand-over/machine.ts';

@@ -7,7 +7,7 @@ import type {
   Handover,
   Health,
   InheritedClient,
-} from '../../../chains/interface/driver.ts';
+} from '../../../chains/interface/node/driver.ts';
 import { lease, type Lease } from '../../../core/safety/lease.ts';
 import { nodeReport, type NodeReport } from '../../../core/safety/report.ts';
 import { durationMs } from '../../../core/safety/time.ts';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { ClientLaunch, Invocation } from '../../../chains/interface/launch.ts';
+import type { ClientLaunch, Invocation } from '../../../chains/interface/node/launch.ts';
 
 /** A program on the host that runs in `/`. Arguments given as text are split at spaces. */
 export const makeInvocation = (

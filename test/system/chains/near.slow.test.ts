@@ -2,7 +2,7 @@ import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { base58, fromBase58 } from '../../../chains/shared/keys/base58.ts';
-import type { Driver } from '../../../chains/interface/driver.ts';
+import type { Driver } from '../../../chains/interface/node/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';

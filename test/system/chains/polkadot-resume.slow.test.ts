@@ -12,7 +12,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { createUnits } from './harness.ts';
 import { PolkadotHarness } from './polkadot.ts';
-import type { Driver } from '../../../chains/interface/driver.ts';
+import type { Driver } from '../../../chains/interface/node/driver.ts';
 
 /**
  * A machine that loses power and returns in the same term, and one whose guard was never activated.

@@ -15,7 +15,7 @@ import { loseContent } from '../../../local/node/tmpfs.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair } from './scenarios.ts';
-import type { Driver } from '../../../chains/interface/driver.ts';
+import type { Driver } from '../../../chains/interface/node/driver.ts';
 
 /** Two nodes of one stash on a fake protocol server, each under its own driver, in both modes. */
 

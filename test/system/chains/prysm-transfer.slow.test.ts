@@ -14,7 +14,7 @@ import { readCarriedWatermark } from '../../../chains/ethereum/node/carried-stat
 import { toHistory } from '../../../chains/ethereum/protocol/eip3076.ts';
 import { writeInterchange } from '../../../chains/ethereum/keys/interchange.ts';
 import { transfer } from '../../../chains/ethereum/node/transfer.ts';
-import type { TransferContext } from '../../../chains/interface/transfer.ts';
+import type { TransferContext } from '../../../chains/interface/node/transfer.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/chains/ethereum.ts';
 import { makeInvocation, makeLaunch } from '../../support/guard/launch.ts';
 import {

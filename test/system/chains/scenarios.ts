@@ -1,5 +1,5 @@
 import { systemClock } from '../../../adapters/os/clock.ts';
-import type { Driver } from '../../../chains/interface/driver.ts';
+import type { Driver } from '../../../chains/interface/node/driver.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { runFault } from '../../../local/fault-run.ts';
 import { t } from '../../support/core.ts';

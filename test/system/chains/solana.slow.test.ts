@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { Driver } from '../../../chains/interface/driver.ts';
+import type { Driver } from '../../../chains/interface/node/driver.ts';
 import { invalidateTermRecord } from '../../../chains/shared/node/term-record.ts';
 import { readVotes, votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import { randomPair } from './fakes/solana/pair.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
-import type { Driver, DriverConfig } from '../../../chains/interface/driver.ts';
+import type { Driver, DriverConfig } from '../../../chains/interface/node/driver.ts';
 import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
 import { KeymanagerDriver } from '../../../chains/ethereum/node/driver-keymanager.ts';
 import { SignerDriver } from '../../../chains/ethereum/node/driver-signer.ts';

@@ -5,7 +5,7 @@ import type { Arbiter } from '../../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../../core/safety/ids.ts';
 import { toPrivateKey } from '../../../../adapters/os/ed25519.ts';
 import { amber, birch, v } from '../../../../test/support/core.ts';
-import type { MemberKey } from '../../../interface/member-driver.ts';
+import type { MemberKey } from '../../../interface/node/member-driver.ts';
 import { StateFile } from '../../../shared/signer/watermark-file.ts';
 import { ArbiterHarness } from '../../../../test/support/chains/arbiter-harness.ts';
 import {

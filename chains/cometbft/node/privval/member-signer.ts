@@ -16,7 +16,7 @@ import { formatDuty, checkDuty, type Watermark } from '../../../../core/safety/w
 import { toPrivateKey, toPublicKey } from '../../../../adapters/os/ed25519.ts';
 import type { ArbiterVersions } from '../../../shared/signer/arbiter-versions.ts';
 import { ArbiterClient, type ReadArbiter } from '../../../shared/signer/arbiter-client.ts';
-import type { MemberKey } from '../../../interface/member-driver.ts';
+import type { MemberKey } from '../../../interface/node/member-driver.ts';
 import type { SignState, StateFile } from '../../../shared/signer/watermark-file.ts';
 import { isSignable, toWatermark, toLastDuty } from './duty.ts';
 import { rawSignBytes, type RawBytes } from './raw-bytes.ts';

@@ -1,4 +1,4 @@
-import type { Invocation, Obstacle } from '../../../interface/launch.ts';
+import type { Invocation, Obstacle } from '../../../interface/node/launch.ts';
 import type { EthereumNode } from '../../config.ts';
 import type { Settings, SettingsSyntax } from './settings.ts';
 

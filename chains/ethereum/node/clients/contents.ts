@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { readClientFile } from '../../../../adapters/os/client-files.ts';
-import type { FileContent } from '../../../interface/layout.ts';
+import type { FileContent } from '../../../interface/node/layout.ts';
 import type { InspectedClient } from './client.ts';
 import { findPublicKeys, listFiles, listNamedKeys, readFile } from './key-files.ts';
 import { findInnerPath, locateAll } from './paths.ts';

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import type { ClientLaunch, Invocation } from '../../../interface/launch.ts';
+import type { ClientLaunch, Invocation } from '../../../interface/node/launch.ts';
 import type { ClientName } from './client.ts';
 
 /** eth-docker starts each client through a script in its image, which turns variables into flags. */

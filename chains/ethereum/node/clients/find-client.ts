@@ -1,6 +1,6 @@
 import { basename, join, relative } from 'node:path';
-import { listFlagValues, type Invocation } from '../../../interface/launch.ts';
-import type { LayoutContext } from '../../../interface/layout.ts';
+import { listFlagValues, type Invocation } from '../../../interface/node/launch.ts';
+import type { LayoutContext } from '../../../interface/node/layout.ts';
 import type { Client, ClientPath, ClientRules } from './client.ts';
 import { hasEntryScript, listAddedFlags } from './eth-docker.ts';
 import { lighthouse } from './lighthouse.ts';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import type { Obstacle } from '../../../interface/launch.ts';
-import type { FileContent } from '../../../interface/layout.ts';
+import type { Obstacle } from '../../../interface/node/launch.ts';
+import type { FileContent } from '../../../interface/node/layout.ts';
 import type { EthereumNode } from '../../config.ts';
 import type { InspectedClient } from './client.ts';
 import { readPublicKeys } from './contents.ts';

@@ -1,6 +1,6 @@
 import { identifyFile, readClientFile } from '../../../../adapters/os/client-files.ts';
-import type { ClientLaunch, Obstacle } from '../../../interface/launch.ts';
-import type { LayoutContext } from '../../../interface/layout.ts';
+import type { ClientLaunch, Obstacle } from '../../../interface/node/launch.ts';
+import type { LayoutContext } from '../../../interface/node/layout.ts';
 import type { EthereumNode } from '../../config.ts';
 import type { InspectedClient } from './client.ts';
 import { findForeignKey } from './contents.ts';

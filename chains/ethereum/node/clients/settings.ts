@@ -2,7 +2,7 @@ import { parse as parseToml, TomlError } from 'smol-toml';
 import { parse as parseYaml, YAMLError } from 'yaml';
 import { readClientFile } from '../../../../adapters/os/client-files.ts';
 import { isRecord } from '../../../../core/config/chain-rules.ts';
-import type { Invocation } from '../../../interface/launch.ts';
+import type { Invocation } from '../../../interface/node/launch.ts';
 
 /** A client's options. Flags override variables, which override the configuration file. */
 export interface Settings {

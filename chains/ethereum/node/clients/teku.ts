@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Obstacle } from '../../../interface/launch.ts';
+import type { Obstacle } from '../../../interface/node/launch.ts';
 import type { ClientRules, ClientView } from './client.ts';
 import { listFiles, readRemoteKeys, toSigners } from './key-files.ts';
 

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import * as z from 'zod';
 import { asFolderOwner, writeOwned } from '../../../../adapters/os/owned-files.ts';
-import type { TransferContext } from '../../../interface/transfer.ts';
+import type { TransferContext } from '../../../interface/node/transfer.ts';
 import { getBackfillRange, messagesUpTo } from '../../protocol/backfill.ts';
 import { maxKeys, parseNode } from '../../config.ts';
 import { writeMessages } from '../../keys/interchange.ts';

@@ -1,7 +1,7 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import type { TransferContext } from '../../../interface/transfer.ts';
+import type { TransferContext } from '../../../interface/node/transfer.ts';
 import type { Client } from '../clients/client.ts';
 import { parseNode } from '../../config.ts';
 import { databasePlace, getExchangeFile, openDatabase } from './database.ts';

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { Distress } from '../../../../core/guard/distress.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../../../core/safety/time.ts';
 import { findPeerUid } from '../../../../adapters/os/socket-owner.ts';
-import type { DriverOptions } from '../../../interface/driver.ts';
+import type { DriverOptions } from '../../../interface/node/driver.ts';
 
 /** Each lookup of a container starts several programs. */
 const refreshEveryMs = 10_000;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { computeStartingWatermark, getPromisedSource } from '../../../../core/safety/watermark.ts';
 import { t } from '../../../../test/support/core.ts';
-import type { Declaration } from '../../../interface/driver.ts';
+import type { Declaration } from '../../../interface/node/driver.ts';
 import { joinWatermarks } from '../../protocol/eip3076.ts';
 import type { EthereumWatermark } from '../../protocol/watermark.ts';
 import { SourceCeiling } from './ceiling.ts';

@@ -1,5 +1,5 @@
 import type { Term } from '../../../../core/safety/ids.ts';
-import type { Declaration } from '../../../interface/driver.ts';
+import type { Declaration } from '../../../interface/node/driver.ts';
 import { joinWatermarks } from '../../protocol/eip3076.ts';
 import type { EthereumWatermark } from '../../protocol/watermark.ts';
 

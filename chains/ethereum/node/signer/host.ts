@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { logAndReturn } from '../../../../adapters/os/failure-log.ts';
 import type { Distress } from '../../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../../core/safety/time.ts';
-import { untilAborted, type Health, type DriverOptions } from '../../../interface/driver.ts';
+import { untilAborted, type Health, type DriverOptions } from '../../../interface/node/driver.ts';
 import { Horizon } from '../../../shared/signer/horizon.ts';
 import { createEndpoint, type Endpoint } from '../../../shared/rpc/round-cache.ts';
 import type { SignState, StateFile } from '../../../shared/signer/watermark-file.ts';

@@ -5,7 +5,7 @@ import type { ClaimDuty } from '../../../../chains/shared/signer/arbiter-client.
 import { MemberSigner } from '../../../../chains/cometbft/node/privval/member-signer.ts';
 import type { Vote } from '../../../../chains/cometbft/node/privval/read.ts';
 import type { Signed } from '../../../../chains/cometbft/node/privval/write.ts';
-import type { MemberKey } from '../../../../chains/interface/member-driver.ts';
+import type { MemberKey } from '../../../../chains/interface/node/member-driver.ts';
 import { StateFile } from '../../../../chains/shared/signer/watermark-file.ts';
 import { nodeId, type NodeId, type ValidatorId } from '../../../../core/safety/ids.ts';
 import { kmsKeyArn } from '../../../../core/config/kms-key.ts';

@@ -1,6 +1,6 @@
 import { createRecords, type Records } from '../../../../adapters/aws/stores/records.ts';
 import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
-import type { Driver, DriverOptions } from '../../../../chains/interface/driver.ts';
+import type { Driver, DriverOptions } from '../../../../chains/interface/node/driver.ts';
 import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import { inspectLaunch, watchClient } from '../../../../guard/reporting/client-watch.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';

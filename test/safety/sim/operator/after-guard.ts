@@ -1,5 +1,5 @@
 import { mkdirSync, rmSync } from 'node:fs';
-import type { InheritedClient } from '../../../../chains/interface/driver.ts';
+import type { InheritedClient } from '../../../../chains/interface/node/driver.ts';
 import type { Succession } from '../../../../guard/options.ts';
 import type { After, Systemd } from './systemd.ts';
 

@@ -3,7 +3,7 @@ import type { CometbftOptions } from '../../../../../chains/cometbft/node/driver
 import { toAddress } from '../../../../../chains/cometbft/protocol/identity.ts';
 import type { ConnectionOptions } from '../../../../../chains/cometbft/node/privval/connection.ts';
 import { voteTypes, type Vote } from '../../../../../chains/cometbft/node/privval/read.ts';
-import { untilAborted } from '../../../../../chains/interface/driver.ts';
+import { untilAborted } from '../../../../../chains/interface/node/driver.ts';
 import { consensusState } from '../../../../support/chains/cometbft-round.ts';
 import { makeCommit, makeStatus, makeValidators } from '../../../../support/chains/cometbft-rpc.ts';
 import { countRepeats } from '../../../../system/chains/fakes/node-head.ts';

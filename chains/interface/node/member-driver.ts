@@ -1,10 +1,10 @@
-import type { ChainConfig } from '../../core/config/config.ts';
-import type { ClaimOutcome, DutyClaim, UnknownOutcome } from '../../core/safety/arbiter.ts';
-import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import type { Clock } from '../../core/safety/time.ts';
-import type { ReadArbiter } from '../shared/signer/arbiter-client.ts';
+import type { ChainConfig } from '../../../core/config/config.ts';
+import type { ClaimOutcome, DutyClaim, UnknownOutcome } from '../../../core/safety/arbiter.ts';
+import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
+import type { Clock } from '../../../core/safety/time.ts';
+import type { ReadArbiter } from '../../shared/signer/arbiter-client.ts';
 import type { Health, DriverOptions } from './driver.ts';
-import type { StateFile } from '../shared/signer/watermark-file.ts';
+import type { StateFile } from '../../shared/signer/watermark-file.ts';
 
 /**
  * A key that never leaves its key service. `sign` resolves with a verified signature of the

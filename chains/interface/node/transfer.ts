@@ -1,7 +1,7 @@
-import { BatonError } from '../../core/errors.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
+import { BatonError } from '../../../core/errors.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { LayoutContext } from './layout.ts';
-import type { RunProgram } from '../shared/node/node.ts';
+import type { RunProgram } from '../../shared/node/node.ts';
 
 /**
  * A chain's part of the hand-over: it carries the sign state from the client to the guard, and back.

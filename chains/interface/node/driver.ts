@@ -1,13 +1,13 @@
-import type { ChainConfig } from '../../core/config/config.ts';
-import type { Distress } from '../../core/guard/distress.ts';
-import type { ClientStatus, KeyMode } from '../../core/guard/next-action.ts';
-import type { ClientTraits } from '../../core/guard/outage-rule.ts';
-import type { Term } from '../../core/safety/ids.ts';
-import type { Clock } from '../../core/safety/time.ts';
-import type { Timing } from '../../core/safety/timing.ts';
-import type { Ceiling, Watermark } from '../../core/safety/watermark.ts';
-import type { runCommand, Systemctl } from '../../adapters/os/commands.ts';
-import type { StateFile } from '../shared/signer/watermark-file.ts';
+import type { ChainConfig } from '../../../core/config/config.ts';
+import type { Distress } from '../../../core/guard/distress.ts';
+import type { ClientStatus, KeyMode } from '../../../core/guard/next-action.ts';
+import type { ClientTraits } from '../../../core/guard/outage-rule.ts';
+import type { Term } from '../../../core/safety/ids.ts';
+import type { Clock } from '../../../core/safety/time.ts';
+import type { Timing } from '../../../core/safety/timing.ts';
+import type { Ceiling, Watermark } from '../../../core/safety/watermark.ts';
+import type { runCommand, Systemctl } from '../../../adapters/os/commands.ts';
+import type { StateFile } from '../../shared/signer/watermark-file.ts';
 
 export interface Health {
   readonly synced: boolean;

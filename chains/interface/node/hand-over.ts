@@ -1,8 +1,8 @@
-import type { Clock } from '../../core/safety/time.ts';
+import type { Clock } from '../../../core/safety/time.ts';
 import type { DriverConfig, Health } from './driver.ts';
 import type { ClientLaunch, Obstacle, Outsider } from './launch.ts';
 import type { ForeignFile, InspectLayout } from './layout.ts';
-import type { RunProgram } from '../shared/node/node.ts';
+import type { RunProgram } from '../../shared/node/node.ts';
 import type { StateTransfer } from './transfer.ts';
 
 /** What the guard must know about a chain's client while that client has its own key. */

@@ -1,6 +1,6 @@
-import type { ChainConfig } from '../../core/config/config.ts';
-import type { ClientInfo } from '../../core/guard/client.ts';
-import type { RunProgram } from '../shared/node/node.ts';
+import type { ChainConfig } from '../../../core/config/config.ts';
+import type { ClientInfo } from '../../../core/guard/client.ts';
+import type { RunProgram } from '../../shared/node/node.ts';
 
 /** How systemd runs the validator's client. */
 export interface Launch {
