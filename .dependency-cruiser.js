@@ -130,7 +130,7 @@ export default {
     forbid(
       'commands-share-only-the-file-of-the-guard',
       { path: '^cli/' },
-      { path: '^guard/', pathNot: '^guard/config[.]ts$' },
+      { path: '^guard/', pathNot: '^guard/config/config[.]ts$' },
     ),
     // The IAM simulator is under the AGPL, so nothing that ships may depend on it.
     forbid(

@@ -12,13 +12,13 @@ import { connectToAws } from './aws/aws-connection.ts';
 import { stopAfterGuard } from './companions/after-guard.ts';
 import { checkCompanionUnits } from './companions/check.ts';
 import { openCompanionUnits, setPermit } from './companions/host.ts';
-import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
-import { readMarker } from './hand-over/marker.ts';
+import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config/config.ts';
+import { readMarker } from './state/marker.ts';
 import { thisMachine, type Machine } from './machine/machine-facts.ts';
 import { requireSafeMachine } from './machine/preflight.ts';
 import { listUserCommands, loadAdminCommand } from './machine/programs.ts';
 import { requireCanSign } from './machine/signing-fault.ts';
-import { createValidatorUnit, stopUnguarded } from './machine/unit-host.ts';
+import { createValidatorUnit, stopUnguarded } from './unit/unit-host.ts';
 
 /**
  * The checks that the installer runs before it writes anything: would the guard start with this

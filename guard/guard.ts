@@ -27,7 +27,7 @@ import { OutageWatch } from './outage-watch.ts';
 import { Reconciler, type TermAction } from './reconciler.ts';
 import { Pacer } from './reporting/pacer.ts';
 import type { GuardView } from './peers/peers.ts';
-import { runReportLoop } from './reporting/report-loop.ts';
+import { runReportLoop } from './report-loop.ts';
 import { isAcknowledged, type ReportFields } from './reporting/reporter.ts';
 
 /**

@@ -94,7 +94,7 @@ fence_file=/opt/baton/fence.sh
 # Holds "NEW OLD" from the start of a switch between releases until its end.
 switch_file="$home/.switch"
 state_dir="/var/lib/baton/$validator"
-# While this file exists the validator is not bound to its guard (guard/hand-over/marker.ts).
+# While this file exists the validator is not bound to its guard (guard/state/marker.ts).
 marker="$state_dir/own-key"
 keeps_key=no
 [ ! -e "$marker" ] || keeps_key=yes

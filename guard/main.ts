@@ -9,7 +9,7 @@ import { endWithPeriod } from '../core/format.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { runInstallerCommand } from './check.ts';
-import { getListenAddress, loadGuardConfig, type GuardConfig } from './config.ts';
+import { getListenAddress, loadGuardConfig, type GuardConfig } from './config/config.ts';
 import {
   formatFailure,
   logAndReturn,
@@ -24,7 +24,7 @@ import { thisMachine } from './machine/machine-facts.ts';
 import { isDrill, requireSafeMachine } from './machine/preflight.ts';
 import { restart } from './restart.ts';
 import { ServiceNotify } from './machine/systemd-notify.ts';
-import { guardVersion } from './version.ts';
+import { guardVersion } from './config/version.ts';
 import { log, openUnit } from './shared-parts.ts';
 import { createGuard } from './create-guard.ts';
 

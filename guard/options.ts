@@ -1,25 +1,17 @@
-import type { Driver, InheritedClient } from '../chains/interface/node/driver.ts';
+import type { Driver } from '../chains/interface/node/driver.ts';
 import type { UnitStatus } from '../chains/shared/node/unit-monitor.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import type { GuardConfig } from './config.ts';
+import type { GuardConfig } from './config/config.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
+import type { Succession } from './machine/succession.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter, ReportFields } from './reporting/reporter.ts';
-import type { ValidatorUnit } from './validator-unit.ts';
+import type { ValidatorUnit } from './unit/validator-unit.ts';
 import type { Loop } from './machine/watchdog.ts';
-
-/** Passes a running client from one guard to the next, within one boot. */
-export interface Succession {
-  readonly inherited: InheritedClient | null;
-  /** With null, the client is stopped if this guard ends. @throws Error if the old record remains. */
-  readonly record: (client: InheritedClient | null) => void;
-  /** Whether systemd is about to start another guard with the same settings. */
-  readonly hasSuccessor: () => Promise<boolean>;
-}
 
 export type RunStatus = Pick<UnitStatus, 'state' | 'runState' | 'run' | 'isRestartPending'>;
 

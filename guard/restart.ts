@@ -1,6 +1,6 @@
 import type { Driver } from '../chains/interface/node/driver.ts';
 import { BatonError } from '../core/errors.ts';
-import type { GuardConfig } from './config.ts';
+import type { GuardConfig } from './config/config.ts';
 
 /**
  * `--restart quietly` and `--restart cancel`: a planned restart that the validator performs on its

@@ -8,6 +8,7 @@ import {
   realpathSync,
   statSync,
 } from 'node:fs';
+import { normalize } from 'node:path';
 import { decodeText } from './text-file.ts';
 
 /** Reads a client's files. A missing file is a result, and one that cannot be read is an error. */
@@ -59,3 +60,9 @@ export const isSameFile = (first: string, second: string): boolean =>
 /** A missing path stays as it is. */
 export const resolveLinks = (path: string): string =>
   unlessMissing(() => realpathSync(path)) ?? path;
+
+/** Both paths are absolute, and are normalized so that `..` cannot escape. */
+export const isWithin = (path: string, folder: string): boolean =>
+  `${normalize(path)}/`.startsWith(
+    folder === '/' ? '/' : `${normalize(folder).replace(/\/$/, '')}/`,
+  );

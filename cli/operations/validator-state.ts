@@ -14,7 +14,7 @@ import {
   requireValidatorState,
 } from '../../functions/queries/validator-state.ts';
 import type { PredictionState } from '../../core/failover/assess/predict.ts';
-import type { FenceFacts } from '../../core/failover/fencing/proof-outlook.ts';
+import type { FenceFacts } from '../../core/failover/readiness/proof-outlook.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { ValidatorFacts } from './stack/stack-reader.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';

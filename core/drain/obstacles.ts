@@ -5,7 +5,7 @@ import {
   planMoves,
   type MovePlan,
   type MoveSubject,
-} from '../failover/placement/plan-moves.ts';
+} from '../failover/assess/plan-moves.ts';
 import { hasDistinctKeys } from '../failover/readiness/distinct-keys.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import { endClaim, isEnded } from '../safety/lease.ts';

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { type Attempt, getEndReason, isByWatch } from '../failover/attempts.ts';
 import { failoverName, retryName } from '../failover/execution-names.ts';
-import { planRetry, type RetryFacts } from '../failover/retry.ts';
+import { planRetry, type RetryFacts } from '../failover/assess/retry.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';
 import { isMidMove } from '../safety/resumption.ts';

@@ -1,7 +1,7 @@
 import { type Attempt, isByWatch, upsertAttempt, watchPrincipal } from '../failover/attempts.ts';
 import { isStartedInTerm } from '../failover/execution-names.ts';
 import type { Execution } from '../failover/history.ts';
-import { listCurrentAttempts, type RetryFacts } from '../failover/retry.ts';
+import { listCurrentAttempts, type RetryFacts } from '../failover/assess/retry.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';
 

@@ -1,6 +1,6 @@
 import { countTries, isByWatch } from '../failover/attempts.ts';
-import { getLimitEndMs } from '../failover/limits/validator-limits.ts';
-import { isNodeReady, listCurrentAttempts, type RetryFacts } from '../failover/retry.ts';
+import { getLimitEndMs } from '../failover/assess/validator-limits.ts';
+import { isNodeReady, listCurrentAttempts, type RetryFacts } from '../failover/assess/retry.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { acceptsEvidence, proveRelinquished } from '../safety/proofs.ts';
 import { isMidMove } from '../safety/resumption.ts';

@@ -6,7 +6,7 @@ import type { DisplayHealth } from './signing-status.ts';
 import { replaceIdsWithNames } from '../format.ts';
 import { getNodeName } from './format.ts';
 import { type PredictionState, predictFailover } from '../failover/assess/predict.ts';
-import { uncheckedFences } from '../failover/fencing/proof-outlook.ts';
+import { uncheckedFences } from '../failover/readiness/proof-outlook.ts';
 
 /** Whether a failover that an operator requested now would succeed. */
 export interface CouldMove {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { makeSnapshot, type SnapshotOverrides } from '../../test/support/console.ts';
 import { amber, birch, cedar, makeLease, makeReport, t } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import type { Incident, Member } from '../failover/incident.ts';
+import type { Incident, Member } from '../failover/fencing/incident.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { outageStages } from '../watch/outage.ts';
 import {

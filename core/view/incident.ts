@@ -1,5 +1,10 @@
 import type { Notice } from '../approvals/notice.ts';
-import { findMember, isAffected, type Incident, type Member } from '../failover/incident.ts';
+import {
+  findMember,
+  isAffected,
+  type Incident,
+  type Member,
+} from '../failover/fencing/incident.ts';
 import { outageStages } from '../watch/outage.ts';
 import type { Concern } from './findings.ts';
 import { formatDuration, formatList } from '../format.ts';

@@ -1,5 +1,5 @@
-import { getLimitEndMs } from '../failover/limits/validator-limits.ts';
-import { planRetry, type RetryPlan } from '../failover/retry.ts';
+import { getLimitEndMs } from '../failover/assess/validator-limits.ts';
+import { planRetry, type RetryPlan } from '../failover/assess/retry.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
 import { isUnfinished } from '../reconcile/executions.ts';

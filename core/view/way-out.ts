@@ -1,8 +1,8 @@
 import { describeFacts } from '../approvals/attestation.ts';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { predictFailover } from '../failover/assess/predict.ts';
-import { uncheckedFences } from '../failover/fencing/proof-outlook.ts';
-import { listCurrentAttempts } from '../failover/retry.ts';
+import { uncheckedFences } from '../failover/readiness/proof-outlook.ts';
+import { listCurrentAttempts } from '../failover/assess/retry.ts';
 import type { Lease } from '../safety/lease.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import { toPredictionState } from './could-move.ts';

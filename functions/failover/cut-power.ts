@@ -9,7 +9,7 @@ import {
 } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { trackHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
-import { namesAll } from '../../core/failover/incident.ts';
+import { namesAll } from '../../core/failover/fencing/incident.ts';
 import {
   checkCutApproval,
   getNeighbourState,

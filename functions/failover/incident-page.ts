@@ -1,7 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getEndReason, type Attempt } from '../../core/failover/attempts.ts';
 import { isStartedInTerm } from '../../core/failover/execution-names.ts';
-import { findMember, isAffected, type Incident } from '../../core/failover/incident.ts';
+import { findMember, isAffected, type Incident } from '../../core/failover/fencing/incident.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import { describeLoss, formatIncidentTitle } from '../../core/view/incident.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';

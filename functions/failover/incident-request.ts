@@ -2,7 +2,7 @@ import { toJoinedId } from '../../core/approvals/joined.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Batch } from '../../core/failover/requests/batch.ts';
-import { namesAll, type Incident } from '../../core/failover/incident.ts';
+import { namesAll, type Incident } from '../../core/failover/fencing/incident.ts';
 import { maySignThere } from '../../core/failover/fencing/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';

@@ -32,7 +32,7 @@ import { probeUntilVerdict } from '../watch/probe-vantages.ts';
 import { findHaltCause } from '../watch/standstill.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
 import { readConfirmedSwitches } from '../queries/switches.ts';
-import { uncheckedFences } from '../../core/failover/fencing/proof-outlook.ts';
+import { uncheckedFences } from '../../core/failover/readiness/proof-outlook.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 import { checkCandidateKeys } from './active-keys.ts';
 

@@ -10,7 +10,7 @@ import { hashJson } from '../../core/canonical.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Batch } from '../../core/failover/requests/batch.ts';
-import type { Incident } from '../../core/failover/incident.ts';
+import type { Incident } from '../../core/failover/fencing/incident.ts';
 import { describeSharing } from '../../core/failover/fencing/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { noToken, type ApprovalRecord } from '../../core/safety/approval.ts';

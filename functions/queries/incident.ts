@@ -7,7 +7,7 @@ import {
   isStillSilent,
   type Incident,
   type RequestState,
-} from '../../core/failover/incident.ts';
+} from '../../core/failover/fencing/incident.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { readNeighbourNodes } from './neighbours.ts';

@@ -10,7 +10,7 @@ import {
   type Start,
   type StartSlot,
 } from '../../core/failover/limits/hourly-limit.ts';
-import { getSlotName, type Incident } from '../../core/failover/incident.ts';
+import { getSlotName, type Incident } from '../../core/failover/fencing/incident.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -8,7 +8,7 @@ import {
   getMachineId,
   type Incident,
   type Member,
-} from '../../core/failover/incident.ts';
+} from '../../core/failover/fencing/incident.ts';
 import type { Neighbour } from '../../core/failover/fencing/neighbours.ts';
 import type { Observed } from '../../core/reconcile/decide.ts';
 import type { Lease } from '../../core/safety/lease.ts';

@@ -1,7 +1,7 @@
 import type { IndexEntry } from '../../adapters/aws/stores/incidents.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { getSlotName, hasRecovered, type Incident } from '../../core/failover/incident.ts';
+import { getSlotName, hasRecovered, type Incident } from '../../core/failover/fencing/incident.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { buildIncidentPage, buildIncidentResolution } from '../../core/view/incident.ts';
 import type { Deps } from '../middleware/deps.ts';

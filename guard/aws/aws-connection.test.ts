@@ -14,7 +14,7 @@ import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { TlsServer } from '../../test/support/tls-server.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { connectToAws } from './aws-connection.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 
 const role = 'arn:aws:iam::123456789012:role/node';
 const session = `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>session</AccessKeyId>

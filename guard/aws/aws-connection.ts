@@ -6,7 +6,7 @@ import { readProxySetting } from '../../adapters/os/proxy.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { explainAwsFailure, isAwsFailure, isCredentialRejection } from './aws-failures.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { createRenewingProvider, fetchCredentials } from './credentials.ts';
 
 export interface AwsConnection {

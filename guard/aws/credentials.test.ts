@@ -5,7 +5,7 @@ import { guardDynamo } from '../../adapters/aws/clients.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { createRenewingProvider, fetchCredentials } from './credentials.ts';
 
 const createHarness = () => {

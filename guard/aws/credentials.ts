@@ -2,7 +2,7 @@ import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { requestLimits, sts } from '../../adapters/aws/clients.ts';
 import { assumeRole, type AwsCredentials } from '../../adapters/aws/reach.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 
 /** The AWS credentials of the guard. */
 

@@ -3,7 +3,7 @@ import { FakeSystemd } from '../../test/support/guard/fake-companions.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { SkippingClock } from '../../test/support/skipping-clock.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { validateGuardConfig } from '../config.ts';
+import { validateGuardConfig } from '../config/config.ts';
 import { checkCompanionUnits } from './check.ts';
 import { CompanionUnits } from './units.ts';
 

@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
 import { describeCompanionProblem } from '../../core/guard/companions.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import type { CompanionUnits } from './units.ts';
 
 /**

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { CompanionSupervisor, type SupervisorOptions } from './supervisor.ts';
 import { CompanionUnits } from './units.ts';
 

@@ -1,7 +1,6 @@
 import { parseProperties, type CommandResult } from '../../adapters/os/commands.ts';
 import type { CompanionProblem } from '../../core/guard/companions.ts';
-import type { GuardConfig } from '../config.ts';
-import { getGuardUnit } from '../hand-over/machine.ts';
+import { type GuardConfig, getGuardUnit } from '../config/config.ts';
 
 /** Reads and controls the companions' units. No call waits for a unit to start or stop. */
 

@@ -3,9 +3,10 @@ import { readClientFile } from '../../adapters/os/client-files.ts';
 import { getChain } from '../../chains/registries/chains.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
+import { getGuardUnit } from '../config/config.ts';
 import type { ClientSetup } from './client-setup.ts';
-import { getGuardUnit, writeDropIn, type NodeMachine } from './machine.ts';
-import { readMarker } from './marker.ts';
+import { writeDropIn, type NodeMachine } from './machine.ts';
+import { readMarker } from '../state/marker.ts';
 import type { HandOverRecord } from './record.ts';
 import { putLink } from './replace.ts';
 

@@ -13,7 +13,7 @@ import { createFakeMachine } from '../../test/support/guard/fake-machine.ts';
 import { handBack } from './hand-back.ts';
 import { handOver } from './hand-over.ts';
 import { rememberOwnSetup, takeInventory } from './inventory.ts';
-import { readMarker, removeMarker, writeMarker } from './marker.ts';
+import { readMarker, removeMarker, writeMarker } from '../state/marker.ts';
 import { followOwnKey } from './own-key.ts';
 import { listKeptFiles, readRecord } from './record.ts';
 

@@ -1,4 +1,4 @@
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { boundSetup } from './bound-unit.ts';
 import type { ClientSetup } from './client-setup.ts';
 import { cometbftSetup } from './cometbft.ts';

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { isWithin } from '../../adapters/os/client-files.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { readOwned, writeOwned } from '../../adapters/os/owned-files.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
@@ -22,11 +23,10 @@ import type { Invocation } from '../../chains/interface/node/launch.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
-import { isWithin } from '../machine/machine-facts.ts';
 import type { ClientSetup, WayBackInput } from './client-setup.ts';
 import type { Inventory } from './inventory.ts';
 import { isRunning, readGuardWatermark, writeDropIn, type NodeMachine } from './machine.ts';
-import { readMarker } from './marker.ts';
+import { readMarker } from '../state/marker.ts';
 import { listKeptFiles, readRecord } from './record.ts';
 import { putFile, resolveFolders } from './replace.ts';
 

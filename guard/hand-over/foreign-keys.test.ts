@@ -22,7 +22,7 @@ import { createLaunchSite } from '../../test/support/guard/launch-host.ts';
 import { handOver } from './hand-over.ts';
 import { takeInventory } from './inventory.ts';
 import { summarizeInventory } from './key-search.ts';
-import { removeMarker } from './marker.ts';
+import { removeMarker } from '../state/marker.ts';
 import { followOwnKey } from './own-key.ts';
 
 type ClientNode = Awaited<ReturnType<typeof createClientNode>>;

@@ -10,12 +10,12 @@ import { isEnded, type Lease } from '../../core/safety/lease.ts';
 import { getHandover } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, maxWatermark } from '../../core/safety/watermark.ts';
+import { getGuardUnit } from '../config/config.ts';
 import { readHighestTerm } from '../state/term-file.ts';
 import { getClientSetup } from './client-setups.ts';
 import { closeRecord, restoreFiles } from './files.ts';
 import { ownSetupFile, rememberOwnSetup, takeInventory, type Inventory } from './inventory.ts';
 import {
-  getGuardUnit,
   readGuardWatermark,
   removeDropIns,
   runSteps,
@@ -25,7 +25,7 @@ import {
   type HandOptions,
   type NodeMachine,
 } from './machine.ts';
-import { readMarker, removeMarker, writeMarker } from './marker.ts';
+import { readMarker, removeMarker, writeMarker } from '../state/marker.ts';
 import { isReversible, readRecord, writeRecord, type HandOverRecord } from './record.ts';
 import { restoreSettings } from './settings.ts';
 

@@ -19,7 +19,7 @@ import { handOver } from './hand-over.ts';
 import { takeInventory } from './inventory.ts';
 import { searchKeyFiles } from './key-search.ts';
 import type { NodeMachine } from './machine.ts';
-import { readMarker, removeMarker } from './marker.ts';
+import { readMarker, removeMarker } from '../state/marker.ts';
 
 /** A CometBFT node in a folder, with a fake systemd. The rig runs the same on a real one. */
 

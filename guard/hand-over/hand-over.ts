@@ -1,13 +1,12 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { resolveLinks } from '../../adapters/os/client-files.ts';
+import { resolveLinks, isWithin } from '../../adapters/os/client-files.ts';
 import type { Obstacle } from '../../chains/interface/node/launch.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
-import { isGuardSigner } from '../config.ts';
-import { isWithin } from '../machine/machine-facts.ts';
+import { isGuardSigner, getGuardUnit } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
 import { isPlainFullNode } from './cometbft.ts';
 import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';
@@ -20,7 +19,6 @@ import {
 } from './inventory.ts';
 import { findCopies, searchLimitMs, toKeyFolder, type Copies } from './key-search.ts';
 import {
-  getGuardUnit,
   isRunning,
   runSteps,
   startValidator,
@@ -29,7 +27,7 @@ import {
   type HandOptions,
   type NodeMachine,
 } from './machine.ts';
-import { readMarker, removeMarker, setStartBlocked, writeMarker } from './marker.ts';
+import { readMarker, removeMarker, setStartBlocked, writeMarker } from '../state/marker.ts';
 import { findOtherClient, type KeyUse } from './other-client.ts';
 import {
   getKeptFolder,

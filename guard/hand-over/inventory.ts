@@ -11,11 +11,11 @@ import type {
 } from '../../chains/interface/node/layout.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { readHighestTerm } from '../state/term-file.ts';
 import { ForeignKeySearch } from './foreign-keys.ts';
 import { KeyWalk, type FoundFile } from './key-walk.ts';
-import { readMarker } from './marker.ts';
+import { readMarker } from '../state/marker.ts';
 import { readRecord } from './record.ts';
 import { readSettings, settingsByPath } from './settings.ts';
 import { jsonFile } from './state-files.ts';

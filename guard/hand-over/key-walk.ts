@@ -1,10 +1,9 @@
 import { constants, type Dirent } from 'node:fs';
 import { open, opendir, realpath, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { isMissing, resolveLinks } from '../../adapters/os/client-files.ts';
+import { isMissing, resolveLinks, isWithin } from '../../adapters/os/client-files.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import type { FileContent, KeyMatch } from '../../chains/interface/node/layout.ts';
-import { isWithin } from '../machine/machine-facts.ts';
 
 /** Walks folders in search of key files. It opens no archive. */
 

@@ -8,7 +8,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import type { GuardConfig } from '../config.ts';
+import { getGuardUnit } from '../config/config.ts';
 import type { Inventory, InventoryHost } from './inventory.ts';
 import { getKeptFolder } from './record.ts';
 
@@ -36,9 +36,6 @@ export interface HandOptions {
   readonly state?: string | undefined;
   readonly home?: string | undefined;
 }
-
-export const getGuardUnit = ({ validator }: GuardConfig): string =>
-  `baton-guard@${validator}.service`;
 
 /** Every step can be repeated, so a command that was killed starts again with the first. */
 export type Step = readonly [description: string, run: () => void | Promise<void>];

@@ -18,7 +18,7 @@ import { createLaunchSite } from '../../test/support/guard/launch-host.ts';
 import { makeInvocation, makeLaunch } from '../../test/support/guard/launch.ts';
 import { handOver } from './hand-over.ts';
 import type { NodeMachine } from './machine.ts';
-import { readMarker } from './marker.ts';
+import { readMarker } from '../state/marker.ts';
 
 type ClientNode = Awaited<ReturnType<typeof createClientNode>>;
 

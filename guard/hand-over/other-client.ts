@@ -1,10 +1,14 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { identifyFile, isSameFile, listClientFolder } from '../../adapters/os/client-files.ts';
+import {
+  identifyFile,
+  isSameFile,
+  listClientFolder,
+  isWithin,
+} from '../../adapters/os/client-files.ts';
 import type { Obstacle, Outsider } from '../../chains/interface/node/launch.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { isWithin } from '../machine/machine-facts.ts';
 import { ownSetupFile, type Inventory } from './inventory.ts';
 import { KeyWalk, type FoundFile } from './key-walk.ts';
 import { isRunning, type NodeMachine } from './machine.ts';

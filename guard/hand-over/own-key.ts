@@ -7,7 +7,7 @@ import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/
 import type { KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import type { GateState } from '../companions/supervisor.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
 import {
   ownSetupFile,
@@ -24,7 +24,7 @@ import {
   removeMarker,
   setStartBlocked,
   writeMarker,
-} from './marker.ts';
+} from '../state/marker.ts';
 import { readRecord } from './record.ts';
 import { findObstacleNow, findStartObstacle } from './start-check.ts';
 

@@ -3,11 +3,12 @@ import { join } from 'node:path';
 import { findNodeHome, type NodeHome } from '../../chains/cometbft/node/node-home.ts';
 import { getChain } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
+import { getGuardUnit } from '../config/config.ts';
 import { setSignerAddress } from './cometbft.ts';
 import { closeRecord } from './files.ts';
 import { takeInventory } from './inventory.ts';
 import { searchKeyFiles } from './key-search.ts';
-import { getGuardUnit, removeDropIns, type NodeMachine } from './machine.ts';
+import { removeDropIns, type NodeMachine } from './machine.ts';
 import { isReversible, readRecord, type HandOverRecord } from './record.ts';
 
 /**

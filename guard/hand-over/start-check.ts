@@ -1,7 +1,7 @@
 import type { Obstacle } from '../../chains/interface/node/launch.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
 import { takeInventory, type Inventory, type InventoryHost } from './inventory.ts';
 

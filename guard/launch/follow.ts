@@ -2,7 +2,7 @@ import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { readClientFile, unlessMissing } from '../../adapters/os/client-files.ts';
 import { anyOf, shells, shellScript } from '../../adapters/os/workload.ts';
-import { readHead } from '../machine/unit-host.ts';
+import { readHead } from '../unit/unit-host.ts';
 import { isUnknown, locate, resolvePath, toGap, type Command, type Findings } from './command.ts';
 import type { LaunchHost } from './host.ts';
 import { parseOptions } from './options.ts';

@@ -1,5 +1,5 @@
 import { runCommand, type CommandResult } from '../../adapters/os/commands.ts';
-import { toTransientUnit } from '../machine/unit-host.ts';
+import { toTransientUnit } from '../unit/unit-host.ts';
 import { findUser } from './user.ts';
 
 /** The machine, as the launch reader queries it. */

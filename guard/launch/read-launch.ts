@@ -5,7 +5,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { parseProperties, type CommandResult } from '../../adapters/os/commands.ts';
 import type { ClientLaunch, Invocation } from '../../chains/interface/node/launch.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { removeDuplicates, toGap, toInvocation, type Command, type Findings } from './command.ts';
 import { ContainerReader } from './containers.ts';
 import { followCommand, runtimes } from './follow.ts';

@@ -1,7 +1,8 @@
 import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats } from 'node:fs';
 import { release } from 'node:os';
-import { dirname, normalize, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { isSea } from 'node:sea';
+import { isWithin } from '../../adapters/os/client-files.ts';
 import { sampleClocks, type ClockSample } from '../../adapters/os/clock.ts';
 
 /** Reads and parses what the kernel reports about a machine. */
@@ -37,12 +38,6 @@ export interface Mount {
   readonly type: string;
   readonly options: readonly string[];
 }
-
-/** Both paths are absolute, and are normalized so that `..` cannot escape. */
-export const isWithin = (path: string, folder: string): boolean =>
-  `${normalize(path)}/`.startsWith(
-    folder === '/' ? '/' : `${normalize(folder).replace(/\/$/, '')}/`,
-  );
 
 export const isTrusted = (machine: Machine, { uid }: FileFacts): boolean =>
   uid === 0 || uid === machine.uid;

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import {
   findMount,
   parseDiskSwaps,

@@ -1,13 +1,13 @@
 import { dirname, join } from 'node:path';
+import { isWithin } from '../../adapters/os/client-files.ts';
 import { registry } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
 import { findClockFault } from '../../adapters/os/clock.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { findHibernationSetup } from './hibernation.ts';
 import {
   resolveExistingPart,
   isTrusted,
-  isWithin,
   findMount,
   listParents,
   parseDiskSwaps,

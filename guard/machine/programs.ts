@@ -7,7 +7,7 @@ import { registry } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
 import { runCommand, Systemctl } from '../../adapters/os/commands.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import {
   resolveExistingPart,
   isTrusted,

@@ -2,7 +2,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { thisMachine } from './machine-facts.ts';
 import { createCommandRunner, loadAdminCommand } from './programs.ts';
 

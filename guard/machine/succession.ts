@@ -8,12 +8,20 @@ import type { InheritedClient } from '../../chains/interface/node/driver.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { term } from '../../core/safety/ids.ts';
-import type { Succession } from '../options.ts';
 
 /**
  * How a guard leaves its client to the next one: a file named `keyless` or `signing`, in a folder
  * that no boot keeps. With neither, guard/systemd/after-guard.sh stops the client when the guard ends.
  */
+
+/** Passes a running client from one guard to the next, within one boot. */
+export interface Succession {
+  readonly inherited: InheritedClient | null;
+  /** With null, the client is stopped if this guard ends. @throws Error if the old record remains. */
+  readonly record: (client: InheritedClient | null) => void;
+  /** Whether systemd is about to start another guard with the same settings. */
+  readonly hasSuccessor: () => Promise<boolean>;
+}
 
 const kinds = ['keyless', 'signing'] as const;
 const storedClient = z.object({

@@ -11,7 +11,7 @@ import { hasSigningKey, type Member } from '../../core/guard/member.ts';
 import { getReportIntervalMs } from '../../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { GateState } from '../companions/supervisor.ts';
 import type { GuardStatus } from '../reporting/metrics.ts';

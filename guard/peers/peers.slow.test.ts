@@ -25,7 +25,12 @@ import {
 } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { requestPromise } from './client.ts';
-import { checkPeers, parseAddress, peers as peersShape, type PeersConfig } from './config.ts';
+import {
+  checkPeers,
+  parseAddress,
+  peers as peersShape,
+  type PeersConfig,
+} from '../config/peers.ts';
 import { Peers, type GuardView } from './peers.ts';
 import { PeerServer } from './server.ts';
 import { encodeSignedLine } from './wire.ts';

@@ -11,11 +11,11 @@ import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { toPublicKey } from '../../adapters/os/ed25519.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { Reporter } from '../reporting/reporter.ts';
 import { requestPromise, type Peer } from './client.ts';
-import { parseAddress, type PeersConfig } from './config.ts';
+import { parseAddress, type PeersConfig } from '../config/peers.ts';
 import { PeerServer } from './server.ts';
 
 /**

@@ -5,7 +5,7 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import { formatListenAddress, type ListenAddress } from '../../core/listen-address.ts';
 import { metricsContentType } from '../../core/prometheus.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { formatGuardMetrics, type GuardStatus } from './metrics.ts';
 
 /**

@@ -2,8 +2,8 @@ import type { Health } from '../../chains/interface/node/driver.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import type { CompanionState } from '../../core/guard/companions.ts';
 import { buildInfo, formatMetrics, toSeconds, type Metric } from '../../core/prometheus.ts';
-import type { GuardConfig } from '../config.ts';
-import { guardVersion } from '../version.ts';
+import type { GuardConfig } from '../config/config.ts';
+import { guardVersion } from '../config/version.ts';
 
 /** The metrics of a guard. Their names and labels are public. */
 

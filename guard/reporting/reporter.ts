@@ -38,7 +38,7 @@ import {
 import { findAbandonedTerm } from '../../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { hasEnded, isFromThisDisk, isStatedEnded } from '../../core/safety/writer-record.ts';
-import type { GuardConfig } from '../config.ts';
+import type { GuardConfig } from '../config/config.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { HomeTable } from '../state/table-file.ts';
 import type { WriterStore } from '../state/writer-file.ts';

@@ -15,7 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
-import { stateFormat } from '../../guard/version.ts';
+import { stateFormat } from '../../guard/config/version.ts';
 import { readScript } from '../stack/documents.ts';
 import { withBlstLibraries } from './blst.ts';
 import { polyfillsFile } from './built.ts';

@@ -76,7 +76,7 @@ mainSteps:
           keep_term() { { printf '%s\n' "$term_record" >"$state/term.new" && sync "$state/term.new" && mv -f "$state/term.new" "$state/term"; } 2>/dev/null; }
           keep_term || true
 
-          # --- What the unit launches. guard/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
+          # --- What the unit launches. guard/unit/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
           # A masked unit shows nothing, so a fence and the uninstaller keep what it showed before.
           shown=$(systemctl show -p Type,RemainAfterExit,PAMName,EnvironmentFiles,User,Group,SupplementaryGroups,Environment,ExecCondition,ExecStartPre,ExecStartPost,ExecStop,ExecStopPost,ExecStart "$unit" 2>/dev/null) || shown=''
           values() { printf '%s\n' "$shown" | sed -n "s/^$1=\(..*\)/\1/p"; }

@@ -42,7 +42,7 @@ mainSteps:
           mark=$(fact WATERMARK_FILE)
           state="$root${mark%/*}"
 
-          # --- What the unit launches. guard/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
+          # --- What the unit launches. guard/unit/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
           # A masked unit shows nothing, so a fence and the uninstaller keep what it showed before.
           shown=$(systemctl show -p Type,RemainAfterExit,PAMName,EnvironmentFiles,User,Group,SupplementaryGroups,Environment,ExecCondition,ExecStartPre,ExecStartPost,ExecStop,ExecStopPost,ExecStart "$unit" 2>/dev/null) || shown=''
           values() { printf '%s\n' "$shown" | sed -n "s/^$1=\(..*\)/\1/p"; }

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154
 # Shares its variables with the scripts that include it. This header is not deployed.
 
-# --- What the unit launches. guard/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
+# --- What the unit launches. guard/unit/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
 # A masked unit shows nothing, so a fence and the uninstaller keep what it showed before.
 shown=$(systemctl show -p Type,RemainAfterExit,PAMName,EnvironmentFiles,User,Group,SupplementaryGroups,Environment,ExecCondition,ExecStartPre,ExecStartPost,ExecStop,ExecStopPost,ExecStart "$unit" 2>/dev/null) || shown=''
 values() { printf '%s\n' "$shown" | sed -n "s/^$1=\(..*\)/\1/p"; }

@@ -16,7 +16,7 @@ import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { parseGuardConfig } from '../../guard/config.ts';
+import { parseGuardConfig } from '../../guard/config/config.ts';
 import { identifyHomeTable } from '../../guard/state/table-file.ts';
 import { persistTerm } from '../../guard/state/term-file.ts';
 import { WriterFile } from '../../guard/state/writer-file.ts';

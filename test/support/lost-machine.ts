@@ -1,4 +1,4 @@
-import type { Incident, Member } from '../../core/failover/incident.ts';
+import type { Incident, Member } from '../../core/failover/fencing/incident.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { amber, makeReport, t } from './core.ts';
 

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import type { MoveSubject } from '../../core/failover/placement/plan-moves.ts';
+import type { MoveSubject } from '../../core/failover/assess/plan-moves.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { amber, birch, cedar, makeConfig, makeLease, makeReport } from './core.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Incident } from '../../../core/failover/incident.ts';
+import type { Incident } from '../../../core/failover/fencing/incident.ts';
 import { amber, birch, run, t, v } from '../../../test/support/core.ts';
 import { get, ifAbsent, ifEqual, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { incident, type Incident } from '../../../core/failover/incident.ts';
+import { incident, type Incident } from '../../../core/failover/fencing/incident.ts';
 import { nodeId, type ExecutionName, type NodeId } from '../../../core/safety/ids.ts';
 import { absent, putIf, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';

@@ -18,7 +18,7 @@ import { NotReadyError } from '../../../core/guard/distress.ts';
 
 /**
  * A unit and everything that it launches. `isDown` is true only if systemd reports the unit down
- * and none of its processes or containers is known to run (guard/validator-unit.ts).
+ * and none of its processes or containers is known to run (guard/unit/validator-unit.ts).
  */
 export interface Units {
   start(unit: string): Promise<boolean>;

@@ -5,7 +5,7 @@ import { precondition } from '../../../core/failover/assess/check-result.ts';
 import { executionName, nodeId } from '../../../core/safety/ids.ts';
 import { allVerdictStates } from '../../../core/watch/verdict.ts';
 import { text, ms, count, validator, lease } from '../../io/json-fields.ts';
-import { outlooks } from '../../../core/failover/fencing/proof-outlook.ts';
+import { outlooks } from '../../../core/failover/readiness/proof-outlook.ts';
 import { evidenceKinds } from '../../../core/safety/evidence.ts';
 
 export const explainExecutionJson = z.object({

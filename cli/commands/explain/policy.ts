@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Assessment } from '../../../core/failover/assess/assess.ts';
 import type { Precondition } from '../../../core/failover/assess/check-result.ts';
-import { getLimits } from '../../../core/failover/limits/validator-limits.ts';
+import { getLimits } from '../../../core/failover/assess/validator-limits.ts';
 import { getReadiness, moveKinds } from '../../../core/failover/readiness/standby.ts';
 import { nodeLabel, type Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -17,7 +17,7 @@ import {
   hypotheticalCause,
   type PredictionState,
 } from '../../../core/failover/assess/predict.ts';
-import { uncheckedFences } from '../../../core/failover/fencing/proof-outlook.ts';
+import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.ts';
 
 export const scenarios = [
   {

@@ -20,10 +20,10 @@ import { requireRemovable } from '../../operations/admission/handed-over.ts';
 import { highestWatermark } from '../../operations/admission/watermark.ts';
 import { readArbiter } from '../../operations/arbiter-lanes.ts';
 import { type Context, parseValidator, requireYes } from '../../operations/context.ts';
-import { endLease } from '../../operations/end-lease.ts';
+import { endLease } from '../../operations/retire/end-lease.ts';
 import { writeAtomically, readOptionalText } from '../../io/files.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { readFinalWatermark } from '../../operations/final-watermark.ts';
+import { readFinalWatermark } from '../../operations/retire/final-watermark.ts';
 import type { exportKeyJson } from './json.ts';
 import { type exportedKey } from '../../operations/exported-key.ts';
 

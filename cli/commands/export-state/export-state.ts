@@ -9,7 +9,10 @@ import type { ChainNotSeenOption } from '../../operations/admission/silence.ts';
 import { type Context, parseValidator } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { exportStateJson } from './json.ts';
-import { requireNoLaterSignature, readFinalWatermark } from '../../operations/final-watermark.ts';
+import {
+  requireNoLaterSignature,
+  readFinalWatermark,
+} from '../../operations/retire/final-watermark.ts';
 
 /** The state is meant for another signer, which must not start beside the key's new owner. */
 const requireKeyUnmoved = async (

@@ -11,7 +11,7 @@ import { listPrepared } from '../../../functions/queries/monitored.ts';
 import { readNodesConfig } from '../../../functions/queries/validator.ts';
 import { requireRemovable } from '../../operations/admission/handed-over.ts';
 import { type Context, requireYes } from '../../operations/context.ts';
-import { endLease } from '../../operations/end-lease.ts';
+import { endLease } from '../../operations/retire/end-lease.ts';
 import {
   type Admin,
   type AdminOptions,

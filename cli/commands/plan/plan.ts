@@ -21,7 +21,7 @@ import {
   toMonitoredJson,
   type MonitoredChange,
 } from '../../operations/plan/monitored-changes.ts';
-import { reviewStack } from '../../operations/plan/stack-warning.ts';
+import { reviewStack } from '../../operations/apply/stack-warning.ts';
 import { findFarWatermark, withWatermarkWarning } from '../../operations/plan/watermarks.ts';
 import type { planJson } from './json.ts';
 

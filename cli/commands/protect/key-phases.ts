@@ -9,7 +9,7 @@ import { pollUntil } from '../../operations/nodes/step.ts';
 import { locateKey } from '../../operations/seal/locate-key.ts';
 import { seal, type SealOptions } from '../../operations/seal/seal.ts';
 import type { SshHost } from '../../operations/ssh/host.ts';
-import { removeKeptKey } from '../../operations/ssh/remove-kept-key.ts';
+import { removeKeptKey } from '../../operations/seal/remove-kept-key.ts';
 import {
   getFirstHolder,
   hasBegunEnrolment,

@@ -12,7 +12,7 @@ import {
   parseFreeText,
   requireYes,
 } from '../../operations/context.ts';
-import { endLease } from '../../operations/end-lease.ts';
+import { endLease } from '../../operations/retire/end-lease.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { retireJson } from './json.ts';
 

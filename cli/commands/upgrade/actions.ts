@@ -28,7 +28,7 @@ import { type RollActions, upgradeStopped } from './roll.ts';
 import { requireValidatorState } from '../../../functions/queries/validator-state.ts';
 import { observeNamedValidator } from '../../operations/validator-state.ts';
 import { predictFailover } from '../../../core/failover/assess/predict.ts';
-import { uncheckedFences } from '../../../core/failover/fencing/proof-outlook.ts';
+import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.ts';
 
 /** Implements the steps of roll.ts in AWS. */
 

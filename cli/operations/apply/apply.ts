@@ -22,7 +22,7 @@ import {
   isPending,
   toMonitoredJson,
 } from '../plan/monitored-changes.ts';
-import { reviewStack } from '../plan/stack-warning.ts';
+import { reviewStack } from './stack-warning.ts';
 import {
   findFarWatermark,
   requireAccepted,

@@ -9,7 +9,7 @@ import { getPrincipalName, isApprover, maySelfApprove } from '../../../core/safe
 import { pluralize } from '../../../core/format.ts';
 import { fail, diagnose, ok, checkObserved, type Diagnosis, type HealthState } from './finding.ts';
 import type { Observed } from '../../../core/observed.ts';
-import { isGroup } from '../../../core/failover/fencing/proof-outlook.ts';
+import { isGroup } from '../../../core/failover/readiness/proof-outlook.ts';
 
 /** Checks a validator's stored configuration against the rules of this version. */
 

@@ -5,7 +5,7 @@ import {
 } from '../../../core/failover/assess/predict.ts';
 import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';
 import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
-import type { FenceFacts } from '../../../core/failover/fencing/proof-outlook.ts';
+import type { FenceFacts } from '../../../core/failover/readiness/proof-outlook.ts';
 import { lacksOnlyActiveKeys } from '../../../core/failover/readiness/standby.ts';
 
 /** An operator has caused the obstacle on purpose, or it ends by itself. */

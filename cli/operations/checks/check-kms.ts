@@ -1,8 +1,8 @@
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { checkKmsKey, type KmsKeyInfo } from '../../../core/config/kms-key.ts';
+import { checkKmsKey } from '../../../core/config/kms-key.ts';
+import type { KmsKeyFacts } from '../stack/stack-reader.ts';
 import { fail, diagnose, ok, checkObserved, type Diagnosis } from './finding.ts';
-import type { Observed } from '../../../core/observed.ts';
 import { toRoleKey } from './check-config.ts';
 
 /**
@@ -55,14 +55,6 @@ export const onlyNodesSign = (policy: unknown, nodes: ValidatorConfig['nodes']):
     )
   );
 };
-
-export interface KmsKeyFacts {
-  readonly key: Observed<KmsKeyInfo>;
-  /** The parsed key policy. */
-  readonly policy: Observed<unknown>;
-  /** The validator's public key, in base64. */
-  readonly publicKey: string;
-}
 
 const permissionHint =
   'Check that your role has DoctorPolicy, that the stack’s SigningKeyArns lists the key, and that the key is enabled.';

@@ -10,12 +10,12 @@ import type { Context } from '../context.ts';
 import { getExpectedPublicKey } from '../kms-key.ts';
 import { parseYaml } from '../../io/yaml.ts';
 import type { Observed } from '../../../core/observed.ts';
-import type { KmsKeyFacts } from './check-kms.ts';
 import type {
   DocumentFacts,
   StackFacts,
   ValidatorFacts,
   StackReader,
+  KmsKeyFacts,
 } from '../stack/stack-reader.ts';
 import { toUnobserved } from './finding.ts';
 

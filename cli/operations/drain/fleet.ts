@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { MachineFacts } from '../../../core/drain/obstacles.ts';
 import type { DrainRecord } from '../../../core/drain/record.ts';
 import type { Frozen } from '../../../core/failover/limits/breaker.ts';
-import type { MoveSubject } from '../../../core/failover/placement/plan-moves.ts';
+import type { MoveSubject } from '../../../core/failover/assess/plan-moves.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { toMachineFacts } from '../../../core/view/drains.ts';
 import { listMonitored, readMonitoredSnapshots } from '../../../functions/queries/monitored.ts';

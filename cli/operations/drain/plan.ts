@@ -10,7 +10,7 @@ import {
   type MoveGoal,
   type MovePlan,
   type MoveSubject,
-} from '../../../core/failover/placement/plan-moves.ts';
+} from '../../../core/failover/assess/plan-moves.ts';
 import { batchId, type ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { findObstacles } from '../../../core/view/drains.ts';

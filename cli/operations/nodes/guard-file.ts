@@ -4,7 +4,7 @@ import { formatPosition } from '../../../core/config/field-error.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
-import { validateGuardConfig } from '../../../guard/config.ts';
+import { validateGuardConfig } from '../../../guard/config/config.ts';
 import { unit } from '../draft/answers.ts';
 import { guardFilePath, listPlaceholders } from '../draft/next-steps.ts';
 import { readYaml } from '../../io/yaml.ts';

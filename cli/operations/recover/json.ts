@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { evidenceKinds } from '../../../core/safety/evidence.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { watermark } from '../../../core/safety/watermark.ts';
-import { outlooks } from '../../../core/failover/fencing/proof-outlook.ts';
+import { outlooks } from '../../../core/failover/readiness/proof-outlook.ts';
 import { text } from '../../io/json-fields.ts';
 
 /** What `recover --json` prints. */

@@ -16,7 +16,7 @@ import {
   canProve,
   hasQuorumWithout,
   type Prospect,
-} from '../../../core/failover/fencing/proof-outlook.ts';
+} from '../../../core/failover/readiness/proof-outlook.ts';
 import type { FailoverPrediction } from '../../../core/failover/assess/predict.ts';
 
 /**

@@ -14,7 +14,7 @@ import { observedValue } from '../../../core/observed.ts';
 import {
   suggestPolicyChanges,
   predictEvidence,
-} from '../../../core/failover/fencing/proof-outlook.ts';
+} from '../../../core/failover/readiness/proof-outlook.ts';
 import { readMachines, readClients } from '../checks/read.ts';
 import { estimateWatermark, type RecoveryState } from './next-step.ts';
 import { observeNamedValidator, getHolderFacts } from '../validator-state.ts';

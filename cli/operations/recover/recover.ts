@@ -4,7 +4,7 @@ import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { nodeLabel, parseValidator, parseFreeText, type Context } from '../context.ts';
-import type { Prospect } from '../../../core/failover/fencing/proof-outlook.ts';
+import type { Prospect } from '../../../core/failover/readiness/proof-outlook.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult, JsonOutput } from '../../io/output.ts';
 import {

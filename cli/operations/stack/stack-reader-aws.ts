@@ -20,7 +20,7 @@ import { BatonError } from '../../../core/errors.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { AlarmFacts, StackReader } from './stack-reader.ts';
-import type { InstanceFacts } from '../../../core/failover/fencing/proof-outlook.ts';
+import type { InstanceFacts } from '../../../core/failover/readiness/proof-outlook.ts';
 
 /** Implements StackReader with the AWS SDK. */
 

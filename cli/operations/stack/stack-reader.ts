@@ -1,9 +1,9 @@
 import type { SecretsStatus } from '../../../adapters/aws/secrets/secrets.ts';
+import type { KmsKeyInfo } from '../../../core/config/kms-key.ts';
 import type { NamedSite } from '../../../core/config/site.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Observed } from '../../../core/observed.ts';
-import type { KmsKeyFacts } from '../checks/check-kms.ts';
-import type { InstanceFacts } from '../../../core/failover/fencing/proof-outlook.ts';
+import type { InstanceFacts } from '../../../core/failover/readiness/proof-outlook.ts';
 
 /**
  * The read-only AWS queries of `baton doctor`. Each rejects with a BatonError if it gets no
@@ -94,4 +94,12 @@ export interface ValidatorFacts {
   readonly head: Observed<number | null>;
   /** Null if the validator uses a sealed key. */
   readonly kmsKey: KmsKeyFacts | null;
+}
+
+export interface KmsKeyFacts {
+  readonly key: Observed<KmsKeyInfo>;
+  /** The parsed key policy. */
+  readonly policy: Observed<unknown>;
+  /** The validator's public key, in base64. */
+  readonly publicKey: string;
 }

@@ -1,6 +1,6 @@
 import { pluralize } from '../../format.ts';
 import type { Lease } from '../../safety/lease.ts';
-import { getLimits, maxUnsignedInARow, type ValidatorLimits } from '../limits/validator-limits.ts';
+import { getLimits, maxUnsignedInARow, type ValidatorLimits } from './validator-limits.ts';
 import type { AssessInput } from './assess-input.ts';
 import {
   askInstead,

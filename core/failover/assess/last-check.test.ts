@@ -23,7 +23,7 @@ import {
   getLastCheckScope,
   type HolderObservation,
 } from './last-check.ts';
-import { type OutlookInput, uncheckedFences } from '../fencing/proof-outlook.ts';
+import { type OutlookInput, uncheckedFences } from '../readiness/proof-outlook.ts';
 
 const plan: Plan = {
   validator: v,

@@ -11,7 +11,7 @@ import {
   predictEvidence,
   canProve,
   explainNoProof,
-} from '../fencing/proof-outlook.ts';
+} from '../readiness/proof-outlook.ts';
 
 /**
  * The rules of the last check before a term is taken. Taking the term stops the holder, so the

@@ -8,7 +8,7 @@ import {
   predictEvidence,
   type FenceFacts,
   type Prospect,
-} from '../fencing/proof-outlook.ts';
+} from '../readiness/proof-outlook.ts';
 import { isPlacementKnown } from '../placement/placement.ts';
 import { needsProof, type Cause, type Plan } from '../plan.ts';
 import { explainNotReady, getReadiness, moveKinds } from '../readiness/standby.ts';

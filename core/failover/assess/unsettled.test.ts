@@ -3,7 +3,7 @@ import { byWatch, makeAssessInput } from '../../../test/support/assess.ts';
 import { amber, birch, fencing, makeConfig, proof, run, t } from '../../../test/support/core.ts';
 import { epochMs } from '../../safety/time.ts';
 import type { AssessInput } from './assess-input.ts';
-import { getLimitEndMs } from '../limits/validator-limits.ts';
+import { getLimitEndMs } from './validator-limits.ts';
 import type { Attempt } from '../attempts.ts';
 import {
   findUnsettledMove,

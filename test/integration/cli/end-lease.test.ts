@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
-import { endLease } from '../../../cli/operations/end-lease.ts';
+import { endLease } from '../../../cli/operations/retire/end-lease.ts';
 import { fenceByCommand } from '../../../cli/commands/node/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';

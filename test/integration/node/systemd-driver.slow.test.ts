@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseNode } from '../../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../../chains/systemd/node/driver.ts';
 import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
-import { guardConfig, loadGuardConfig } from '../../../guard/config.ts';
+import { guardConfig, loadGuardConfig } from '../../../guard/config/config.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl } from '../../../adapters/os/commands.ts';

@@ -37,7 +37,7 @@ import { FakeWorld } from '../../support/deps.ts';
 import { createHealthyStack } from '../../support/cli/healthy-stack.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { makeAssessInput } from '../../support/assess.ts';
-import { uncheckedFences } from '../../../core/failover/fencing/proof-outlook.ts';
+import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.ts';
 import { checkFailover } from '../../../cli/operations/checks/check-failover.ts';
 
 /** docs/reference/doctor.md explains exactly the checks that exist. */

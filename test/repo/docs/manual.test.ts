@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { validatorsFile } from '../../../chains/registries/chains.ts';
 import { runbookByConcern } from '../../../core/view/findings.ts';
 import { metricTable } from '../../../functions/middleware/metrics.ts';
-import { guardConfig } from '../../../guard/config.ts';
+import { guardConfig } from '../../../guard/config/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
 import { requireTree } from '../../../local/template/read.ts';
 import { buildInertProgram } from './schema.ts';

@@ -9,7 +9,7 @@ import { getNodeCode } from '../../../chains/registries/nodes.ts';
 import { StateFile } from '../../../chains/shared/signer/watermark-file.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { parseGuardConfig } from '../../../guard/config.ts';
+import { parseGuardConfig } from '../../../guard/config/config.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl } from '../../../adapters/os/commands.ts';
 

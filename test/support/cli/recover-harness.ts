@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
-import type { Prospect } from '../../../core/failover/fencing/proof-outlook.ts';
+import type { Prospect } from '../../../core/failover/readiness/proof-outlook.ts';
 import {
   baton,
   client,

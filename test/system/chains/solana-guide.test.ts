@@ -4,7 +4,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { registry } from '../../../chains/registries/chains.ts';
 import { parseConfig, parseNode } from '../../../chains/solana/config.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
-import { parseGuardConfig } from '../../../guard/config.ts';
+import { parseGuardConfig } from '../../../guard/config/config.ts';
 import { t } from '../../support/core.ts';
 import { Guide } from '../../support/guide.ts';
 import { SolanaHarness, slotMs } from './solana.ts';

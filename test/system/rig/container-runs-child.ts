@@ -1,7 +1,7 @@
 import { execSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { timing } from '../../../core/safety/timing.ts';
-import { createValidatorUnit } from '../../../guard/machine/unit-host.ts';
+import { createValidatorUnit } from '../../../guard/unit/unit-host.ts';
 
 /** Runs on the machine of container-runs.rig.test.ts, and prints what a guard sees after a command. */
 

@@ -1,5 +1,5 @@
 import { fromSignState } from '../../../../chains/cometbft/keys/sign-state.ts';
-import { parseGuardConfig } from '../../../../guard/config.ts';
+import { parseGuardConfig } from '../../../../guard/config/config.ts';
 import { parseHealth, parseSlot } from '../../../../chains/systemd/node/driver.ts';
 import { signedFrame } from '../../../../chains/cometbft/node/privval/write.ts';
 import { parseSignState } from '../../../../chains/shared/signer/watermark-file.ts';
@@ -127,7 +127,7 @@ const isGuardConfig = check.isShape({
 
 const guardConfig = target<Input>({
   name: 'guard-config',
-  about: 'guard/config.ts parseGuardConfig',
+  about: 'guard/config/config.ts parseGuardConfig',
   make: (random, valid) => {
     const usesPeers = random.once(4);
     const isActiveActive = !usesPeers && random.once(4);

@@ -15,7 +15,7 @@ import { fenceModel } from './model.ts';
 import { getNodeName, newExecution, type Scope, type World } from './world.ts';
 
 /**
- * An operator ends the lease (cli/operations/end-lease.ts) while executions run. The key may then leave
+ * An operator ends the lease (cli/operations/retire/end-lease.ts) while executions run. The key may then leave
  * the stack, so no node may sign, and only a new term may revive the lease.
  */
 

@@ -7,7 +7,7 @@ export const guardBugs: readonly Bug[] = [
       'An empty cgroup counts as stopped, but it held only the docker client and the container signs on.',
     edits: [
       edit(
-        'guard/validator-unit.ts',
+        'guard/unit/validator-unit.ts',
         "return workload.kind === 'container' ? new Containers(workload, this.#options.host) : null;",
         'return null;',
       ),

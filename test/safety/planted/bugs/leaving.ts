@@ -63,7 +63,7 @@ export const leavingBugs: readonly Bug[] = [
       'retire --attest does not read the chain, where a holder that is cut off from AWS still signs.',
     edits: [
       edit(
-        'cli/operations/end-lease.ts',
+        'cli/operations/retire/end-lease.ts',
         'await requireSilentHolder(',
         '((..._: unknown[]) => null)(',
       ),
@@ -73,7 +73,7 @@ export const leavingBugs: readonly Bug[] = [
   {
     name: 'state-exported-while-it-signs',
     story: 'export-state takes a guard that does not report for a holder that does not sign.',
-    edits: [edit('cli/operations/final-watermark.ts', 'await requireSilence(lease);', '')],
+    edits: [edit('cli/operations/retire/final-watermark.ts', 'await requireSilence(lease);', '')],
     catchers,
   },
 ];

@@ -9,7 +9,7 @@ import {
 } from '../../../../chains/cometbft/node/member-driver.ts';
 import type { Disk } from '../../../../chains/shared/signer/watermark-file.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
-import type { GuardConfig } from '../../../../guard/config.ts';
+import type { GuardConfig } from '../../../../guard/config/config.ts';
 import { MemberGuard, type MemberGuardOptions } from '../../../../guard/member/member-guard.ts';
 import { MemberTable } from '../../../../guard/member/member-table.ts';
 

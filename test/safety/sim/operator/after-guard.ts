@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import type { InheritedClient } from '../../../../chains/interface/node/driver.ts';
-import type { Succession } from '../../../../guard/options.ts';
+import type { Succession } from '../../../../guard/machine/succession.ts';
 import type { After, Systemd } from './systemd.ts';
 
 const maxWaitMs = 30_000;

@@ -7,8 +7,9 @@ import {
 } from '../../../../chains/cometbft/node/privval/read.ts';
 import { getNodeCode } from '../../../../chains/registries/nodes.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
-import type { GuardConfig } from '../../../../guard/config.ts';
-import type { ValidatorUnit } from '../../../../guard/validator-unit.ts';
+import type { GuardConfig } from '../../../../guard/config/config.ts';
+import type { Succession } from '../../../../guard/machine/succession.ts';
+import type { ValidatorUnit } from '../../../../guard/unit/validator-unit.ts';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import type { Daemon } from '../node/guard-run.ts';
 import type { Machine } from '../node/machine.ts';
@@ -18,7 +19,6 @@ import { createExec, openValidatorUnit } from './guard-host.ts';
 import { currentMachine } from './sandbox.ts';
 import { Signer } from './signer.ts';
 import { failure, printed, Systemd, unitName, type After } from './systemd.ts';
-import type { Succession } from '../../../../guard/options.ts';
 import { AfterGuard } from './after-guard.ts';
 import { parseUnit, readShippedUnit } from './unit-settings.ts';
 

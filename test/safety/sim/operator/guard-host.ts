@@ -1,7 +1,7 @@
 import { runCommand, type CommandResult } from '../../../../adapters/os/commands.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
-import type { GuardConfig } from '../../../../guard/config.ts';
-import { ValidatorUnit, type StopSentinel } from '../../../../guard/validator-unit.ts';
+import type { GuardConfig } from '../../../../guard/config/config.ts';
+import { ValidatorUnit, type StopSentinel } from '../../../../guard/unit/validator-unit.ts';
 import type { SimDisk } from '../node/disk.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Proc } from '../node/proc.ts';
@@ -10,7 +10,7 @@ import type { After } from './systemd.ts';
 
 /** How a guard reaches the programs and the validator's unit of its simulated machine. */
 
-// As guard/machine/unit-host.ts sets them.
+// As guard/unit/unit-host.ts sets them.
 const systemctlTimeoutMs = 3_000;
 const runtimeTimeoutMs = 5_000;
 const observationFile = '/var/lib/baton/launch';

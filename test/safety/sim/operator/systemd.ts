@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
-import type { StopSentinel } from '../../../../guard/validator-unit.ts';
+import type { StopSentinel } from '../../../../guard/unit/validator-unit.ts';
 import type { UnitSettings } from './unit-settings.ts';
 
 /** systemd during one boot, with one validator unit of Type=simple. */
@@ -58,7 +58,7 @@ const getResult = (status: ExitStatus): string => {
 export class Systemd {
   /** The file of adapters/os/start-lock.ts exists. */
   isStartLocked = false;
-  /** The unit of guard/machine/stop-sentinel.ts, which is part of this one. */
+  /** The unit of guard/unit/stop-sentinel.ts, which is part of this one. */
   readonly stopSentinel: StopSentinel = {
     arm: async () => (this.#isSentinelActive = true),
     hasSeenStop: async () => !this.#isSentinelActive,

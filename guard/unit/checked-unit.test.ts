@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { DistressError } from '../core/guard/distress.ts';
-import { durationMs } from '../core/safety/time.ts';
-import { VirtualClock } from '../test/support/virtual-clock.ts';
+import { DistressError } from '../../core/guard/distress.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { CheckedUnit, type StartCheck } from './checked-unit.ts';
 
 const name = 'client.service';

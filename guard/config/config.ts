@@ -1,21 +1,21 @@
 import { readFileSync, statSync } from 'node:fs';
 import * as z from 'zod';
-import { registry } from '../chains/registries/chains.ts';
-import { checkPart } from '../core/config/field-error.ts';
-import { readJson } from '../core/config/json-text.ts';
-import { requireLiteral } from '../core/config/normalize.ts';
-import { parseFields } from '../core/config/parse-fields.ts';
-import { checkTiming } from '../core/config/check-timing.ts';
-import type { ChainConfig } from '../core/config/config.ts';
-import { regionName } from '../core/config/site.ts';
-import { BatonError } from '../core/errors.ts';
-import { companionUnit, maxCompanions } from '../core/guard/companions.ts';
-import { parseListenAddress, type ListenAddress } from '../core/listen-address.ts';
-import { nodeId, validatorId } from '../core/safety/ids.ts';
-import { timing } from '../core/safety/timing.ts';
-import { decodeText } from '../adapters/os/text-file.ts';
-import { launches } from '../adapters/os/workload.ts';
-import { checkPeers, peers } from './peers/config.ts';
+import { registry } from '../../chains/registries/chains.ts';
+import { checkPart } from '../../core/config/field-error.ts';
+import { readJson } from '../../core/config/json-text.ts';
+import { requireLiteral } from '../../core/config/normalize.ts';
+import { parseFields } from '../../core/config/parse-fields.ts';
+import { checkTiming } from '../../core/config/check-timing.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
+import { regionName } from '../../core/config/site.ts';
+import { BatonError } from '../../core/errors.ts';
+import { companionUnit, maxCompanions } from '../../core/guard/companions.ts';
+import { parseListenAddress, type ListenAddress } from '../../core/listen-address.ts';
+import { nodeId, validatorId } from '../../core/safety/ids.ts';
+import { timing } from '../../core/safety/timing.ts';
+import { decodeText } from '../../adapters/os/text-file.ts';
+import { launches } from '../../adapters/os/workload.ts';
+import { checkPeers, peers } from './peers.ts';
 
 /**
  * The guard's configuration file, `/etc/baton/<validator>.json`. The installer writes it, and the
@@ -183,3 +183,6 @@ export const loadGuardConfig = (file: string): GuardConfig => {
   }
   return parseGuardConfig(text, file);
 };
+
+export const getGuardUnit = ({ validator }: GuardConfig): string =>
+  `baton-guard@${validator}.service`;

@@ -4,8 +4,8 @@ import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { findShortage, readStackSize } from '../checks/check-watchers.ts';
 import type { Context } from '../context.ts';
-import type { Changes } from './changes.ts';
-import { findStackWarning } from './monitored-changes.ts';
+import type { Changes } from '../plan/changes.ts';
+import { findStackWarning } from '../plan/monitored-changes.ts';
 
 const maxConcurrentReads = 20;
 

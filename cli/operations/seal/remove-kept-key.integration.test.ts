@@ -15,7 +15,7 @@ import {
   toSolanaFile,
   type KeyHolder,
 } from '../../../test/support/key-holder.ts';
-import type { SshHost } from './host.ts';
+import type { SshHost } from '../ssh/host.ts';
 import { removeKeptKey, type RemovalOptions } from './remove-kept-key.ts';
 
 const { writeFile, makeKeystore, makePrysmWallet, testKeys, password } = layouts;

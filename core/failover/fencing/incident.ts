@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { isPending } from '../approvals/decision.ts';
-import { hashJson } from '../canonical.ts';
-import type { ApprovalRecord, WaitingRecord } from '../safety/approval.ts';
+import { isPending } from '../../approvals/decision.ts';
+import { hashJson } from '../../canonical.ts';
+import type { ApprovalRecord, WaitingRecord } from '../../safety/approval.ts';
 import {
   nodeId,
   term,
@@ -9,15 +9,15 @@ import {
   type ExecutionName,
   type NodeId,
   type ValidatorId,
-} from '../safety/ids.ts';
-import { isEnded, type Lease } from '../safety/lease.ts';
-import type { NodeReport } from '../safety/report.ts';
-import { toOneLine } from '../safety/text.ts';
-import type { VerdictState } from '../watch/verdict.ts';
-import type { Attempt } from './attempts.ts';
-import { failoverName, isStartedInTerm } from './execution-names.ts';
-import { hasSameHeartbeat } from './fencing/fence-progress.ts';
-import type { Neighbour } from './fencing/neighbours.ts';
+} from '../../safety/ids.ts';
+import { isEnded, type Lease } from '../../safety/lease.ts';
+import type { NodeReport } from '../../safety/report.ts';
+import { toOneLine } from '../../safety/text.ts';
+import type { VerdictState } from '../../watch/verdict.ts';
+import type { Attempt } from '../attempts.ts';
+import { failoverName, isStartedInTerm } from '../execution-names.ts';
+import { hasSameHeartbeat } from './fence-progress.ts';
+import type { Neighbour } from './neighbours.ts';
 
 /**
  * An incident is the loss of a machine that holds several validators: one of them is down, and none

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { monotonicMs } from '../core/safety/time.ts';
+import { monotonicMs } from '../../core/safety/time.ts';
 import { ContainerRuns } from './container-runs.ts';
 
 /** The pid of each container that the runtime lists. Null if the runtime is down, with its containers. */

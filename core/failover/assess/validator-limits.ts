@@ -1,7 +1,7 @@
 import type { Lease } from '../../safety/lease.ts';
 import { dayMs } from '../../safety/time.ts';
 import type { DutyNumbering } from '../../safety/watermark.ts';
-import { findUnsettledMove, getVerifyLimitMs, listUnsettledMoves } from '../assess/unsettled.ts';
+import { findUnsettledMove, getVerifyLimitMs, listUnsettledMoves } from './unsettled.ts';
 import { isDrill, isDrainMove } from '../execution-names.ts';
 import type { ValidatorState } from '../readiness/validator-state.ts';
 

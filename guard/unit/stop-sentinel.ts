@@ -1,5 +1,5 @@
 import { runCommand, Systemctl } from '../../adapters/os/commands.ts';
-import type { StopSentinel } from '../validator-unit.ts';
+import type { StopSentinel } from './validator-unit.ts';
 
 const timeoutMs = 3_000;
 

@@ -1,20 +1,20 @@
 import { basename } from 'node:path';
-import { ensureStopped } from '../chains/shared/node/node.ts';
+import { ensureStopped } from '../../chains/shared/node/node.ts';
 import {
   UnitMonitor,
   type ContainerRun,
   type UnitStatus,
-} from '../chains/shared/node/unit-monitor.ts';
-import { formatObstacle, type StopObstacle } from '../core/guard/client.ts';
-import { noProofPrefix } from '../core/compat/legacy-text.ts';
-import type { Clock, DurationMs } from '../core/safety/time.ts';
-import { Systemctl } from '../adapters/os/commands.ts';
+} from '../../chains/shared/node/unit-monitor.ts';
+import { formatObstacle, type StopObstacle } from '../../core/guard/client.ts';
+import { noProofPrefix } from '../../core/compat/legacy-text.ts';
+import type { Clock, DurationMs } from '../../core/safety/time.ts';
+import { Systemctl } from '../../adapters/os/commands.ts';
 import {
   Containers,
   isStopped,
   type Container,
   type ContainerHost,
-} from '../adapters/os/containers.ts';
+} from '../../adapters/os/containers.ts';
 import {
   containerTools,
   declareContainer,
@@ -23,7 +23,7 @@ import {
   type Launches,
   type ReadHead,
   type Workload,
-} from '../adapters/os/workload.ts';
+} from '../../adapters/os/workload.ts';
 import { ContainerRuns } from './container-runs.ts';
 
 class StopUnproven extends Error {

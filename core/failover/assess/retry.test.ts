@@ -9,8 +9,8 @@ import {
   robin,
   run,
   t,
-} from '../../test/support/core.ts';
-import type { Attempt } from './attempts.ts';
+} from '../../../test/support/core.ts';
+import type { Attempt } from '../attempts.ts';
 import { isNodeReady, listCurrentAttempts, planRetry, type RetryFacts } from './retry.ts';
 
 const beganMs = 100_000_000;

@@ -10,7 +10,7 @@ import { acceptsEvidence } from '../../safety/proofs.ts';
 import { durationMs } from '../../safety/time.ts';
 import { lapseMs } from '../../safety/timing.ts';
 import type { Observed } from '../../observed.ts';
-import type { ValidatorState } from '../readiness/validator-state.ts';
+import type { ValidatorState } from './validator-state.ts';
 
 /**
  * Predicts which kinds of evidence could prove that the holder cannot sign. A prediction can only keep

@@ -1,6 +1,6 @@
-import type { ExecutionName, NodeId } from '../safety/ids.ts';
-import type { Lease } from '../safety/lease.ts';
-import { isMidMove } from '../safety/resumption.ts';
+import type { ExecutionName, NodeId } from '../../safety/ids.ts';
+import type { Lease } from '../../safety/lease.ts';
+import { isMidMove } from '../../safety/resumption.ts';
 import {
   type Attempt,
   countTries,
@@ -8,10 +8,10 @@ import {
   hasYielded,
   isByWatch,
   isDenied,
-} from './attempts.ts';
-import { isPlacementKnown } from './placement/placement.ts';
-import { getLimitEndMs } from './limits/validator-limits.ts';
-import { getReadiness, moveKinds, type StandbyFacts } from './readiness/standby.ts';
+} from '../attempts.ts';
+import { isPlacementKnown } from '../placement/placement.ts';
+import { getLimitEndMs } from './validator-limits.ts';
+import { getReadiness, moveKinds, type StandbyFacts } from '../readiness/standby.ts';
 
 /**
  * When Watch tries again after an execution that did not restore the validator. Watch acts on this

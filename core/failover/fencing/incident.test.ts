@@ -10,12 +10,12 @@ import {
   run,
   t,
   v,
-} from '../../test/support/core.ts';
-import { makeIncident, makeMember } from '../../test/support/lost-machine.ts';
-import { hashJson } from '../canonical.ts';
-import { validatorId } from '../safety/ids.ts';
-import { endClaim } from '../safety/lease.ts';
-import type { Attempt } from './attempts.ts';
+} from '../../../test/support/core.ts';
+import { makeIncident, makeMember } from '../../../test/support/lost-machine.ts';
+import { hashJson } from '../../canonical.ts';
+import { validatorId } from '../../safety/ids.ts';
+import { endClaim } from '../../safety/lease.ts';
+import type { Attempt } from '../attempts.ts';
 import {
   createIncident,
   getMachineId,

@@ -6,19 +6,14 @@ import { maxPasswordBytes } from '../../../chains/ethereum/keys/find-keystores.t
 import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
-import { compareKeptKey, keptFileKind, type KeptFileVerdict } from '../seal/compare-kept-key.ts';
-import { compareKeptKeystores } from '../seal/compare-kept-keystores.ts';
-import type { KeyIdentity } from '../seal/compare-key.ts';
-import {
-  findKeptFolder,
-  maxRecordBytes,
-  readKeptRecord,
-  type KeptRecord,
-} from '../seal/kept-folder.ts';
-import { listPasswordPlaces } from '../seal/password-places.ts';
-import type { SshHost } from './host.ts';
-import { withRemoteFiles } from './remote-files.ts';
-import { shredFiles } from './shred-files.ts';
+import { compareKeptKey, keptFileKind, type KeptFileVerdict } from './compare-kept-key.ts';
+import { compareKeptKeystores } from './compare-kept-keystores.ts';
+import type { KeyIdentity } from './compare-key.ts';
+import { findKeptFolder, maxRecordBytes, readKeptRecord, type KeptRecord } from './kept-folder.ts';
+import { listPasswordPlaces } from './password-places.ts';
+import type { SshHost } from '../ssh/host.ts';
+import { withRemoteFiles } from '../ssh/remote-files.ts';
+import { shredFiles } from '../ssh/shred-files.ts';
 
 /**
  * Shreds the key files that the hand-over kept. A file goes only if the hand-over's record lists it

@@ -1,18 +1,18 @@
-import { getChain } from '../../chains/registries/chains.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getQueryMs } from '../../core/config/vantage.ts';
-import { BatonError } from '../../core/errors.ts';
-import { isEnded, type Lease } from '../../core/safety/lease.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
-import { precedesProof } from './admission/own-signer.ts';
+import { getChain } from '../../../chains/registries/chains.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { isEnded, type Lease } from '../../../core/safety/lease.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
+import { precedesProof } from '../admission/own-signer.ts';
 import {
   adviseUnconfirmed,
   requireSilentHolder,
   type ChainNotSeenOption,
-} from './admission/silence.ts';
-import { nodeLabel, type Context } from './context.ts';
-import { estimateWatermark } from './recover/next-step.ts';
-import { observeValidator } from './validator-state.ts';
+} from '../admission/silence.ts';
+import { nodeLabel, type Context } from '../context.ts';
+import { estimateWatermark } from '../recover/next-step.ts';
+import { observeValidator } from '../validator-state.ts';
 
 /** A holder that is cut off from AWS reports nothing, and neither does a signer outside Baton. */
 export const requireNoLaterSignature = async (

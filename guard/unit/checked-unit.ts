@@ -1,4 +1,4 @@
-import { logAndReturn } from '../adapters/os/failure-log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { ValidatorUnit, type ValidatorUnitOptions } from './validator-unit.ts';
 
 /** Rejects, with the cause and the fix, if the client must not start. */

@@ -1,15 +1,15 @@
-import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { Driver, Health } from '../../chains/interface/node/driver.ts';
+import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
+import type { Driver, Health } from '../chains/interface/node/driver.ts';
 import {
   formatDistress,
   healthUnknown,
   type Distress,
   type DistressCode,
-} from '../../core/guard/distress.ts';
-import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import type { GuardOptions } from '../options.ts';
-import type { Pacer } from './pacer.ts';
-import { WakeSchedule, getWakeReason } from './wake-schedule.ts';
+} from '../core/guard/distress.ts';
+import { durationMs, elapsedMs } from '../core/safety/time.ts';
+import type { GuardOptions } from './options.ts';
+import type { Pacer } from './reporting/pacer.ts';
+import { WakeSchedule, getWakeReason } from './reporting/wake-schedule.ts';
 
 /** The guard's loop that checks its node's health, reports when that is due, and wakes Watch. */
 

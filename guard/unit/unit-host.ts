@@ -7,11 +7,11 @@ import { replaceDurably } from '../../adapters/os/durable.ts';
 import { maxScriptBytes } from '../../adapters/os/workload.ts';
 import { KeyFolder } from '../../chains/shared/node/key-folder.ts';
 import { ensureStopped } from '../../chains/shared/node/node.ts';
-import { CheckedUnit, type StartCheck } from '../checked-unit.ts';
-import type { GuardConfig } from '../config.ts';
-import { readMarker } from '../hand-over/marker.ts';
+import { CheckedUnit, type StartCheck } from './checked-unit.ts';
+import type { GuardConfig } from '../config/config.ts';
+import { readMarker } from '../state/marker.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import { ValidatorUnit, type UnitHost } from '../validator-unit.ts';
+import { ValidatorUnit, type UnitHost } from './validator-unit.ts';
 import { createStopSentinel } from './stop-sentinel.ts';
 
 /** The real machine behind `ValidatorUnit`. */

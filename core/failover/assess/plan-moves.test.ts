@@ -16,8 +16,8 @@ import { appendProtocols } from '../../guard/builds.ts';
 import { digestSettings } from '../../guard/settings-digest.ts';
 import type { ValidatorId } from '../../safety/ids.ts';
 import { endClaim } from '../../safety/lease.ts';
-import { assessRequest } from '../assess/assess.ts';
-import type { PlacementFacts } from './placement.ts';
+import { assessRequest } from './assess.ts';
+import type { PlacementFacts } from '../placement/placement.ts';
 import { planMoves, type MoveGoal, type MoveSubject } from './plan-moves.ts';
 
 const drainAmber: MoveGoal = { kind: 'drain', nodes: [amber] };

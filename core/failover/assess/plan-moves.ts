@@ -1,19 +1,19 @@
 import { nodeName, type ValidatorConfig } from '../../config/config.ts';
-import type { Machine } from './machines.ts';
+import type { Machine } from '../placement/machines.ts';
 import { getPrincipalName } from '../../safety/approval.ts';
 import type { NodeId, Term, ValidatorId } from '../../safety/ids.ts';
 import { endClaim, type Lease } from '../../safety/lease.ts';
 import type { NodeReport } from '../../safety/report.ts';
-import { assignPlaces } from './assign-places.ts';
-import { findOwnKeyRefusal } from '../assess/candidate.ts';
-import { getFleetOccupancy } from './capacity.ts';
+import { assignPlaces } from '../placement/assign-places.ts';
+import { findOwnKeyRefusal } from './candidate.ts';
+import { getFleetOccupancy } from '../placement/capacity.ts';
 import {
   adviseRoom,
   compareNodes,
   listOccupiedNodes,
   listPreferredNodes,
   type PlacementFacts,
-} from './placement.ts';
+} from '../placement/placement.ts';
 import type { PendingOrders } from '../fencing/power-order.ts';
 import { getReadiness, moveKinds } from '../readiness/standby.ts';
 import { endWithPeriod } from '../../format.ts';

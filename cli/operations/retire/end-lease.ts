@@ -1,17 +1,17 @@
-import { withRetries } from '../../adapters/aws/poll.ts';
-import type { Retirement } from '../../adapters/aws/stores/past-configs.ts';
+import { withRetries } from '../../../adapters/aws/poll.ts';
+import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import {
   describeFacts,
   failedFenceAdvice,
   formatFenceCommand,
   stoppedClientWarning,
-} from '../../core/approvals/attestation.ts';
-import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
-import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
-import { BatonError } from '../../core/errors.ts';
-import { getPrincipalName } from '../../core/safety/approval.ts';
-import type { Evidence, EvidenceKind } from '../../core/safety/evidence.ts';
-import { attemptId, type AttemptId } from '../../core/safety/ids.ts';
+} from '../../../core/approvals/attestation.ts';
+import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
+import { nodeLabel, type ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { getPrincipalName } from '../../../core/safety/approval.ts';
+import type { Evidence, EvidenceKind } from '../../../core/safety/evidence.ts';
+import { attemptId, type AttemptId } from '../../../core/safety/ids.ts';
 import {
   end,
   endClaim,
@@ -19,24 +19,24 @@ import {
   recordProof,
   takeTerm,
   type Lease,
-} from '../../core/safety/lease.ts';
+} from '../../../core/safety/lease.ts';
 import {
   acceptsEvidence,
   markSelfAttested,
   proveLapsed,
   proveRelinquished,
   type Proof,
-} from '../../core/safety/proofs.ts';
-import type { NodeReport } from '../../core/safety/report.ts';
-import { checkLapseAllowed } from '../../core/safety/table-identity.ts';
-import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { lapseMs } from '../../core/safety/timing.ts';
-import { logVotes } from '../../functions/queries/recorded-votes.ts';
-import { requireSameTable } from '../../functions/queries/table-identity.ts';
-import { randomHex } from '../../adapters/os/clock.ts';
-import { requireSilentHolder } from './admission/silence.ts';
-import type { Context } from './context.ts';
-import { mayActAlone } from './single-operator.ts';
+} from '../../../core/safety/proofs.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { checkLapseAllowed } from '../../../core/safety/table-identity.ts';
+import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
+import { lapseMs } from '../../../core/safety/timing.ts';
+import { logVotes } from '../../../functions/queries/recorded-votes.ts';
+import { requireSameTable } from '../../../functions/queries/table-identity.ts';
+import { randomHex } from '../../../adapters/os/clock.ts';
+import { requireSilentHolder } from '../admission/silence.ts';
+import type { Context } from '../context.ts';
+import { mayActAlone } from '../single-operator.ts';
 
 /**
  * Ends the lease of a retired validator: takes a term, as a failover does, and records a proof that

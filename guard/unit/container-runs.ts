@@ -1,6 +1,6 @@
-import type { Container } from '../adapters/os/containers.ts';
-import type { ContainerRun } from '../chains/shared/node/unit-monitor.ts';
-import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
+import type { Container } from '../../adapters/os/containers.ts';
+import type { ContainerRun } from '../../chains/shared/node/unit-monitor.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
 /** Each listing starts several processes. */
 const minListIntervalMs = 1_000;
