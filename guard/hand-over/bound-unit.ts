@@ -2,6 +2,7 @@ import { basename, join } from 'node:path';
 import { readClientFile } from '../../adapters/os/client-files.ts';
 import { getChain } from '../../chains/registries/chains.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getGuardUnit } from '../config/config.ts';
 import type { ClientSetup } from './client-setup.ts';
@@ -71,7 +72,7 @@ export const boundSetup: ClientSetup = {
   connect: async (machine, _, record) => {
     const { config, systemctl } = machine;
     const { unit } = config;
-    if (config.chain.kind === 'systemd') linkDaemonKey(machine, record);
+    if (getHandOverRules(config.chain).linksKeyFile) linkDaemonKey(machine, record);
     writeDropIn(machine, 'baton.conf', machine.readDropIn());
     await systemctl('daemon-reload');
     const guard = new RegExp(`(^| )${getGuardUnit(config)}( |$)`);

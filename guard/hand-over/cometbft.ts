@@ -20,21 +20,21 @@ import {
 } from '../../chains/cometbft/node/node-home.ts';
 import { findVoteAbove, readNodeStatus } from '../../chains/cometbft/node/node-status.ts';
 import type { Invocation } from '../../chains/interface/node/launch.ts';
+import type { LayoutContext } from '../../chains/interface/node/layout.ts';
+import type {
+  LinkContext,
+  LinkWayBack,
+  SignerLink,
+} from '../../chains/interface/node/signer-link.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
-import type { ClientSetup, WayBackInput } from './client-setup.ts';
-import type { Inventory } from './inventory.ts';
-import { isRunning, readGuardWatermark, writeDropIn, type NodeMachine } from './machine.ts';
-import { readMarker } from '../state/marker.ts';
-import { listKeptFiles, readRecord } from './record.ts';
-import { putFile, resolveFolders } from './replace.ts';
+import { formatDuty, getHeight, type Watermark } from '../../core/safety/watermark.ts';
 
 /** A CometBFT node runs without its guard too. The hand-over points it at the guard's socket. */
 
 const requestMs = durationMs(5_000);
 
-const getSocketFolder = ({ config }: NodeMachine): string =>
+const getSocketFolder = ({ config }: LayoutContext): string =>
   dirname(parseNode(config.chain).socket.replace('unix://', ''));
 
 /** A runtime creates a missing folder for root. The sign state shows who the container's user is. */
@@ -49,15 +49,14 @@ const requireMountedFolder = (folder: string, { locate }: Invocation, home: Node
   );
 };
 
-const requireSocketFolder = async (machine: NodeMachine, { context }: Inventory): Promise<void> => {
-  const folder = getSocketFolder(machine);
+const requireSocketFolder = async (context: LinkContext): Promise<void> => {
+  const folder = getSocketFolder(context);
   const home = requireHome(context);
   const node = listNodeCommands(context.launch.next).find(
     (command) => findNodeHome([command], context.home)?.folder === home.folder,
   );
   if (node?.image) return requireMountedFolder(folder, node, home);
-  const user = await machine.property(machine.config.unit, 'User');
-  const uid = await machine.findUid(user);
+  const { name: user, uid } = await context.readUser();
   const isUsable = existsSync(folder)
     ? uid === 0 || statSync(folder).uid === uid || (statSync(folder).mode & 0o020) !== 0
     : dirname(folder) === '/run';
@@ -69,18 +68,21 @@ const requireSocketFolder = async (machine: NodeMachine, { context }: Inventory)
 };
 
 /** A folder in /run does not survive a reboot, so systemd must create it. */
-const provideSocketFolder = (machine: NodeMachine): void => {
-  const folder = getSocketFolder(machine);
-  if (existsSync(folder) || dirname(folder) !== '/run') return;
-  writeDropIn(machine, 'baton-socket.conf', `[Service]\nRuntimeDirectory=${basename(folder)}\n`);
+const getSocketDropIn = (context: LayoutContext): string | null => {
+  const folder = getSocketFolder(context);
+  if (existsSync(folder) || dirname(folder) !== '/run') return null;
+  return `[Service]\nRuntimeDirectory=${basename(folder)}\n`;
 };
 
 /** The node's user can edit config.toml and make links, but must not choose where root writes. */
-const requireOwnFolders = async (machine: NodeMachine, home: NodeHome): Promise<void> => {
-  const { unit, paths } = machine.config;
-  const uid = await machine.findUid(await machine.property(unit, 'User'));
+const requireOwnFolders = async (
+  context: LinkContext,
+  home: NodeHome,
+  { takenFiles }: LinkWayBack,
+): Promise<void> => {
+  const { uid } = await context.readUser();
   if (uid === 0) return;
-  const taken = readRecord(paths.stateDir)?.files.map(({ path }) => path) ?? [];
+  const taken = takenFiles.map(({ path }) => path);
   for (const file of [home.keyFile, home.stateFile]) {
     const folder = realpathSync(dirname(file));
     const isOwn = statSync(folder).uid === uid || isWithin(folder, realpathSync(home.folder));
@@ -92,7 +94,7 @@ const requireOwnFolders = async (machine: NodeMachine, home: NodeHome): Promise<
   }
 };
 
-export const setSignerAddress = (home: NodeHome, address: string): void => {
+const setSignerAddress = (home: NodeHome, address: string): void => {
   const { bytes, ...owner } = readOwned(home.configFile);
   // A link stays, unless it leads to another user's file, which root must not edit for this one.
   const isOwn = owner.uid === statSync(dirname(home.configFile)).uid;
@@ -100,39 +102,26 @@ export const setSignerAddress = (home: NodeHome, address: string): void => {
   writeOwned(file, withSignerAddress(bytes.toString('utf8'), address), owner);
 };
 
-/** Whether the node runs, and itself reports that it is no validator. */
-export const isPlainFullNode = async (
-  machine: NodeMachine,
-  { state, context }: Inventory,
-): Promise<boolean> => {
-  const home = findNodeHome(context.launch.next, context.home);
-  if (state !== 'none' || home?.signerAddress !== '' || hasKeyFile(context, home)) return false;
-  if (!(await isRunning(machine, machine.config.unit))) return false;
-  const node = withOwnRpc(context);
-  const info = (await readNodeStatus(node, machine.clock.timeout(requestMs))).validator_info;
-  return info?.voting_power === 0 && info.pub_key.value !== node.publicKey;
-};
-
 /** @returns null if the node returns to its remote signer. */
 const findKey = (
-  machine: NodeMachine,
+  context: LayoutContext,
   home: NodeHome,
-  { record, lease, options }: WayBackInput,
+  { validator, wasEnrolled, wasKeyless, signerAddress, keyFiles, keptFiles }: LinkWayBack,
 ): Buffer | null => {
-  const { chain, validator } = machine.config;
-  if (!lease && options.keyFiles.length > 0) {
+  const { chain } = context.config;
+  if (!wasEnrolled && keyFiles.length > 0) {
     throw refuse(
       'only the key that the hand-over kept on this node can be restored',
       'Leave out --key-file.',
     );
   }
   // A key file beside a remote signer was not in use, and its sign state is old.
-  if (options.keyFiles.length === 0 && (record.signerAddress ?? '') !== '') return null;
-  const [file] = [...options.keyFiles, ...listKeptFiles(record).map(({ kept }) => kept)];
+  if (keyFiles.length === 0 && signerAddress !== '') return null;
+  const [file] = [...keyFiles, ...keptFiles];
   if (file === undefined) {
-    if (hasKeyFile(machine, home)) return readOwned(home.keyFile).bytes;
+    if (hasKeyFile(context, home)) return readOwned(home.keyFile).bytes;
     // The interrupted hand-over of a standby had no key to move.
-    if (!lease && record.plan?.paths.length === 0) return null;
+    if (!wasEnrolled && wasKeyless) return null;
     throw refuse(
       'this node has no copy of the key',
       `Open the recovery copy (age -d -i IDENTITY ${validator}.key.age), and give it to --key-file.`,
@@ -146,14 +135,9 @@ const findKey = (
 };
 
 /** The lease cannot show that its key has since been enrolled under another id. The chain can. */
-const requireNoOtherSigner = async (
-  machine: NodeMachine,
-  { inventory, lease }: WayBackInput,
-): Promise<void> => {
-  const last = maxWatermark(readGuardWatermark(machine), lease?.evidence?.watermark ?? null);
-  if (last === null || readMarker(machine.config.paths.stateDir) !== null) return;
-  const node = withOwnRpc(inventory.context);
-  const height = await findVoteAbove(node, getHeight(last), machine.clock.timeout(requestMs)).catch(
+const requireNoOtherSigner = async (context: LinkContext, last: Watermark): Promise<void> => {
+  const node = withOwnRpc(context);
+  const height = await findVoteAbove(node, getHeight(last), context.clock.timeout(requestMs)).catch(
     logAndReturn('Searching the chain for another signer', null),
   );
   if (height === null) return;
@@ -163,23 +147,28 @@ const requireNoOtherSigner = async (
   );
 };
 
-const returnToSigner = (machine: NodeMachine, home: NodeHome, address = ''): void => {
+const returnToSigner = (
+  { print }: LinkContext,
+  home: NodeHome,
+  { signerAddress: address, readGuardWatermark }: LinkWayBack,
+): void => {
   setSignerAddress(home, address);
   if (address === '') return;
-  machine.print(`The node listens on ${address} again. Start that signer.`);
-  const last = readGuardWatermark(machine);
-  if (last) machine.print(`Its state must be at least ${formatDuty(last)}: baton export-state.`);
+  print(`The node listens on ${address} again. Start that signer.`);
+  const last = readGuardWatermark();
+  if (last) print(`Its state must be at least ${formatDuty(last)}: baton export-state.`);
 };
 
-const isConnected: ClientSetup['isConnected'] = ({ config }, { context }) =>
-  requireHome(context).signerAddress === config.chain['socket'] &&
-  readMarker(config.paths.stateDir) === null;
+const namesGuard = (context: LayoutContext): boolean =>
+  requireHome(context).signerAddress === context.config.chain['socket'];
 
-export const cometbftSetup: ClientSetup = {
-  isBound: false,
-  isConnected,
+export const signerLink: SignerLink = {
+  findSigner: ({ launch, home }) => findNodeHome(launch.next, home)?.signerAddress ?? null,
+  namesGuard,
+  requireReachable: requireSocketFolder,
+  getSocketDropIn,
 
-  completeChain: ({ context }) => {
+  completeChain: (context) => {
     try {
       return withOwnRpc(context);
     } catch (error) {
@@ -188,49 +177,47 @@ export const cometbftSetup: ClientSetup = {
     }
   },
 
-  plan: async (machine, inventory) => {
-    const home = requireHome(inventory.context);
-    const wasGuarded = isConnected(machine, inventory);
-    if (!wasGuarded) await requireSocketFolder(machine, inventory);
-    readOwned(home.configFile);
-    const namesGuard = home.signerAddress === machine.config.chain['socket'];
-    return { home: home.folder, signerAddress: namesGuard ? '' : home.signerAddress, wasGuarded };
+  isPlainFullNode: async (context) => {
+    const home = findNodeHome(context.launch.next, context.home);
+    if (home?.signerAddress !== '' || hasKeyFile(context, home)) return false;
+    const node = withOwnRpc(context);
+    const info = (await readNodeStatus(node, context.clock.timeout(requestMs))).validator_info;
+    return info?.voting_power === 0 && info.pub_key.value !== node.publicKey;
   },
 
-  connect: async (machine, { context }, { signerAddress }) => {
+  plan: (context) => {
     const home = requireHome(context);
-    const { socket } = parseNode(machine.config.chain);
-    provideSocketFolder(machine);
-    writeDropIn(machine, 'baton.conf', machine.readDropIn());
-    setSignerAddress(home, socket);
-    await machine.systemctl('daemon-reload');
-    machine.print(`Set ${signerSetting} = "${socket}" in ${home.configFile}.`);
-    if (!signerAddress) return;
-    machine.print(
-      `Warning: stop and disable the signer that dialled ${signerAddress}. It still has the key, and can sign for any other node.`,
-    );
+    readOwned(home.configFile);
+    return { home: home.folder, signerAddress: namesGuard(context) ? '' : home.signerAddress };
   },
 
-  planWayBack: async (machine, input) => {
-    const { unit, paths } = machine.config;
-    const { inventory, record } = input;
-    const home = requireHome(inventory.context);
+  connect: (context) => {
+    const home = requireHome(context);
+    const { socket } = parseNode(context.config.chain);
+    setSignerAddress(home, socket);
+    context.print(`Set ${signerSetting} = "${socket}" in ${home.configFile}.`);
+  },
+
+  disconnect: (context) => setSignerAddress(requireHome(context), ''),
+
+  planWayBack: async (context, wayBack) => {
+    const home = requireHome(context);
     if (home.isOverridden) {
       throw refuse(
-        `${unit} sets ${signerSetting} itself`,
+        `${context.config.unit} sets ${signerSetting} itself`,
         'Move that setting to config.toml, then run systemctl daemon-reload and restart the node.',
       );
     }
-    const key = findKey(machine, home, input);
-    await requireOwnFolders(machine, home);
-    await requireNoOtherSigner(machine, input);
-    if (key === null) return () => returnToSigner(machine, home, record.signerAddress);
+    const key = findKey(context, home, wayBack);
+    await requireOwnFolders(context, home, wayBack);
+    if (wayBack.lastDuty) await requireNoOtherSigner(context, wayBack.lastDuty);
+    if (key === null) return () => returnToSigner(context, home, wayBack);
     return () => {
-      if (!hasKeyFile(machine, home)) {
+      if (!hasKeyFile(context, home)) {
         const { uid, gid } = statSync(dirname(home.stateFile));
-        const owner = record.files[0] ?? { uid, gid, mode: 0o600 };
-        putFile(paths.stateDir, { ...owner, path: resolveFolders(home.keyFile) }, key);
-        machine.print(`Restored ${home.keyFile}.`);
+        const owner = wayBack.takenFiles[0] ?? { uid, gid, mode: 0o600 };
+        wayBack.putFile({ ...owner, path: home.keyFile }, key);
+        context.print(`Restored ${home.keyFile}.`);
       }
       setSignerAddress(home, '');
     };

@@ -8,7 +8,6 @@ import { BatonError } from '../../core/errors.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isGuardSigner, getGuardUnit } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
-import { isPlainFullNode } from './cometbft.ts';
 import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';
 import {
   listSettingsFiles,
@@ -18,14 +17,15 @@ import {
   type Inventory,
 } from './inventory.ts';
 import { findCopies, searchLimitMs, toKeyFolder, type Copies } from './key-search.ts';
+import { toLinkContext } from './linked-unit.ts';
 import {
-  isRunning,
   runSteps,
   startValidator,
   stopBoth,
   toTransferContext,
   type HandOptions,
   type NodeMachine,
+  isRunning,
 } from './machine.ts';
 import { readMarker, removeMarker, setStartBlocked, writeMarker } from '../state/marker.ts';
 import { findOtherClient, type KeyUse } from './other-client.ts';
@@ -302,7 +302,10 @@ export const handOver = async (machine: NodeMachine, options: HandOptions): Prom
  */
 export const setUpStandby = async (machine: NodeMachine): Promise<void> => {
   const inventory = await takeInventory(machine);
-  if (await isPlainFullNode(machine, inventory)) {
+  const { chain, unit } = machine.config;
+  if (inventory.state !== 'none' || !(await isRunning(machine, unit))) return;
+  const { signerLink } = getHandOverRules(chain);
+  if (await signerLink?.isPlainFullNode(toLinkContext(machine, inventory))) {
     await takeKey(machine, inventory, { keyFiles: [] });
   }
 };

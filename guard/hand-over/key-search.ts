@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { identifyFile, listClientFolder, isWithin } from '../../adapters/os/client-files.ts';
 import { getSetAsideFolder } from '../../adapters/os/set-aside.ts';
-import { readCarriedWatermark } from '../../chains/ethereum/node/carried-state.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { formatInstallerCommand, maxKeyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
 import { toOneLine } from '../../core/safety/text.ts';
@@ -181,7 +180,7 @@ export const searchKeyFiles = async (
   ]);
   const files = pickFiles(found);
   const omitted = countCopies(found) - countCopies(files);
-  const lastDuty = readCarriedWatermark(stateDir);
+  const lastDuty = getHandOverRules(config.chain).readCarriedWatermark?.(stateDir);
   const settled = isReversible(record) ? 'reversible' : 'none';
   return {
     handOver: isPending ? 'pending' : settled,

@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceDurably } from '../../adapters/os/durable.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import type { RunProgram } from '../../chains/shared/node/node.ts';
 import type { TransferContext } from '../../chains/interface/node/transfer.ts';
 import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
@@ -71,7 +72,7 @@ export const stopBoth = async ({
   systemctl,
   stopValidator,
 }: NodeMachine): Promise<void> => {
-  if (config.chain.kind !== 'cometbft') {
+  if (!getHandOverRules(config.chain).signerLink) {
     // The second stop reports a failure.
     await systemctl('stop', getGuardUnit(config)).catch(() => undefined);
   }

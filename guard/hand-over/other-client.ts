@@ -161,7 +161,7 @@ const findNewerRecord = (
     if (record === undefined || isOwn(record)) continue;
     if (ownMs > 0 && readLastWriteMs(record) <= Math.max(ownMs, keyMs + backupMs)) continue;
     const otherwise =
-      unused.includes(key) && config.chain.kind === 'ethereum'
+      unused.includes(key) && getHandOverRules(config.chain).mayChangeFolder
         ? 'If you mean to leave that folder, pass its sign state with --state FILE.'
         : "If this node is a standby, move that client's keys to offline storage.";
     return {

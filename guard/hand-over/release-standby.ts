@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { findNodeHome, type NodeHome } from '../../chains/cometbft/node/node-home.ts';
 import { getChain } from '../../chains/registries/chains.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getGuardUnit } from '../config/config.ts';
-import { setSignerAddress } from './cometbft.ts';
 import { closeRecord } from './files.ts';
-import { takeInventory } from './inventory.ts';
+import { takeInventory, type Inventory } from './inventory.ts';
 import { searchKeyFiles } from './key-search.ts';
 import { removeDropIns, type NodeMachine } from './machine.ts';
 import { isReversible, readRecord, type HandOverRecord } from './record.ts';
@@ -27,11 +26,10 @@ const requireNoTerm = ({ config }: NodeMachine): void => {
     throw mayHaveKey('this node has seen a term');
 };
 
-/** @returns the home of a CometBFT node, or null on another chain. */
 const requireKeyless = async (
   machine: NodeMachine,
   record: HandOverRecord | null,
-): Promise<NodeHome | null> => {
+): Promise<Inventory> => {
   const { config } = machine;
   requireNoTerm(machine);
   if (config.custody === 'gate')
@@ -40,33 +38,32 @@ const requireKeyless = async (
     throw mayHaveKey('this node had a signer of its own before its hand-over');
   }
   const inventory = await takeInventory(machine);
-  const { launch, home: named } = inventory.context;
   const { files, searched, isComplete } = await searchKeyFiles(config, inventory);
   if (inventory.state !== 'none' || files.length > 0 || searched.length === 0 || !isComplete) {
     throw mayHaveKey('a copy of the key cannot be ruled out on this node');
   }
-  const home = config.chain.kind === 'cometbft' ? findNodeHome(launch.next, named) : null;
+  const { signerLink } = getHandOverRules(config.chain);
+  const signer = signerLink?.findSigner(inventory.context);
   // Without a record, the installer must have changed nothing but the drop-in.
-  const isKnown =
-    config.chain.kind === 'cometbft'
-      ? home !== null && (record !== null || home.signerAddress === '')
-      : record !== null || getChain({ id: config.validator, chain: config.chain }).standbyRuns;
+  const isKnown = signerLink
+    ? signer !== null && (record !== null || signer === '')
+    : record !== null || getChain({ id: config.validator, chain: config.chain }).standbyRuns;
   if (!isKnown) throw mayHaveKey('its settings from before the guard are not known');
   if (await machine.readLease()) throw mayHaveKey(`${config.validator} has been enrolled`);
-  return home;
+  return inventory;
 };
 
 export const releaseStandby = async (machine: NodeMachine): Promise<void> => {
   const { config, systemctl } = machine;
   const { unit, paths } = config;
   const record = readRecord(paths.stateDir);
-  const home = await requireKeyless(machine, record);
+  const { context } = await requireKeyless(machine, record);
   await systemctl('stop', getGuardUnit(config));
   // An enrolment may have come in between.
   requireNoTerm(machine);
   // While the drop-ins are there, so that systemd removes the socket's folder that it created.
   if (record) await systemctl('stop', unit);
-  if (home && record) setSignerAddress(home, '');
+  if (record) getHandOverRules(config.chain).signerLink?.disconnect(context);
   await removeDropIns(machine);
   if (record?.wasEnabled) await systemctl('enable', unit);
   if (record?.wasRunning) await systemctl('start', unit);

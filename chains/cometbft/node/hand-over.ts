@@ -1,3 +1,4 @@
+import { signerLink } from '../../../guard/hand-over/cometbft.ts';
 import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { parseNode } from '../config.ts';
 import { inspectLayout, isNode } from './layout.ts';
@@ -11,5 +12,6 @@ export const cometbftHandOver: HandOverRules = {
   },
   inspectLayout,
   isClient: isNode,
+  signerLink,
   transfer,
 };

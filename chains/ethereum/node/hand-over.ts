@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import type { HandOverRules } from '../../interface/node/hand-over.ts';
+import { readCarriedWatermark } from './carried-state.ts';
 import { getStartMarker } from './client-keeper.ts';
 import { isSigningClient } from './clients/find-client.ts';
 import { parseNode } from '../config.ts';
@@ -17,7 +18,9 @@ export const ethereumHandOver: HandOverRules = {
   },
   inspectLayout,
   isClient: isSigningClient,
+  mayChangeFolder: true,
   transfer,
+  readCarriedWatermark,
   allowStart: ({ paths }) => writeFileSync(getStartMarker(paths.stateDir), ''),
   keepForeignFiles: ({ paths }, files) => recordForeignWallets(paths.stateDir, files),
   removeGuardKeys: ({ chain, paths: { stateDir } }) => {

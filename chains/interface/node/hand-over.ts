@@ -1,8 +1,10 @@
 import type { Clock } from '../../../core/safety/time.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { DriverConfig, Health } from './driver.ts';
 import type { ClientLaunch, Obstacle, Outsider } from './launch.ts';
 import type { ForeignFile, InspectLayout } from './layout.ts';
 import type { RunProgram } from '../../shared/node/node.ts';
+import type { SignerLink } from './signer-link.ts';
 import type { StateTransfer } from './transfer.ts';
 
 /** What the guard must know about a chain's client while that client has its own key. */
@@ -24,8 +26,16 @@ export interface HandOverRules {
   isClient?(program: Outsider): boolean;
   /** What, apart from its keys, would keep the client from starting after the hand-over. */
   checkStart?(context: StartContext): Promise<Obstacle[]>;
+  /** Without it, the client's unit is bound to the guard, and starts only under it. */
+  readonly signerLink?: SignerLink;
+  /** The client keeps its settings, so its one key file becomes a link to the guard's key. */
+  readonly linksKeyFile?: true;
+  /** The client may get a new data folder, if the operator passes the old one's sign state. */
+  readonly mayChangeFolder?: true;
   /** Without it, the starting watermark comes from the chain's head alone. */
   readonly transfer?: StateTransfer;
+  /** The client's last duty as `transfer` has stored it, if the enrolment must know it. */
+  readCarriedWatermark?(stateDir: string): Watermark | null;
   /** Without `transfer`: when the client may sign on its own again after a lease. */
   readonly safeStart?: string;
   /** Each node has keys of its own, so none is searched for or moved. */

@@ -11,4 +11,5 @@ export const systemdHandOver: HandOverRules = {
     return (exitCode === 0 ? parseHealth(stdout) : null) ?? { synced: false, height: null };
   },
   inspectLayout,
+  linksKeyFile: true,
 };
