@@ -1,4 +1,4 @@
-import { signerLink } from '../../../guard/hand-over/cometbft.ts';
+import { signerLink } from './signer-link.ts';
 import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { parseNode } from '../config.ts';
 import { inspectLayout, isNode } from './layout.ts';

@@ -1,34 +1,25 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { isWithin } from '../../adapters/os/client-files.ts';
-import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import { readOwned, writeOwned } from '../../adapters/os/owned-files.ts';
-import { decodeText } from '../../adapters/os/text-file.ts';
-import { parseNode } from '../../chains/cometbft/config.ts';
-import {
-  hasKeyFile,
-  holdsKey,
-  requireHome,
-  withOwnRpc,
-} from '../../chains/cometbft/node/layout.ts';
+import { isWithin } from '../../../adapters/os/client-files.ts';
+import { logAndReturn, logFailure } from '../../../adapters/os/failure-log.ts';
+import { readOwned, writeOwned } from '../../../adapters/os/owned-files.ts';
+import { decodeText } from '../../../adapters/os/text-file.ts';
+import { parseNode } from '../config.ts';
+import { hasKeyFile, holdsKey, requireHome, withOwnRpc } from './layout.ts';
 import {
   findNodeHome,
   listNodeCommands,
   signerSetting,
   withSignerAddress,
   type NodeHome,
-} from '../../chains/cometbft/node/node-home.ts';
-import { findVoteAbove, readNodeStatus } from '../../chains/cometbft/node/node-status.ts';
-import type { Invocation } from '../../chains/interface/node/launch.ts';
-import type { LayoutContext } from '../../chains/interface/node/layout.ts';
-import type {
-  LinkContext,
-  LinkWayBack,
-  SignerLink,
-} from '../../chains/interface/node/signer-link.ts';
-import { refuse } from '../../chains/interface/node/transfer.ts';
-import { durationMs } from '../../core/safety/time.ts';
-import { formatDuty, getHeight, type Watermark } from '../../core/safety/watermark.ts';
+} from './node-home.ts';
+import { findVoteAbove, readNodeStatus } from './node-status.ts';
+import type { Invocation } from '../../interface/node/launch.ts';
+import type { LayoutContext } from '../../interface/node/layout.ts';
+import type { LinkContext, LinkWayBack, SignerLink } from '../../interface/node/signer-link.ts';
+import { refuse } from '../../interface/node/transfer.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { formatDuty, getHeight, type Watermark } from '../../../core/safety/watermark.ts';
 
 /** A CometBFT node runs without its guard too. The hand-over points it at the guard's socket. */
 
