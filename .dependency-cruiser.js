@@ -32,8 +32,48 @@ const subfolders = {
     'fleet',
     'view',
   ],
+  'core/failover': ['', 'requests', 'limits', 'fencing', 'placement', 'readiness', 'assess'],
   adapters: ['os', 'aws', 'alerts', 'power'],
+  guard: [
+    'config',
+    'state',
+    'aws',
+    'unit',
+    'machine',
+    'launch',
+    'companions',
+    'reporting',
+    'peers',
+    'member',
+    'hand-over',
+    '',
+  ],
   cli: ['io', 'operations', 'commands', 'program', ''],
+  'cli/operations': [
+    'stack',
+    '',
+    'draft',
+    'local-watch',
+    'discovery',
+    'ssh',
+    'bundle',
+    'fence-test',
+    'move',
+    'nodes',
+    'pause',
+    'plan',
+    'init',
+    'seal',
+    'admission',
+    'checks',
+    'gate',
+    'apply',
+    'drain',
+    'hand-over',
+    'recover',
+    'retire',
+    'sandbox',
+  ],
   functions: [
     'queries',
     'console',
@@ -49,6 +89,9 @@ const subfolders = {
 };
 
 const tests = '\\.test\\.ts$';
+/** What runs on a node, as root. */
+const nodeCode = '^chains/([^/]+/node/|shared/signer/|registries/nodes[.]ts$)';
+const commonChainFolders = '(interface|shared|registries|queries)';
 const anyOf = (names) => `(${names.join('|')})`;
 const subfolderPath = (folder, name) => (name === '' ? `^${folder}/[^/]+$` : `^${folder}/${name}/`);
 const forbid = (name, from, to) => ({
@@ -69,7 +112,7 @@ const layerRules = Object.entries(layers).map(([folder, allowed]) =>
 const subfolderRules = Object.entries(subfolders).flatMap(([folder, order]) =>
   order.map((name, index) =>
     forbid(
-      `${folder}-subfolders-import-downward`,
+      `${folder.replace('/', '-')}-subfolders-import-downward`,
       { path: subfolderPath(folder, name) },
       {
         path: `^${folder}/`,
@@ -103,6 +146,21 @@ export default {
       'chains-know-no-services',
       { path: '^chains/' },
       { path: '^adapters/', pathNot: '^adapters/os/' },
+    ),
+    forbid(
+      'functions-never-reach-the-code-of-the-node',
+      { path: '^(functions|chains)/', pathNot: [tests, nodeCode] },
+      { path: nodeCode },
+    ),
+    forbid(
+      'no-chain-imports-another',
+      { path: '^chains/([^/]+)/', pathNot: [tests, '^chains/(registries|queries)/'] },
+      { path: '^chains/', pathNot: '^chains/($1|interface|shared)/' },
+    ),
+    forbid(
+      'guard-and-functions-import-no-single-chain',
+      { path: '^(guard|functions)/' },
+      { path: '^chains/', pathNot: `^chains/${commonChainFolders}/` },
     ),
     forbid(
       'aws-sdk-behind-adapters',
