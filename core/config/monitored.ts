@@ -28,7 +28,6 @@ export const toMonitored = (config: MonitoredConfig): MonitoredConfig => {
 };
 
 export const addNodesCommand = 'baton init --add';
-export const prepareCommand = 'baton apply validators.yaml --prepare';
 export const enrolCommand = 'baton apply validators.yaml --wait';
 
 /** For a command that needs a key, a lease or a node. */

@@ -66,4 +66,3 @@ export const selfTestResponse = z.strictObject({
   checks: z.array(selfTestCheck),
   sentence: line,
 });
-export type SelfTestResponse = z.infer<typeof selfTestResponse>;

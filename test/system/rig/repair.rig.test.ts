@@ -151,7 +151,8 @@ test.each([
 });
 
 test('an upgrade that was killed before its restart is finished, and can be rolled back', async () => {
-  const [before, pids] = [await sh(`readlink ${home}/current`), await readPids()];
+  const before = await sh(`readlink ${home}/current`);
+  const pids = await readPids();
   const upgrade = install.replace('/releases/hub-1.json', '/root/hub-1.json');
   await sh(`sed 's/"build":"b"/"build":"c"/' /releases/hub-1.json >/root/hub-1.json
     printf '#!/bin/sh\\nif [ $1 = restart ]; then kill -9 $PPID; else exec /bin/systemctl "$@"; fi\\n' | install -D /dev/stdin /root/bin/systemctl`);

@@ -97,7 +97,8 @@ test('a daemon whose machine returns from a power cut in time to relinquish need
 });
 
 describe('a run that needs an operator', () => {
-  const [holderLost, standbyLost] = [step('machine-lost'), step('machine-lost', 'standby')];
+  const holderLost = step('machine-lost');
+  const standbyLost = step('machine-lost', 'standby');
 
   test.each([
     ['noProof', [holderLost], {}],

@@ -12,8 +12,10 @@ export type HostingKind = 'ec2' | 'unswitched' | ProviderKind;
 /** docs/promises.md assumes that the state which a provider shows is less than 160 s old. */
 const maxLagsMs = [20_000, 150_000];
 
-export const toHostedConfig = (config: ValidatorConfig, kind: HostingKind): ValidatorConfig =>
-  kind === 'ec2' ? config : toRentedConfig(config, kind === 'unswitched' ? null : kind);
+export const toHostedConfig = (config: ValidatorConfig, kind: HostingKind): ValidatorConfig => {
+  if (kind === 'ec2') return config;
+  return toRentedConfig(config, kind === 'unswitched' ? null : kind);
+};
 
 export class Hosting {
   readonly kind: HostingKind;

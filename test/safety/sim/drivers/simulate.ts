@@ -51,7 +51,8 @@ const settle = async (deployment: Deployment): Promise<boolean> => {
   const { world } = deployment;
   const fromMs = deployment.nowMs;
   const since = (atMs: number): number => deployment.nowMs - Math.max(atMs, deployment.busyUntilMs);
-  let [troubledMs, unexcusedMs] = [fromMs, fromMs];
+  let troubledMs = fromMs;
+  let unexcusedMs = fromMs;
   while (since(troubledMs) < calmMs) {
     await advance(world, stepMs);
     if (isInLoop(deployment) || world.violations.length > 0) return false;
