@@ -195,6 +195,24 @@ describe.each(['caddy run --config /missing', 'npm start'])(
   },
 );
 
+describe.each([
+  ['', 'sh /opt/baton/pool-1/current/install.sh --validator pool-1 --unit a.service --hand-over'],
+  ['', 'sh /opt/baton/pool-2/current/install.sh --validator pool-2 --home /missing --hand-over'],
+  ['', 'node /usr/bin/baton node add amber --validator pool-1'],
+  ['', 'reth node --chain mainnet --datadir /missing'],
+  ['', 'validator-exporter --port 9100'],
+  ['cometbft', 'cosmovisor run start --home /missing'],
+  ['solana', 'agave-validator --identity /missing.json --ledger /missing'],
+  ['near', 'neard --home /missing run'],
+  ['polkadot', 'polkadot --validator --base-path /missing'],
+])('beside an unrelated program: %s %s', (chain, command) => {
+  const others = clientKinds.slice(0, 5).filter(([name]) => name.toLowerCase() !== chain);
+  test.each(others)('%s hands over', async (_, kind) => {
+    const node = await createClientNode(kind, 'nobody');
+    await expectHandOver(node, await withProcess(node, command, 'other.service'));
+  });
+});
+
 test.each(['before', 'during'])(
   'a process that ends %s its inspection is ignored',
   async (when) => {

@@ -13,8 +13,13 @@ export const nearHandOver: HandOverRules = {
   },
   inspectLayout,
   // Many other programs have the command `run`.
-  isClient: (program) =>
-    isNeard(program) &&
-    (getProgramName(program).includes('near') || listFlagValues(program, ['--home']).length > 0),
+  isClient: (program) => {
+    if (!isNeard(program)) return false;
+    // neard takes `--home` before `run`, and cosmovisor after it.
+    const args = program.args.slice(0, program.args.indexOf('run'));
+    return (
+      getProgramName(program).includes('near') || listFlagValues({ args }, ['--home']).length > 0
+    );
+  },
   safeStart: 'the chain is 30 blocks past its present height',
 };

@@ -1,5 +1,7 @@
 import { durationMs } from '../../../core/safety/time.ts';
 import type { HandOverRules } from '../../interface/node/hand-over.ts';
+import { listFlagValues } from '../../interface/node/launch.ts';
+import { getProgramName } from '../../shared/node/client-search.ts';
 import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode } from '../config.ts';
 import { KeyInspector } from './key-inspector.ts';
@@ -16,7 +18,11 @@ export const polkadotHandOver: HandOverRules = {
     return { synced: !isSyncing, height };
   },
   inspectLayout,
-  isClient: isNode,
+  // A node's `--validator` takes no value, unlike that of Baton's own commands.
+  isClient: (program) =>
+    isNode(program) &&
+    (getProgramName(program).includes('polkadot') ||
+      listFlagValues(program, ['--validator']).includes('')),
   keepsOwnKeys: ({ chain }) => parseNode(chain).mode === 'distinct-keys',
   // The guard starts a standby only if it knows which keys that has.
   beforeStop: async ({ chain: settings, paths, unit }, clock) => {
