@@ -68,6 +68,8 @@ export class Wire {
 
   /** Sends one request. It settles in the caller's process, or never if that process is dead. */
   call(caller: Caller, request: Request): Promise<unknown> {
+    // After a power cut during a write, the simulated code runs on until its next wait.
+    if (caller.proc.dead) return new Promise(() => undefined);
     const send = (): Promise<unknown> => this.#send(caller, request);
     return this.#timing ? this.#timing.request(caller, request, send) : send();
   }
