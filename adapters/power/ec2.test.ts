@@ -91,7 +91,17 @@ describe('the stop order', () => {
     });
     expect(orders()).toBe(0);
   });
-  test.each(['stopped', 'running', 'pending', 'stopping', 'shutting-down', 'unknown', ''])(
+  test('waits until EC2 has described the instance', async () => {
+    const views = ['unknown', 'unknown', 'running'];
+    const { power, orders } = ec2With({ answers: ['running'], views });
+    const off = () => ec2Switch(power, clock).off(request, signal);
+    await expect(off()).rejects.toMatchObject({ code: 'PowerFailed' });
+    expect((await pollProof(power)).outcome).toBe('none');
+    expect(orders()).toBe(0);
+    expect(await off()).toBe(true);
+    expect(orders()).toBe(1);
+  });
+  test.each(['stopped', 'running', 'pending', 'stopping', 'shutting-down', ''])(
     'that is refused for a %o instance fails',
     async (state) => {
       const { power } = ec2With({ answers: [refusal], views: [state] });
@@ -203,10 +213,8 @@ test.each<[string, Answer[], boolean]>([
   ['stopping', ['running'], true],
   ['stopped', ['stopped'], false],
   ['stopped', ['running'], true],
-  ['unknown', ['running'], true],
-  ['unknown', ['stopping'], false],
-  ['unknown', [new Error('timed out'), 'stopping'], true],
-  ['unknown', ['stopped'], false],
+  ['stopped', [new Error('timed out'), 'stopping'], true],
+  ['unknown', ['running'], false],
 ])(
   'an instance described as %s, whose orders meet %j, was on: %s',
   async (view, answers, wasOn) => {

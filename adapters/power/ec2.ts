@@ -72,6 +72,12 @@ const hibernationError = ({ validator, node }: PowerRequest): BatonError =>
     },
   );
 
+/** It may be set up to hibernate. Waiting loses little, because the proof needs a description too. */
+const undescribedError = ({ validator, node }: PowerRequest): BatonError =>
+  new BatonError('PowerFailed', `Baton did not stop ${node}, because EC2 did not describe it`, {
+    fix: `baton fence-test ${validator}`,
+  });
+
 /**
  * Keyed by adapter, which lives as long as the Lambda instance. A switch is recreated for each
  * poll.
@@ -137,6 +143,7 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
       const { state, hibernates } = await power.describe(request.node, signal, site);
       // A terminated instance accepts no order, and has no power to cut.
       if (state === 'terminated') return true;
+      if (state === 'unknown') throw undescribedError(request);
       if (hibernates) throw hibernationError(request);
       const isRepeat = findRecent(request) !== undefined;
       const withdraw = isRepeat ? undefined : await announce?.(shownPower[state] === 'on');
