@@ -587,6 +587,11 @@ fi
 # An interrupted run has made this release current already.
 replaced=$now
 if [ "$now" = "$release" ] && is_switching; then replaced=$(read_replaced_release); fi
+# A client outlives the upgrade only if its guard has recorded its state (guard/machine/succession.ts).
+if [ -n "$now" ] && [ ! -e "$marker" ] && [ "$kind" != cometbft ] && ! is_down "$unit" &&
+  [ ! -e "/run/baton-guard/$validator/keyless" ] && [ ! -e "/run/baton-guard/$validator/signing" ]; then
+  check --config "$config" --hand check-upgrade || exit
+fi
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
 rm -rf "$stage"

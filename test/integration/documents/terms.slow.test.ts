@@ -200,10 +200,15 @@ describe('the watermark of a rejoining node', () => {
   });
 });
 
+const currentInstaller = readFileSync(
+  new URL('../../../guard/install.sh', import.meta.url),
+  'utf8',
+);
+
 test.each([
-  ['finds no key', 'check-upgrade', 0, true],
-  ['finds a key', 'check-upgrade', 4, false],
-  ['cannot finish its check', 'check-upgrade', 3, false],
+  ['finds no key', currentInstaller, 0, true],
+  ['finds a key', currentInstaller, 4, false],
+  ['cannot finish its check', currentInstaller, 3, false],
   ['is too old to check', '', 3, true],
 ])('a rejoin of a standby whose guard %s', (_, installer, exitCode, ok) => {
   const release = nodePath('opt/baton/hub-1/current');
