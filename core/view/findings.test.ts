@@ -215,6 +215,14 @@ describe('a stalled validator', () => {
   const advising = (next: string) => ({ attempts: [ended('NotSigning', { next })] });
   const lowerFloor = 'baton lower-floor hub-1';
 
+  test.each([
+    ['baton status hub-1', lowerFloor],
+    ['baton failover hub-1 --to birch', 'baton failover hub-1 --to birch'],
+  ])('names the way past the watermark of a settled term, after the advice %s', (next, command) => {
+    const blocked = reporting({ distress: 'FloorHolds: the chain waits.' });
+    expect(stall({ ...blocked, ...advising(next), silent: [birch] })?.command).toBe(command);
+  });
+
   test.each<[string, SnapshotOverrides, string]>([
     ['an attempt from before the outage', { attempts: [old] }, ''],
     ['an attempt without a recorded outage', { attempts: [old], outage: undefined }, ''],

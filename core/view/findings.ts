@@ -11,6 +11,7 @@ import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
+import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { HealthSummary } from './duty-health.ts';
@@ -99,6 +100,19 @@ const isWatermarkAdvice = (next: string): boolean => {
   return subcommand === 'lower-floor' || (subcommand === 'failover' && option === '--to');
 };
 
+/** If the starting watermark keeps the holder from signing: lower it, or fail back. */
+const adviseOnWatermark = (
+  { validator, lease }: ValidatorSnapshot,
+  holder: NodeView | undefined,
+  tried: readonly Attempt[],
+): string | undefined => {
+  const newest = tried.find(({ end }) => isWatermarkAdvice(end?.next ?? ''))?.end?.next;
+  if (lease?.phase === 'RELEASED') return newest;
+  // An enrolment's term has had no Verify to give that advice.
+  const isBlocked = lease?.phase === 'HELD' && isBlockedByWatermark(holder?.current ?? undefined);
+  return isBlocked ? (newest ?? `baton lower-floor ${validator}`) : undefined;
+};
+
 /** After these, `baton failover` gets further than Watch's retry, or gets there much sooner. */
 const endsForOperator: readonly string[] = [
   'AttestationDeclined',
@@ -141,13 +155,8 @@ const describeStall = (
         attempt.execution === unfinished?.claim),
   );
   const [last] = tried;
-  // If the starting watermark keeps the holder from signing, use the newest advice: lower it, or
-  // fail back.
-  const watermarkAdvice =
-    unfinished?.phase === 'RELEASED'
-      ? tried.find(({ end }) => isWatermarkAdvice(end?.next ?? ''))?.end?.next
-      : undefined;
   const holder = nodes.find((node) => node.holder);
+  const watermarkAdvice = adviseOnWatermark(snapshot, holder, tried);
   const distress = holder?.current?.distress;
   const happened = [
     distress && `The guard of ${holder.name} reports: ${endWithPeriod(distress)}`,
