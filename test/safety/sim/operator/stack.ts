@@ -65,6 +65,7 @@ export class Stack {
   readonly #services: Services;
   /** What the guard of each node was installed with. */
   readonly #installed = new Map<string, { config: ValidatorConfig }>();
+  readonly #configuredKeys = new Map<string, string>();
   /** For each node, the released term in which its guard last got the file for another key. */
   readonly rekeyedIn = new Map<string, number | undefined>();
   /** An operator still attests, although the faults have ended. */
@@ -209,10 +210,11 @@ export class Stack {
   /** A new node comes up soon. After a key change, its guard may keep the old file for long. */
   #installLater(config: ValidatorConfig): void {
     const { scheduler, random } = this.#shared;
+    const keyBefore = this.#configuredKeys.get(config.id) ?? watchedKey(config);
+    this.#configuredKeys.set(config.id, watchedKey(config));
     for (const node of config.nodes) {
-      const installed = this.#installed.get(node.id)?.config;
       // The holder has the old key for the rest of its term, whenever its guard gets the file.
-      if (installed && watchedKey(installed) !== watchedKey(config)) {
+      if (keyBefore !== watchedKey(config)) {
         this.rekeyedIn.set(node.id, this.lease(config.id)?.releasedTerm);
       }
       const isLate = this.#installed.has(node.id) && random.chance(0.6);
