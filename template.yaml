@@ -4286,7 +4286,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#*, batch#*#end ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#*, node#*, batch#*#end ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CountAnswer
                 Effect: Allow
@@ -4827,7 +4827,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#*, slack#*, batch#*#end ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#*, node#*, slack#*, batch#*#end ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CountAnswer
                 Effect: Allow

@@ -2,9 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { advancedHead, unchangedHead, unobservable } from '../../chains/interface/probe.ts';
 import { chainNotSeenPhrase } from '../../core/approvals/statement.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { amber, makeApproval, t } from '../../test/support/core.ts';
+import { amber, makeApproval, t, birch, makeReport } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { createSessionKeys, FakePolkadot } from '../../test/system/chains/fakes/polkadot/server.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { recordBaselineProbe, requireStopped } from './require-stopped.ts';
 
@@ -16,8 +17,8 @@ const play = async (
   steps: readonly Step[],
   lastSigned: number,
   statement: string,
+  world = new FakeWorld(),
 ): Promise<string> => {
-  const world = new FakeWorld();
   const clock = new VirtualClock();
   const startMs = clock.epochMs();
   let record = makeApproval({ purpose: 'attestation', term: t(2), node: amber });
@@ -118,3 +119,20 @@ describe('an attestation', () => {
     ]).toEqual(outcomes);
   });
 });
+
+test.each([
+  ['distinct-keys', birch, 'KeysActive', 'accepted'],
+  ['distinct-keys', birch, 'StoppedWithKeys', 'HolderSigns'],
+  ['distinct-keys', birch, 'KeysPending', 'HolderSigns'],
+  ['distinct-keys', amber, 'KeysActive', 'HolderSigns'],
+  ['insert-key', birch, 'KeysActive', 'HolderSigns'],
+])(
+  'while a validator in mode %s signs and %s reports %s: %s',
+  async (mode, node, code, outcome) => {
+    const world = new FakeWorld();
+    const { genesisHash, stash } = new FakePolkadot(createSessionKeys('active'));
+    world.config = { ...world.config, chain: { kind: 'polkadot', mode, genesisHash, stash } };
+    world.reports.set(node, makeReport({ node, distress: `${code}: x` }));
+    expect(await play([request(0, 10), attest(60, 20)], 20, 'amber is off', world)).toBe(outcome);
+  },
+);

@@ -1,11 +1,14 @@
 import { getRecheckDelay } from '../../chains/queries/still-signing.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { describeFacts, stoppedClientWarning } from '../../core/approvals/attestation.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
-import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
+import { parseAttestedNode, reportsDistress } from '../../core/compat/legacy-text.ts';
+import { hasDistinctKeys } from '../../core/failover/readiness/distinct-keys.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { requireSilent } from '../../core/watch/still-signing.ts';
+import { readReports } from '../queries/reports.ts';
 import { probeForSignatures, type EarlierProbes } from '../queries/still-signing.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -60,6 +63,19 @@ export const recordBaselineProbe = async (
   }
 };
 
+/** With distinct keys the stash may have chosen a standby, and the signatures are then its own. */
+const isStandbySigning = async (
+  deps: StoppedDeps,
+  config: ValidatorConfig,
+  { node }: ApprovalRecord,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  if (!hasDistinctKeys(config)) return false;
+  const others = config.nodes.map(({ id }) => id).filter((id) => id !== node);
+  const reports = await readReports(deps, config.id, others, signal);
+  return Object.values(reports).some((report) => reportsDistress(report, 'KeysActive'));
+};
+
 /**
  * @throws BatonError HolderSigns if the chain shows the validator's signatures, or has not yet
  * advanced without them. ProbeFailed if the chain cannot confirm the stop and the statement does
@@ -80,6 +96,7 @@ export const requireStopped = async (
     deps.approvals.readBaselines(record.id, signal),
     deps.approvals.readHeads(record.validator, signal),
   ]);
+  if (await isStandbySigning(deps, config, record, signal)) return;
   const probeSignal = AbortSignal.any([signal, deps.clock.timeout(options.probeMs)]);
   const forMs = durationMs(Math.max(0, options.probeMs - singleProbeMs));
   const { signs, ...probes } = await probeForSignatures(

@@ -70,7 +70,7 @@ export const approvals = {
     memoryMb: 256,
     routes: { Post: { Path: '/answers' }, SelfTest: { Path: throwawayAnswersPath } },
     statements: [
-      readItems(['approval#*', 'approvals#*', 'config#*', 'looks#*', 'batch#*#end']),
+      readItems(['approval#*', 'approvals#*', 'config#*', 'looks#*', 'node#*', 'batch#*#end']),
       ...recordDecision,
     ],
   }),

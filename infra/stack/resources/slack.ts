@@ -40,7 +40,15 @@ export const slack = {
     // body before it parses anything.
     routes: { Post: { Path: '/slack', Auth: { Authorizer: 'NONE' } } },
     statements: [
-      readItems(['approval#*', 'approvals#*', 'config#*', 'looks#*', 'slack#*', 'batch#*#end']),
+      readItems([
+        'approval#*',
+        'approvals#*',
+        'config#*',
+        'looks#*',
+        'node#*',
+        'slack#*',
+        'batch#*#end',
+      ]),
       ...recordDecision,
       readSecret('ReadSlack', 'slack'),
     ],

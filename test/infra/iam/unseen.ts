@@ -88,6 +88,9 @@ export const unseen: Readonly<Record<string, string>> = {
     'read for a planned move, which the simulator never requests; see functions/failover/assess-planned.test.ts',
   'SlackRole ReadItems dynamodb:GetItem looks#*': attesting,
   'SlackRole CountAnswer dynamodb:PutItem looks#*': attesting,
+  'SlackRole ReadItems dynamodb:GetItem node#*': attesting,
+  'AnswerRole ReadItems dynamodb:GetItem node#*':
+    'no recorded validator has distinct keys; see functions/operators/require-stopped.test.ts',
   'AssessRole ReadImportedVote ': heldByFloor,
   'VerifyRole ReadItems dynamodb:GetItem signed#*': heldByFloor,
   'VerifyRole ReadImportedVote ': heldByFloor,
