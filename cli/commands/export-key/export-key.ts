@@ -7,7 +7,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { maxLoggedVotes } from '../../../core/safety/recorded-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { covers, formatDuty, getHeight, type Watermark } from '../../../core/safety/watermark.ts';
+import { formatDuty, getHeight, type Watermark } from '../../../core/safety/watermark.ts';
 import { rejectMonitored } from '../../../functions/queries/validator.ts';
 import { readAllVotes } from '../../../functions/queries/recorded-votes.ts';
 import {
@@ -16,6 +16,7 @@ import {
   withClaims,
   type Admission,
 } from '../../operations/admission/admit.ts';
+import { findAwaitedVote } from '../../operations/admission/awaited-vote.ts';
 import { requireRemovable } from '../../operations/admission/handed-over.ts';
 import { highestWatermark } from '../../operations/admission/watermark.ts';
 import { readArbiter } from '../../operations/arbiter-lanes.ts';
@@ -84,19 +85,13 @@ const readPendingVotes = async (
   return votes.filter((vote) => getHeight(vote) > head).slice(-maxLoggedVotes);
 };
 
-/**
- * Only the node that signed a vote can repeat it, and an export is final. A chain that waits for
- * such a vote would therefore stay halted.
- */
 const requireNoAwaitedVote = async (
-  { chains, clock }: Context,
+  context: Context,
   config: ValidatorConfig,
   votes: readonly Watermark[],
 ): Promise<void> => {
-  if (votes.length === 0) return;
-  const awaited = await chains.findAwaitedDuty(config, clock.timeout(getQueryMs(config)));
-  if (!awaited || !votes.some((vote) => vote.kind === awaited.kind && covers(vote, awaited)))
-    return;
+  const awaited = await findAwaitedVote(context, config, votes);
+  if (!awaited) return;
   throw new BatonError(
     'ChainHalted',
     `the chain waits for the vote of ${formatDuty(awaited)}, which ${config.id} has signed and the other stack could not repeat; no file was written`,

@@ -22,18 +22,19 @@ import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import type { Watermark } from '../../../core/safety/watermark.ts';
+import { type Watermark, formatDuty } from '../../../core/safety/watermark.ts';
 import { readAllVotes } from '../../../functions/queries/recorded-votes.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
 import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
+import { findAwaitedVote } from './awaited-vote.ts';
 import { requireRemovable } from './handed-over.ts';
 import { listKeys } from './keys.ts';
 
 export type OwnerContext = Pick<
   Context,
-  'table' | 'records' | 'lease' | 'arbiter' | 'clock' | 'tableCheck'
+  'table' | 'records' | 'lease' | 'arbiter' | 'chains' | 'clock' | 'tableCheck'
 >;
 
 export const maxConcurrentRequests = 20;
@@ -135,15 +136,22 @@ const requireFenced = async (
 
   const lease = await context.lease.read(id);
   if (!lease) throw claimUnfinished(conflict);
-  const readSigned: Takeover = async () => [
-    lease.watermark,
-    ...(await readAllVotes(context, { config, lease }, context.clock.timeout(readMs))),
-  ];
+  const readVotes = (): Promise<Watermark[]> =>
+    readAllVotes(context, { config, lease }, context.clock.timeout(readMs));
+  const readSigned: Takeover = async () => [lease.watermark, ...(await readVotes())];
   if (hold === 'dropped' && (await holderHasNewKey(context, config, lease))) return readSigned;
   const ended = requireEnded(conflict, hold, retired, lease);
   if (ended.carriedTo !== undefined) return readSigned;
   // A hand-back may have given the key to one of its nodes.
   await requireRemovable(context, config, { isGone: true });
+  const awaited = await findAwaitedVote(context, config, await readVotes());
+  if (awaited) {
+    throw keyInUse(
+      conflict,
+      `must stay with ${id}, which alone can repeat the vote of ${formatDuty(awaited)} that the chain waits for`,
+      `baton undo ${id}, then: baton failover ${id}. Move the key once the chain advances.`,
+    );
+  }
   return async () => {
     if (await context.records.past.markCarried(ended, query.validator)) return readSigned();
     const reason = `belongs to ${id}, which somebody changed in the meantime`;

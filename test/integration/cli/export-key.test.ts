@@ -14,6 +14,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import {
   chainSignedBy,
   enrolKey,
+  fileFor,
   powerOff,
   readLease,
   run,
@@ -210,4 +211,23 @@ test('a key stays while the chain waits for a vote that only this stack can repe
   expect(await exportWhileAwaiting(3)).toContain('baton import-key');
   // Once the key has gone, a refusal could only withhold the file.
   expect(await exportWhileAwaiting(2)).toContain('baton import-key');
+});
+
+test('a key gets no other id while the chain waits for a vote that only the old one can repeat', async () => {
+  const stack = await stackWith(keyArn('1'));
+  await enrolled();
+  const vote = { kind: 'consensus', height: 101, round: 0, step: 2 } as const;
+  await runGuard(hub, vote);
+  await run('retire', 'hub-1', '--stop', '--yes');
+  const path = fileFor('hub-2', hubKey);
+  await stack.type('seal', 'hub-2', '--key-file', file('key.json', hubKey.file), '--file', path);
+  const enrolWhileAwaiting = (step: number) => {
+    stack.context.chains.findAwaitedDuty = async () => ({ ...vote, step });
+    return stack.type('apply', path, '--yes', '--attest', statement);
+  };
+
+  expect(await enrolWhileAwaiting(2)).toContain('KeyInUse');
+  expect((await records().past.retirement(hub))?.carriedTo).toBeUndefined();
+  await enrolWhileAwaiting(3);
+  expect(await readLease('hub-2')).toMatchObject({ phase: 'HELD' });
 });
