@@ -3,6 +3,7 @@ import { hashJson } from '../../../core/canonical.ts';
 import { suspectAfter } from '../../safety/sim/breaker.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/cloud/clients.ts';
 import { functionNames } from '../../safety/sim/cloud/lambda.ts';
+import { parsePlannedFault } from '../../safety/sim/faults/faults.ts';
 import { simulate } from '../../safety/sim/simulate.ts';
 import { concurrentRequests, runWithoutRepair } from '../../safety/sim/on-call.ts';
 import { startFleet, type FleetNode } from '../../safety/sim/fleet.ts';
@@ -417,6 +418,13 @@ const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void
 export const record = async (seeds: number): Promise<Recorder> => {
   const recorder = new Recorder(stacksForCalls());
   for (const scenario of scenarios) await simulate({ seed: 1, scenario, onCall: recorder.onCall });
+  // Fence must search for a command whose response was lost.
+  await simulate({
+    seed: 1,
+    scenario: getScenario('cutoff'),
+    planned: [parsePlannedFault('Fence SendCommand#1=lose')],
+    onCall: recorder.onCall,
+  });
   // The chain refutes this attestation.
   await runWithoutRepair(
     {
