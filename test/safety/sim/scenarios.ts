@@ -10,6 +10,9 @@ import type { Scenario } from './world.ts';
 
 const base = ['relinquished', 'stopped', 'powered-off'];
 
+/** Any earlier, Assess's own probe may still find the holder's last signature, and refuse. */
+const confirmedOutageMs = 9_000;
+
 const common = {
   mode: 'auto' as const,
   evidence: base,
@@ -44,8 +47,8 @@ export const scenarios: readonly Scenario[] = [
     ...common,
     name: 'freeze',
     begin: (world) => {
-      world.machine(amber).freeze(25_000);
-      world.startByVerdict(7_000);
+      world.machine(amber).freeze(27_000);
+      world.startByVerdict(confirmedOutageMs);
     },
   },
   {
@@ -76,8 +79,8 @@ export const scenarios: readonly Scenario[] = [
     power: false,
     evidence: [...base, 'lapsed'],
     begin: (world) => {
-      world.machine(amber).freeze(16_000);
-      world.startByVerdict(7_000);
+      world.machine(amber).freeze(18_000);
+      world.startByVerdict(confirmedOutageMs);
     },
   },
   {
@@ -99,8 +102,8 @@ export const scenarios: readonly Scenario[] = [
     name: 'lost',
     power: false,
     begin: (world) => {
-      world.machine(amber).freeze(60_000);
-      world.startByVerdict(7_000);
+      world.machine(amber).freeze(62_000);
+      world.startByVerdict(confirmedOutageMs);
     },
   },
   {

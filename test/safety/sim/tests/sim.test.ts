@@ -41,7 +41,10 @@ describe('determinism', () => {
 
 describe('correct code has no violations', () => {
   test.each(scenarios.map(({ name }) => name))('%s without faults', async (name) => {
-    expect((await simulate({ seed: 1, scenario: getScenario(name) })).violations).toEqual([]);
+    const { violations, seen } = await simulate({ seed: 1, scenario: getScenario(name) });
+    expect(violations).toEqual([]);
+    // The exhaustive search injects faults only where this run goes.
+    expect(seen.has('enter Fence')).toBe(name !== 'denied');
   });
   test.each([10, 11, 12, 13, 14, 15])('seed %i', async (seed) => {
     expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
@@ -52,15 +55,13 @@ describe('correct code has no violations', () => {
     ['freeze', 'Fence SendCommand#1=echo'],
     ['cutoff', 'enter Fence#1=birch_crash'],
   ])('%s with %s', async (name, fault) => {
-    expect(
-      (
-        await simulate({
-          seed: 1,
-          scenario: getScenario(name),
-          planned: [parsePlannedFault(fault)],
-        })
-      ).violations,
-    ).toEqual([]);
+    const planned = [parsePlannedFault(fault)];
+    const { violations, struck } = await simulate({
+      seed: 1,
+      scenario: getScenario(name),
+      planned,
+    });
+    expect({ violations, struck }).toEqual({ violations: [], struck: [fault] });
   });
 });
 
@@ -80,15 +81,9 @@ describe('regressions that the simulator found', () => {
     ],
     ['two clocks that are wrong at once are waited out', 1, 'drifting', []],
   ])('%s', async (_, seed, name, faults) => {
-    expect(
-      (
-        await simulate({
-          seed,
-          scenario: getScenario(name),
-          planned: faults.map(parsePlannedFault),
-        })
-      ).violations,
-    ).toEqual([]);
+    const planned = faults.map(parsePlannedFault);
+    const { violations, struck } = await simulate({ seed, scenario: getScenario(name), planned });
+    expect({ violations, struck }).toEqual({ violations: [], struck: faults });
   });
   test('a standby whose guard is dead does not count as ready, so nothing is moved', async () => {
     const planned = [parsePlannedFault('enter Assess#1=birch_crash')];
