@@ -16,6 +16,15 @@ export const formatDuration = (ms: number): string => {
 
 export const endWithPeriod = (text: string): string => (/[.?!…]$/.test(text) ? text : `${text}.`);
 
+/**
+ * The line of a terminal that says what to do about the line above it.
+ * @param options.qualifier who does it, or when, such as `as custodian`.
+ */
+export const formatNext = (
+  action: string,
+  { indent = 2, qualifier }: { indent?: number; qualifier?: string | undefined } = {},
+): string => `${' '.repeat(indent)}next${qualifier ? `, ${qualifier}` : ''}: ${action}`;
+
 export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>
   `${count} ${count === 1 ? singular : plural}`;
 

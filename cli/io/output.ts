@@ -3,6 +3,7 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { utcTimestampPattern, stripDurations } from '../../core/approvals/timestamps.ts';
 import { toPrintable, toPrintableJson } from '../../core/safety/text.ts';
+import { formatNext } from '../../core/format.ts';
 import { detectStyle, paint } from './style.ts';
 import { toExitCode, exitCodes } from './exit-codes.ts';
 import type { errorJson } from './json-fields.ts';
@@ -17,11 +18,24 @@ type DeepReadonly<T> = unknown extends T
 /** The object that a command prints with `--json`. */
 export type JsonOutput<Schema> = DeepReadonly<z.output<Schema>>;
 
-/**
- * What a command returns: `lines` for the terminal, and `json` for `--json`.
- */
+interface Advice {
+  /** A command line, or an instruction. */
+  readonly action: string;
+  /** Who does it, or when, such as `as custodian`. */
+  readonly qualifier?: string;
+  /** Further instructions, which are printed above and below the action. */
+  readonly before?: readonly string[];
+  readonly after?: readonly string[];
+}
+
+/** What a command returns: `lines` and `next` for the terminal, and `json` for `--json`. */
 export interface CommandResult<Schema = z.ZodType<object>> {
   readonly lines: readonly string[];
+  /**
+   * What to do after this command. A caller that takes that step itself leaves it out. The remedy
+   * for one row of a list stays in `lines`, under its row.
+   */
+  readonly next?: Advice | string | null;
   /** The lines are already sanitized and laid out, and may contain colour codes. */
   readonly styled?: true;
   /** Those of `lines` that a terminal shows in red. */
@@ -29,6 +43,26 @@ export interface CommandResult<Schema = z.ZodType<object>> {
   readonly json: JsonOutput<Schema>;
   readonly exitCode?: number;
 }
+
+export type ResultText = Pick<CommandResult, 'lines' | 'next'>;
+
+const formatAdvice = ({ action, qualifier, before = [], after = [] }: Advice): string[] => [
+  ...before.map((line) => `  ${line}`),
+  formatNext(action, { qualifier }),
+  ...after.map((line) => `  ${line}`),
+];
+
+/** The whole text of a result, which ends with its advice. */
+export const listLines = ({ lines, next }: ResultText): string[] => [
+  ...lines,
+  ...(next ? formatAdvice(typeof next === 'string' ? { action: next } : next) : []),
+];
+
+export const formatError = ({
+  code,
+  message,
+  fix,
+}: JsonOutput<typeof errorJson>['error']): string => `${code}: ${message}\n${formatNext(fix)}`;
 
 /** Where a command writes. `progress` goes to stderr, so it never mixes with the result. */
 export interface Output {
@@ -71,7 +105,9 @@ const formatLines = (lines: readonly string[], { terminal }: Streams): string =>
     `${terminal ? lines.join('\n').replaceAll(utcTimestampPattern, withLocalTime) : lines.join('\n')}\n`,
   );
 
-const formatResult = ({ lines, styled, redLines }: CommandResult, streams: Streams): string => {
+const formatResult = (result: CommandResult, streams: Streams): string => {
+  const { styled, redLines } = result;
+  const lines = listLines(result);
   if (styled) return `${lines.join('\n')}\n`;
   if (!redLines || !streams.terminal) return formatLines(lines, streams);
   const style = detectStyle(process.env);
@@ -93,12 +129,13 @@ const clearScreen = '\u001B[H\u001B[2J';
  */
 const createLiveView = (options: { json: boolean }, streams: Streams): Output['show'] => {
   let previous: readonly string[] = [];
-  return ({ lines, json }, at) => {
+  return (result, at) => {
+    const lines = listLines(result);
     if (streams.terminal && !options.json) {
       streams.out(`${clearScreen}${formatLines([at, ...lines], streams)}`);
       return;
     }
-    const current = options.json ? [toPrintableJson(json)] : lines.map(toPrintable);
+    const current = options.json ? [toPrintableJson(result.json)] : lines.map(toPrintable);
     const fresh = current.filter((line) => !previous.includes(stripDurations(line)));
     previous = current.map(stripDurations);
     if (fresh.length > 0) streams.out(`${(options.json ? fresh : [at, ...fresh]).join('\n')}\n`);
@@ -129,7 +166,7 @@ export const createOutput = (
   failure: (error) => {
     const { exitCode, ...details } = describeError(error);
     if (options.json) streams.out(`${toPrintableJson({ error: details })}\n`);
-    else streams.err(toPrintable(`${details.code}: ${details.message}\n  next: ${details.fix}\n`));
+    else streams.err(toPrintable(`${formatError(details)}\n`));
     if (options.verbose && error instanceof Error) {
       streams.err(toPrintable(`${error.stack ?? ''}\n`));
       // The failure log redacts it.

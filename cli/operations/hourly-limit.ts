@@ -7,6 +7,7 @@ import {
   listRecentStarts,
   getNotifiedCause,
 } from '../../core/failover/limits/hourly-limit.ts';
+import { formatNext } from '../../core/format.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from './context.ts';
 
@@ -135,7 +136,7 @@ export const describeHeldBack = async (
     ? []
     : [
         `Failovers of ${held.join(', ')} are held back: too many would start automatically.`,
-        '  next: baton breaker',
+        formatNext('baton breaker'),
       ];
 };
 

@@ -67,3 +67,7 @@ export const formatInstallerCommand = (
   option: string,
 ): string =>
   `sudo /opt/baton/${validator}/current/install.sh --validator ${validator} --unit ${unit} ${option}`;
+
+/** The hand-over prints this line. `baton protect` enrols the validator itself, and leaves it out. */
+export const enrolmentAdvice =
+  'Next: baton apply validators.yaml --wait enrols the validator, or is already doing so.';

@@ -151,8 +151,8 @@ export const findEnding = (execution: Execution, events: readonly HistoryEvent[]
   return downMs === null ? ending : { ...ending, downMs };
 };
 
-export const formatEnding = ({ what, who, next, downMs }: Ending): string[] => [
+export const formatEnding = ({ what, who, downMs }: Ending): string[] => [
   what,
   ...(downMs === undefined ? [] : [formatDowntime(downMs)]),
-  ...(who === null ? [] : [`${signerLabel}: ${who}.`, `  next: ${next}`]),
+  ...(who === null ? [] : [`${signerLabel}: ${who}.`]),
 ];

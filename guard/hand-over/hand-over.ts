@@ -5,7 +5,7 @@ import type { Obstacle } from '../../chains/interface/node/launch.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
-import { formatInstallerCommand } from '../../core/guard/key-files.ts';
+import { enrolmentAdvice, formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isGuardSigner, getGuardUnit } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
 import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';
@@ -292,7 +292,7 @@ export const handOver = async (machine: NodeMachine, options: HandOptions): Prom
   print(`Handed over: ${config.unit} signs only through its guard.`);
   if (listKeptFiles(readRecord(stateDir)).length === 0) return;
   print(`The key file is kept in ${getKeptFolder(stateDir)}, where no validator loads it.`);
-  print('Next: baton apply validators.yaml --wait enrols the validator, or is already doing so.');
+  print(enrolmentAdvice);
   print(`To undo the hand-over: ${formatInstallerCommand(config, '--hand-back')}`);
 };
 

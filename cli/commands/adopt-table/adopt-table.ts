@@ -21,6 +21,7 @@ import { formatDuty } from '../../../core/safety/watermark.ts';
 import { readPlacedReports } from '../../../functions/queries/table-identity.ts';
 import { checkAdmission, requireSilentKeys } from '../../operations/admission/admit.ts';
 import type { AdmissionRequest } from '../../../core/admission/plan.ts';
+import { formatNext } from '../../../core/format.ts';
 import { requireNoKeyOnNodes } from '../../operations/admission/handed-over.ts';
 import { explainsSignatures } from '../../operations/admission/own-signer.ts';
 import { adviseUnconfirmed, type ChainNotSeenOption } from '../../operations/admission/silence.ts';
@@ -311,7 +312,7 @@ const formatStatus = ({ config }: ValidatorInTable, { nodes, next }: AdoptionSta
     const label = nodeLabel(config, config.nodes[index]?.id ?? '');
     return `  ${label} ${without ? 'can never sign again, as an operator has stated' : placeText[place]}`;
   }),
-  ...(next === null ? [] : [`  next: ${next}`]),
+  ...(next === null ? [] : [formatNext(next)]),
 ];
 
 /** The backup does not know of a key that has since left this validator. Only the chain shows that. */
@@ -444,7 +445,9 @@ export const adoptTable = async (
     });
   }
   const next = statuses.flatMap((result) =>
-    result.next === null ? [] : [`  ${result.validator}, next: ${result.next}`],
+    result.next === null
+      ? []
+      : [`  ${result.validator}, ${formatNext(result.next, { indent: 0 })}`],
   );
   return {
     lines: [

@@ -46,9 +46,9 @@ const send = async (
   wait: boolean,
 ): Promise<CommandResult<typeof alertTestJson>> => {
   const { by, test: id = '' } = await context.requests.request({ want: 'alert-test' });
-  const next = '  next: baton alert-test --ack CODE   (CODE is in the message)';
+  const next = 'baton alert-test --ack CODE   (CODE is in the message)';
   const sent = 'A test message is on its way to all alert recipients.';
-  if (!wait) return { lines: [sent, next], json: { sent: true, by, test: id } };
+  if (!wait) return { lines: [sent], next, json: { sent: true, by, test: id } };
   context.output.progress('SNS accepted it. Waiting for the relay’s results.');
   const relays = await waitForRelayResults(context, id);
   const relayLines = relays
@@ -57,7 +57,8 @@ const send = async (
         '  No relay reported within a minute: the stack has none, or it is failing (docs/guides/alerts.md).',
       ];
   return {
-    lines: [sent, '  topic: taken', ...relayLines, next],
+    lines: [sent, '  topic: taken', ...relayLines],
+    next,
     json: { sent: true, by, test: id, relays: relays ?? null },
     ...(hasFailedDelivery(relays) ? { exitCode: exitCodes.notReached } : {}),
   };
@@ -67,7 +68,8 @@ const showStatus = async (context: Context): Promise<CommandResult<typeof alertT
   const latest = await context.alertTests.read();
   if (!latest) {
     return {
-      lines: ['No alert test was sent yet.', '  next: baton alert-test'],
+      lines: ['No alert test was sent yet.'],
+      next: 'baton alert-test',
       json: { newest: null },
     };
   }

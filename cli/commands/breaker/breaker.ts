@@ -19,7 +19,7 @@ import { readFreeText } from '../../operations/free-text.ts';
 import { formatHourlyLimits, readHourlyLimits } from '../../operations/hourly-limit.ts';
 import { liftHourlyLimit } from './lift.ts';
 import type { breakerJson } from './json.ts';
-import { endWithPeriod } from '../../../core/format.ts';
+import { endWithPeriod, formatNext } from '../../../core/format.ts';
 
 export interface BreakerOptions {
   /** The number of the newest suspicion that the operator has investigated, as typed. */
@@ -74,11 +74,12 @@ const formatInterrupted = (halfway: readonly string[] | null, frozen: boolean): 
     return ['Not every lease could be read: baton status shows which validators are not signing.'];
   }
   if (halfway.length === 0) return [];
-  const when = frozen ? 'after the stop' : 'next';
   return [
     `Nobody signs for ${halfway.join(', ')}: the holder is fenced, or is being fenced, and no other node has received the key.`,
     'Once the breaker is closed, Baton finishes such a move, unless it was started only to fence the holder.',
-    ...halfway.map((validator) => `  ${when}: baton failover ${validator}`),
+    ...halfway
+      .map((validator) => `baton failover ${validator}`)
+      .map((command) => (frozen ? `  after the stop: ${command}` : formatNext(command))),
   ];
 };
 
@@ -157,7 +158,7 @@ const clear = async (
     lines: [
       `Cleared through ${frozen.last} by ${by}: ${reason}`,
       ...(after === null
-        ? ['The breaker is closed: failovers may start.', '  next: baton status']
+        ? ['The breaker is closed: failovers may start.', formatNext('baton status')]
         : formatFrozen(after)),
       ...formatInterrupted(halfway, after !== null),
     ],

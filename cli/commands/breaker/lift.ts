@@ -33,9 +33,8 @@ export const liftHourlyLimit = async (
     lines: [
       `Until ${formatUtc(untilMs)} the failovers of ${scope} start automatically, ${remaining}.`,
       'The watch starts those that were held back in its next rounds. Each is assessed, approved and fenced as usual.',
-      '  next: baton status',
-      '  to stop all failovers: baton breaker --trip',
     ],
+    next: { action: 'baton status', after: ['to stop all failovers: baton breaker --trip'] },
     json: { lifted: scope, by, reason, untilMs },
   };
 };

@@ -166,8 +166,8 @@ export const bundle = async (
         : []),
       `Last hash: ${last}`,
       'Store this hash separately from the file. With it you can prove that no record was changed.',
-      `  next: baton verify-bundle ${file} --expect ${last}`,
     ],
+    next: `baton verify-bundle ${file} --expect ${last}`,
     json: { validator: sources.validator, execution, file, records: records.length, last },
   };
 };

@@ -26,7 +26,7 @@ export const cancelList = async (
   const json = { id, kind: drain.kind, cancelled, by, underWay };
   if (!cancelled) {
     const line = `The ${nameList(drain)} had already ended: ${endWithPeriod(drain.end?.message ?? '')}`;
-    return { lines: [line, '  next: baton status'], json, exitCode: exitCodes.refused };
+    return { lines: [line], next: 'baton status', json, exitCode: exitCodes.refused };
   }
   const excluded = drain.machines.filter((machine) =>
     record.exclusions.some(({ node }) => node === machine.id),
@@ -37,11 +37,10 @@ export const cancelList = async (
       ...(underWay.length === 0 ? [] : [`These moves may still finish: ${formatList(underWay)}.`]),
       ...(excluded.length === 0
         ? []
-        : [
-            `${formatMachinesAre(excluded)} still excluded, and not safe to reboot.`,
-            `  next: ${getUndoCommand(excluded)}   or: ${getRetryCommand(drain)}`,
-          ]),
+        : [`${formatMachinesAre(excluded)} still excluded, and not safe to reboot.`]),
     ],
+    next:
+      excluded.length === 0 ? null : `${getUndoCommand(excluded)}   or: ${getRetryCommand(drain)}`,
     json,
   };
 };

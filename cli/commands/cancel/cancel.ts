@@ -78,14 +78,13 @@ export const cancel = async (
   const begun = await hasBegun(context, execution);
   return {
     lines: begun
-      ? [
-          'It has already started and may continue. Baton never stops a move half-way.',
-          `  next: baton explain ${execution}   (baton deny ${config.id} while it waits for approval)`,
-        ]
+      ? ['It has already started and may continue. Baton never stops a move half-way.']
       : [
           `Cancelled by ${by}: ${config.id} stays as it is. The execution ends by itself when its time comes.`,
-          `  next: baton status ${config.id}`,
         ],
+    next: begun
+      ? `baton explain ${execution}   (baton deny ${config.id} while it waits for approval)`
+      : `baton status ${config.id}`,
     json: { validator: config.id, execution, cancelled: !begun, by },
     exitCode: begun ? exitCodes.refused : exitCodes.done,
   };

@@ -1,4 +1,4 @@
-import { formatList } from '../../../core/format.ts';
+import { formatList, formatNext } from '../../../core/format.ts';
 import { parseValidator, type Context } from '../../operations/context.ts';
 import {
   countByState,
@@ -22,7 +22,7 @@ const formatFinding = ({ check, validator, node, state, sentence, next }: Findin
   const label = state === 'unchecked' ? 'not checked' : state;
   return [
     `${label.padEnd(11)}  ${subject.padEnd(28)}  ${sentence}`,
-    ...(next === null ? [] : [`             next: ${next}`]),
+    ...(next === null ? [] : [formatNext(next, { indent: 13 })]),
   ];
 };
 

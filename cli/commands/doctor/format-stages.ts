@@ -1,4 +1,4 @@
-import { formatList } from '../../../core/format.ts';
+import { formatList, formatNext } from '../../../core/format.ts';
 import { stageNames, stepDescriptions, stepNames, type Stage, type StageName } from './stage.ts';
 
 const labels: Readonly<Record<StageName, string>> = {
@@ -14,17 +14,20 @@ const formatGroup = (group: readonly Stage[]): string[] => {
   if (!first) return [];
   const names = formatList(group.map(({ validator }) => validator));
   const isShared = group.every(({ next }) => next === first.next);
-  const label = isShared ? 'next' : `next, for ${first.validator}`;
+  const qualifier = isShared ? undefined : `for ${first.validator}`;
   return [
     `${names}: ${labels[first.stage]}. ${stepDescriptions[first.step]}`,
-    ...(first.next === null ? [] : [`  ${label}: ${first.next}`]),
+    ...(first.next === null ? [] : [formatNext(first.next, { qualifier })]),
   ];
 };
 
 /** Validators at the same step share two lines, so the length does not grow with the fleet. */
 export const formatStages = (stages: readonly Stage[]): string[] => {
   if (stages.length === 0) {
-    return ['There is no validator yet, in the stack or in validators.yaml.', '  next: baton init'];
+    return [
+      'There is no validator yet, in the stack or in validators.yaml.',
+      formatNext('baton init'),
+    ];
   }
   return stageNames.flatMap((name) =>
     stepNames.flatMap((stepName) =>

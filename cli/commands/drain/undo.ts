@@ -10,7 +10,7 @@ import { listPreferredNodes } from '../../../core/failover/placement/placement.t
 import { selectMachines } from '../../../core/failover/placement/machines.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { formatMachinesAre, nameList } from '../../../core/view/drains.ts';
-import { formatList } from '../../../core/format.ts';
+import { formatList, formatNext } from '../../../core/format.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { FleetState } from '../../operations/drain/fleet.ts';
@@ -80,7 +80,7 @@ const formatWayBack = (away: readonly ValidatorId[], commands: readonly string[]
     ? []
     : [
         `Away from their preferred node: ${formatList(away)}.`,
-        '  next: baton switchover --preferred',
+        formatNext('baton switchover --preferred'),
       ]),
   ...(commands.length === 0
     ? []

@@ -1,6 +1,7 @@
 import { recover } from '../../operations/recover/recover.ts';
 import type { Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
+import { listLines } from '../../io/output.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import { nodePrincipal, type operatorArns } from '../../../local/cloud.ts';
@@ -44,7 +45,7 @@ export const recoverCold = async (
     validator,
     buildRecoverOptions(world),
   );
-  report(`kim (custodian): ${first.lines.join(' ')}`);
+  report(`kim (custodian): ${listLines(first).join(' ')}`);
   if (first.exitCode !== exitCodes.handedOver || world.cloud.states.executions().length > 0) {
     throw new BatonError(
       'DrillFailed',
@@ -62,5 +63,5 @@ export const recoverCold = async (
       buildRecoverOptions(world),
     ),
   );
-  report(`robin (requester): ${second.lines.join(' ')}`);
+  report(`robin (requester): ${listLines(second).join(' ')}`);
 };

@@ -285,8 +285,8 @@ class RealDrill {
         ...(problem === null ? [] : [problem]),
         ...(open === null ? [] : [`${open} keeps running.`]),
         formatWhoMaySign({ config: this.#config, lease, claimRunning: open !== null }),
-        ...(next === null ? [] : [`  next: ${next}`]),
       ],
+      next,
       json: {
         validator,
         ok: problem === null,

@@ -6,7 +6,7 @@ import { createLookupDeps, describeEntry } from '../../operations/discovery/look
 import { openTerminal } from '../../io/prompt.ts';
 import type { GlobalOptions } from '../../io/global-options.ts';
 import { quoteForShell } from '../../io/shell.ts';
-import type { CommandResult, Output } from '../../io/output.ts';
+import type { CommandResult, Output, ResultText } from '../../io/output.ts';
 import { samconfigFile } from '../../io/samconfig.ts';
 import { defaultFile } from '../../operations/discovery/fleet.ts';
 import { saveEntries } from '../../operations/discovery/save.ts';
@@ -29,7 +29,7 @@ const findOrBuildStack = async (): Promise<string> => {
 const describeFolder = (folder: string): string =>
   `${folder === '.' ? 'This folder' : folder} holds the built stack of Baton ${version()}, and the guard for the nodes.`;
 
-const update = async (folder: string, options: EjectOptions): Promise<string[]> => {
+const update = async (folder: string, options: EjectOptions): Promise<ResultText> => {
   if (!options.force) {
     throw new BatonError('InputInvalid', `${folder} already contains a stack`, {
       field: 'FOLDER',
@@ -46,15 +46,15 @@ const update = async (folder: string, options: EjectOptions): Promise<string[]> 
   const resetsDryRun = /^(parameter_overrides.*)?DryRun ?=\W*true/m.test(
     readFileSync(join(folder, samconfigFile), 'utf8'),
   );
-  return [
+  const lines = [
     describeFolder(folder),
     ...(resetsDryRun
       ? [
           '! Your samconfig.toml sets DryRun=true, so a plain `sam deploy` switches failovers off. Delete that override.',
         ]
       : []),
-    `  next: cd ${folder} && baton upgrade`,
   ];
+  return { lines, next: `cd ${folder} && baton upgrade` };
 };
 
 const collectAnswers = async (output: Output, options: EjectOptions): Promise<Answers> => {
@@ -78,9 +78,6 @@ const collectAnswers = async (output: Output, options: EjectOptions): Promise<An
 
 const formatNextSteps = (folder: string, answers: Answers, { profile }: EjectOptions): string[] => {
   const { region, stack, email, entries } = answers;
-  if (region === undefined && !email && entries.length === 0) {
-    return [`  next: cd ${folder} && sam deploy --guided`];
-  }
   const withProfile = profile === undefined ? '' : ` --profile ${quoteForShell(profile)}`;
   // Without the option, a stack named baton would be found first.
   const withStack = `${stack === undefined ? '' : ` --stack ${stack}`}${withProfile}`;
@@ -106,7 +103,11 @@ const formatNextSteps = (folder: string, answers: Answers, { profile }: EjectOpt
 const monitoringNote =
   'A new stack gets Monitoring=essential. If the stack exists, run `baton upgrade` instead of deploying: it keeps all alarms.';
 
-const create = async (output: Output, folder: string, options: EjectOptions): Promise<string[]> => {
+const create = async (
+  output: Output,
+  folder: string,
+  options: EjectOptions,
+): Promise<ResultText> => {
   requireEmpty(folder);
   const answers = await collectAnswers(output, options);
   const from = await findOrBuildStack();
@@ -115,7 +116,10 @@ const create = async (output: Output, folder: string, options: EjectOptions): Pr
     writeFileSync(join(folder, samconfigFile), fillSamconfig(shipped, answers));
     await saveEntries(answers.entries, join(folder, defaultFile));
   });
-  return [describeFolder(folder), monitoringNote, ...formatNextSteps(folder, answers, options)];
+  const lines = [describeFolder(folder), monitoringNote];
+  return answers.region === undefined && !answers.email && answers.entries.length === 0
+    ? { lines, next: `cd ${folder} && sam deploy --guided` }
+    : { lines: [...lines, ...formatNextSteps(folder, answers, options)] };
 };
 
 /**
@@ -128,8 +132,8 @@ export const eject = async (
   folder: string,
   options: EjectOptions,
 ): Promise<CommandResult<typeof ejectJson>> => ({
-  lines: existsSync(join(folder, 'guard', 'VERSION'))
+  ...(existsSync(join(folder, 'guard', 'VERSION'))
     ? await update(folder, options)
-    : await create(output, folder, options),
+    : await create(output, folder, options)),
   json: { folder, version: version() },
 });

@@ -15,6 +15,7 @@ import {
 } from '../../../core/safety/ids.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
 import { formatEnding, findEnding } from '../../../core/view/signing-status.ts';
+import { formatNext } from '../../../core/format.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -98,6 +99,7 @@ export const explain = async (
   const next =
     found.next === `baton explain ${execution}` ? (stored.attempt?.end?.next ?? null) : found.next;
   const ending = { ...found, next, ...(downMs !== null && { downMs }) };
+  const hasEnding = Boolean(described.cause ?? described.sentence);
   return {
     lines: [
       execution,
@@ -106,7 +108,8 @@ export const explain = async (
         ? ['What Assess checked:', ...formatPreconditions(preconditions, stored)]
         : []),
       end,
-      ...((described.cause ?? described.sentence) ? formatEnding(ending) : []),
+      ...(hasEnding ? formatEnding(ending) : []),
+      ...(hasEnding && next !== null ? [formatNext(next)] : []),
       `For the current state: baton status ${parseValidatorFromExecution(execution)}`,
     ],
     redLines: attempts.filter(({ failed }) => failed).map(formatStep),

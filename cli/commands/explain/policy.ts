@@ -18,6 +18,7 @@ import {
   type PredictionState,
 } from '../../../core/failover/assess/predict.ts';
 import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.ts';
+import { formatNext } from '../../../core/format.ts';
 
 export const scenarios = [
   {
@@ -141,7 +142,7 @@ export const explainPolicy = async (
         const continuation = asksPeople ? 'it needs approval' : 'it proceeds automatically';
         return [
           `If ${when}: ${code ?? continuation}. ${sentence}`,
-          ...(next === null ? [] : [`  next: ${next}`]),
+          ...(next === null ? [] : [formatNext(next)]),
         ];
       }),
       // The outcomes already show a refusal.

@@ -188,10 +188,8 @@ export const exportKey = async (
   };
   await writeAtomically(`${JSON.stringify(content, null, 2)}\n`, file, 'anything');
   return {
-    lines: [
-      `${file} holds the key of ${validator}, sealed for the other stack.`,
-      `  next, as its custodian: baton import-key ${file}`,
-    ],
+    lines: [`${file} holds the key of ${validator}, sealed for the other stack.`],
+    next: { action: `baton import-key ${file}`, qualifier: 'as its custodian' },
     json: { validator, file, watermark },
   };
 };

@@ -64,10 +64,8 @@ export const importKey = async (
     await (isStored ? vaults.stage(validator, sealed) : vaults.write(validator, sealed));
   }
   return {
-    lines: [
-      `The key of ${validator} is sealed in this stack.`,
-      '  next: baton apply validators.yaml',
-    ],
+    lines: [`The key of ${validator} is sealed in this stack.`],
+    next: 'baton apply validators.yaml',
     json: { validator, sealed: true },
   };
 };

@@ -100,13 +100,11 @@ export const plan = async (
             'If a changed validator has a failover waiting for approval, that failover ends with PlanChanged.',
           ]
         : []),
-      ...(pending
-        ? [
-            `Plan ${shortId(id)}. Nothing was written.`,
-            `  next: baton apply ${file}${options.prepare ? ' --prepare' : ''} --plan ${shortId(id)}`,
-          ]
-        : ['Nothing to do.']),
+      pending ? `Plan ${shortId(id)}. Nothing was written.` : 'Nothing to do.',
     ],
+    next: pending
+      ? `baton apply ${file}${options.prepare ? ' --prepare' : ''} --plan ${shortId(id)}`
+      : null,
     json: {
       plan: id,
       counts,

@@ -2,7 +2,7 @@ import { readTextFile } from '../../../adapters/os/text-file.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { formatHandOver } from '../../../core/failover/readiness/own-key.ts';
-import type { KeyFiles } from '../../../core/guard/key-files.ts';
+import { enrolmentAdvice, type KeyFiles } from '../../../core/guard/key-files.ts';
 import type { Context } from '../../operations/context.ts';
 import { applyAndWait } from '../../operations/hand-over/apply-and-wait.ts';
 import { pollUntil } from '../../operations/nodes/step.ts';
@@ -13,7 +13,6 @@ import { removeKeptKey } from '../../operations/seal/remove-kept-key.ts';
 import {
   getFirstHolder,
   hasBegunEnrolment,
-  isAdvice,
   Pause,
   readConfig,
   readKeyFiles,
@@ -129,7 +128,7 @@ const prepareHandOver = async (
     const command = formatHandOver(config.id, files).replace(/^sudo /, '');
     const printed = await host.run(command, { action: 'the hand-over', timeoutMs: handOverMs });
     for (const line of printed.toString().trimEnd().split('\n')) {
-      if (!isAdvice(line)) output.progress(`${config.holder}: ${line}`);
+      if (line !== enrolmentAdvice) output.progress(`${config.holder}: ${line}`);
     }
   };
 };

@@ -123,7 +123,7 @@ export const preparePhase: Phase = {
       await setStackParameter(setup, 'SingleOperator', 'true');
     }
     await startStandbyClients(setup);
-    const prepare = { prepare: true, only: validator, isConfirmed: true };
+    const prepare = { prepare: true, only: validator, isConfirmed: true, testsFences: true };
     reportResult(setup, await apply(context, options.file, prepare));
   },
 };

@@ -2,7 +2,7 @@ import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
-import type { CommandResult } from '../../io/output.ts';
+import { listLines, type CommandResult } from '../../io/output.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import type { Context } from '../../operations/context.ts';
@@ -70,18 +70,15 @@ export const requireConsent = async (
   );
 };
 
-/** The single commands end with advice on the next one, which this command runs itself. */
-export const isAdvice = (line: string): boolean => /^\s*next\b/i.test(line);
-
 /**
- * Prints the result of a single command.
+ * Prints the result of a single command. Its advice follows only a failure, because this command
+ * otherwise takes the next step itself.
  * @throws Pause if that command failed.
  */
-export const reportResult = ({ context }: Setup, { lines, exitCode }: CommandResult): void => {
+export const reportResult = ({ context }: Setup, result: CommandResult): void => {
+  const { lines, exitCode } = result;
   const hasFailed = exitCode !== undefined && exitCode !== exitCodes.done;
-  for (const line of lines) {
-    if (hasFailed || !isAdvice(line)) context.output.progress(line);
-  }
+  for (const line of hasFailed ? listLines(result) : lines) context.output.progress(line);
   if (hasFailed) throw new Pause('This step did not finish.', 'See the lines above.', exitCode);
 };
 

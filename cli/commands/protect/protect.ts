@@ -51,12 +51,11 @@ const toPausedResult = (setup: Setup, doneCount: number, pause: Pause): Result =
   const withOptions =
     sshOptions.length > 0 ? `, with ${sshOptions.map(quoteForShell).join(' ')}` : '';
   return {
-    lines: [
-      ...formatChecklist(doneCount),
-      message,
-      `  next: ${next}`,
-      `  Then run this command again${withOptions}. It continues from here.`,
-    ],
+    lines: [...formatChecklist(doneCount), message],
+    next: {
+      action: next,
+      after: [`Then run this command again${withOptions}. It continues from here.`],
+    },
     json: { ...toJson(setup, doneCount), message, next },
     exitCode,
   };
@@ -76,8 +75,8 @@ const toFinishedResult = async (setup: Setup): Promise<Result> => {
       `  Together, ${copy} and ${identity} are the key. Move them to offline storage, apart from each other.`,
       ...listEarlierCopies(setup).map((file) => `  Move the earlier copy ${file} offline too.`),
       `  Delete every other copy of the key, including earlier snapshots of ${holder}. A machine restored from one would sign too.`,
-      `  next: baton doctor ${id}`,
     ],
+    next: `baton doctor ${id}`,
     json: { ...toJson(setup, phaseNames.length), message, next: null },
   };
 };

@@ -42,10 +42,8 @@ export const readmit = async (
     });
   }
   return {
-    lines: [
-      `${node.name} may take over for ${config.id} again: ${reason}`,
-      `  next: baton doctor ${config.id}`,
-    ],
+    lines: [`${node.name} may take over for ${config.id} again: ${reason}`],
+    next: `baton doctor ${config.id}`,
     json: { validator: config.id, node: node.id, readmitted: true },
   };
 };

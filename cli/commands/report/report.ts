@@ -5,7 +5,7 @@ import type { Attempt } from '../../../core/failover/attempts.ts';
 import { isDrill } from '../../../core/failover/execution-names.ts';
 import { wasWithdrawn } from '../../../core/failover/history.ts';
 import { daysSince } from '../../../core/fleet/survey.ts';
-import { formatDuration, pluralize } from '../../../core/format.ts';
+import { formatDuration, formatNext, pluralize } from '../../../core/format.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { executionName, type ValidatorId } from '../../../core/safety/ids.ts';
 import { dayMs, formatUtc } from '../../../core/safety/time.ts';
@@ -132,7 +132,8 @@ const formatReport = (
         ]),
     ...(summary.drillOverdue
       ? [
-          `  A drill is overdue: ${moved}.   next: baton drill --real --validator ${String(validator)}`,
+          `  A drill is overdue: ${moved}.` +
+            formatNext(`baton drill --real --validator ${String(validator)}`, { indent: 3 }),
         ]
       : []),
   ];

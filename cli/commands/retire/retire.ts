@@ -128,19 +128,24 @@ export const retire = async (
       ? await endLease(context, retired, { statement })
       : undefined;
   const removeNodes = `baton node remove --all --validator ${validator}`;
+  const cleanUp =
+    'Then take it out of validators.yaml, and close any page about it that is still open.';
   return {
     lines: [
       ended
         ? `${validator} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`
         : `${validator} is retired. A node that signs for it keeps signing until you remove that node.`,
-      ...(ended
-        ? [
-            '  next: To sign with a plain key file again, export the state and run the hand-back (docs/operations/keys.md#back-to-a-plain-key-file).',
-            `  Remove the nodes last, because the hand-back needs their installer: ${removeNodes}`,
-          ]
-        : [`  next: ${removeNodes}`]),
-      '  Then take it out of validators.yaml, and close any page about it that is still open.',
     ],
+    next: ended
+      ? {
+          action:
+            'To sign with a plain key file again, export the state and run the hand-back (docs/operations/keys.md#back-to-a-plain-key-file).',
+          after: [
+            `Remove the nodes last, because the hand-back needs their installer: ${removeNodes}`,
+            cleanUp,
+          ],
+        }
+      : { action: removeNodes, after: [cleanUp] },
     json: { validator, retired: true },
   };
 };

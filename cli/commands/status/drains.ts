@@ -1,5 +1,5 @@
 import { describeOrigin, splitObstacles, type DrainView } from '../../../core/view/drains.ts';
-import { pluralize } from '../../../core/format.ts';
+import { formatNext, pluralize } from '../../../core/format.ts';
 import type { JsonOutput } from '../../io/output.ts';
 import type { statusJson } from './json.ts';
 
@@ -17,7 +17,7 @@ const formatDrain = (drain: DrainView): string[] => {
     `  ${describeOrigin(drain)}`,
     ...obstacles
       .slice(0, maxObstacles)
-      .flatMap(({ message, next }) => [`  ${message}`, `    next: ${next}`]),
+      .flatMap(({ message, next }) => [`  ${message}`, formatNext(next, { indent: 4 })]),
     ...(obstacles.length > maxObstacles
       ? [`  and ${pluralize(obstacles.length - maxObstacles, 'more obstacle')}`]
       : []),
@@ -27,7 +27,7 @@ const formatDrain = (drain: DrainView): string[] => {
 
 export const formatDrains = (drains: readonly DrainView[] | null): string[] =>
   drains === null
-    ? ['', 'The drained machines cannot be read.', '  next: baton status --verbose']
+    ? ['', 'The drained machines cannot be read.', formatNext('baton status --verbose')]
     : drains.flatMap((drain) => ['', ...formatDrain(drain)]);
 
 export const toDrainJson = (drain: DrainView): DrainJson => {

@@ -20,7 +20,7 @@ import { formatPendingRequest } from '../../../core/view/pending-request.ts';
 import { describeAway, returnCommand, summarizeAway } from '../../../core/view/preferred.ts';
 import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../../core/view/status.ts';
-import { formatList } from '../../../core/format.ts';
+import { formatList, formatNext } from '../../../core/format.ts';
 import { toOneLine } from '../../../core/safety/text.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { formatPlannedMove } from '../../operations/move/planned-move.ts';
@@ -71,7 +71,11 @@ const formatSummary = ({
     ),
     ...(command === null
       ? []
-      : [`    next: ${command}${command === waits?.command ? `   (or: ${waits.deny})` : ''}`]),
+      : [
+          formatNext(command === waits?.command ? `${command}   (or: ${waits.deny})` : command, {
+            indent: 4,
+          }),
+        ]),
     ...(index === 0 && level !== 'note'
       ? [`    runbook: ${join(root, 'docs', 'runbooks', `${runbookByConcern[concern]}.md`)}`]
       : []),
@@ -107,7 +111,7 @@ const formatDuties = (view: ValidatorStatus, nowMs: number): string[] => {
 };
 
 const formatFences = ({ view, fences }: AnyEntry): string =>
-  `  ${fences?.sentence ?? 'The result of its last fence test cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`;
+  `  ${fences?.sentence ?? 'The result of its last fence test cannot be read.'}${fences?.ok ? '' : formatNext(`baton fence-test ${view.validator}`, { indent: 3 })}`;
 
 const formatPreparedNodes = ({ snapshot: { prepared } }: MonitoredEntry): string[] =>
   (prepared?.nodes ?? []).map(
@@ -117,7 +121,8 @@ const formatPreparedNodes = ({ snapshot: { prepared } }: MonitoredEntry): string
 
 const formatAway = ({ away, validator }: ValidatorStatus): string[] => {
   if (away === null) return [];
-  const next = away.notReady === null ? [`    next: ${returnCommand} ${validator}`] : [];
+  const next =
+    away.notReady === null ? [formatNext(`${returnCommand} ${validator}`, { indent: 4 })] : [];
   return [`  ${describeAway(away)}`, ...next];
 };
 
@@ -158,7 +163,7 @@ const formatCard = ({ title, members }: Card): string[] => {
 export const formatFleetAway = (entries: readonly StatusEntry[]): string[] => {
   const away = entries.length > 1 ? summarizeAway(entries.map(({ view }) => view)) : null;
   if (away === null) return [];
-  return ['', away.text, ...(away.command === null ? [] : [`  next: ${away.command}`])];
+  return ['', away.text, ...(away.command === null ? [] : [formatNext(away.command)])];
 };
 
 /**
@@ -168,7 +173,7 @@ export const formatStatus = (entries: readonly AnyEntry[], all: boolean): string
   if (entries.length === 1) return entries.flatMap(formatDetails);
   const views = entries.map(({ view }) => view);
   const headline = fleetHeadline(views);
-  if (entries.length === 0) return [headline, '  next: baton apply validators.yaml'];
+  if (entries.length === 0) return [headline, formatNext('baton apply validators.yaml')];
   if (all || entries.length <= maxDetailed) {
     const sorted = entries.toSorted((a, b) => worstFirst(a.view, b.view));
     return [headline, ...sorted.flatMap((entry) => ['', ...formatDetails(entry)])];

@@ -21,6 +21,7 @@ import { toExitCode } from '../../io/exit-codes.ts';
 import type { CommandResult, JsonOutput } from '../../io/output.ts';
 import { singleOperatorNotice } from '../../operations/single-operator.ts';
 import { formatFrozen } from '../../../core/failover/limits/breaker.ts';
+import { formatNext } from '../../../core/format.ts';
 import { describeHeldBack } from '../../operations/hourly-limit.ts';
 import { formatDrains, toDrainJson } from './drains.ts';
 import { type StatusEntry, formatFleetAway, formatStatus } from './format.ts';
@@ -179,7 +180,7 @@ export const status = async (
     name === undefined
       ? await readDrainViews(context, { ...fleet, monitored: monitoredSnapshots }, signal)
       : [];
-  const restored = table.next === undefined ? [] : [table.sentence, `  next: ${table.next}`];
+  const restored = table.next === undefined ? [] : [table.sentence, formatNext(table.next)];
   const lines = [
     ...restored,
     ...formatFrozen(frozen),
@@ -223,7 +224,8 @@ export const status = async (
     return { lines, json: { ...json, ...(monitored.length > 0 && { monitored: monitoredJson }) } };
   }
   return {
-    lines: [...lines, `${error.code}: ${error.message}`, `  next: ${error.fix}`],
+    lines: [...lines, `${error.code}: ${error.message}`],
+    next: error.fix,
     json: { error: error.toJSON() },
     exitCode: toExitCode(error.code),
   };

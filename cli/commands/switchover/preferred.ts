@@ -97,8 +97,8 @@ export const returnToPreferred = async (
   const goal = { kind: 'return', validators } as const;
   const plan = await planList(context, current, { kind: 'return', machines: [], reason, goal });
   if (rejoin.interrupted?.aborted) {
-    const result = toPlanResult(plan, ['Nothing was moved.', `  next: ${again}`], 'blocked');
-    return { ...result, exitCode: exitCodes.notReached };
+    const result = toPlanResult(plan, ['Nothing was moved.'], 'blocked');
+    return { ...result, next: again, exitCode: exitCodes.notReached };
   }
   if (plan.moves.length > 0) return startList(run, plan);
   if (plan.obstacles.length > 0) {

@@ -110,11 +110,11 @@ const restoreRetired = async (
   } else {
     await commit();
   }
-  const next =
-    lease?.claim === endClaim
-      ? `  Its lease was ended, so nobody signs until a new term begins: baton failover ${id}`
-      : `  next: baton doctor ${id}`;
-  return { lines: [`${id} is watched again.`, next], json: { validator: id, undone: 'retire' } };
+  const line = `${id} is watched again.`;
+  const json = { validator: id, undone: 'retire' } as const;
+  if (lease?.claim !== endClaim) return { lines: [line], next: `baton doctor ${id}`, json };
+  const warning = `  Its lease was ended, so nobody signs until a new term begins: baton failover ${id}`;
+  return { lines: [line, warning], json };
 };
 
 /**

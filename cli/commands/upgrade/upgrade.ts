@@ -168,10 +168,9 @@ export const upgrade = async (
   return {
     lines: [
       ...validators.map(formatResult),
-      canary
-        ? 'All other validators keep the stable functions.\n  next, when you trust the canaries: baton upgrade'
-        : 'The upgrade is done.',
+      canary ? 'All other validators keep the stable functions.' : 'The upgrade is done.',
     ],
+    next: canary ? { action: 'baton upgrade', qualifier: 'when you trust the canaries' } : null,
     json: { build: admin.ejected.build, canary, validators },
   };
 };

@@ -85,11 +85,8 @@ export const verifyBundle = (
   if (!check.ok) {
     const where = check.line === null ? '' : `Line ${check.line}: `;
     return {
-      lines: [
-        `BROKEN: ${file} is not what was written.`,
-        `  ${where}${check.why}.`,
-        '  next: find another copy of it; trust nothing in this one',
-      ],
+      lines: [`BROKEN: ${file} is not what was written.`, `  ${where}${check.why}.`],
+      next: 'find another copy of it; trust nothing in this one',
       json: { ...emptyResult, broken: { line: check.line, why: check.why } },
       exitCode: exitCodes.bundleBroken,
     };
@@ -113,10 +110,9 @@ export const verifyBundle = (
         ? []
         : [`The file was saved again, which changed ${resaved.join(' and ')}.`]),
       `Last hash: ${last}`,
-      ...(ok
-        ? describeGuarantee(asExpected)
-        : ['  next: find another copy of it; trust nothing in this one']),
+      ...(ok ? describeGuarantee(asExpected) : []),
     ],
+    next: ok ? null : 'find another copy of it; trust nothing in this one',
     json: {
       ...emptyResult,
       ok,

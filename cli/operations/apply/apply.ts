@@ -55,6 +55,8 @@ export interface ApplyOptions extends DiffOptions {
   readonly acceptFloor?: string;
   /** Exported validators, comma-separated, whose key has been fenced in the other stack. */
   readonly reclaim?: string;
+  /** The caller goes on to test the fences of each validator that it prepares. */
+  readonly testsFences?: boolean;
 }
 
 /**
@@ -279,6 +281,6 @@ export const apply = async (
     );
   }
   await context.records.writeFleet(changes.map(({ config }) => config.id));
-  written.push(...(await writeMonitored(context, monitored)), ...warnings);
+  written.push(...(await writeMonitored(context, monitored, options)), ...warnings);
   return { lines: written, json: { ...json, applied: true } };
 };

@@ -1,4 +1,5 @@
 import { BatonError } from '../../../core/errors.ts';
+import { formatNext } from '../../../core/format.ts';
 import { isPending, type MonitoredChange } from '../plan/monitored-changes.ts';
 import type { Context } from '../context.ts';
 
@@ -20,6 +21,7 @@ const results: Readonly<Record<MonitoredChange['kind'], string>> = {
 export const writeMonitored = async (
   { records, clock }: Pick<Context, 'records' | 'clock'>,
   changes: readonly MonitoredChange[],
+  { testsFences }: { readonly testsFences?: boolean },
 ): Promise<string[]> => {
   const pending = changes.filter(isPending);
   for (const { validator, config, storedHash: over } of pending) {
@@ -39,6 +41,6 @@ export const writeMonitored = async (
   if (added.length > 0) await records.monitored.addToList(added);
   return pending.flatMap(({ validator, kind }) => [
     `${validator}: ${results[kind]}`,
-    ...(kind === 'prepare' ? [`  next: baton fence-test ${validator}`] : []),
+    ...(kind === 'prepare' && !testsFences ? [formatNext(`baton fence-test ${validator}`)] : []),
   ]);
 };

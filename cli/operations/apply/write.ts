@@ -12,6 +12,7 @@ import {
   type Watermark,
 } from '../../../core/safety/watermark.ts';
 import { formatWhoMaySign } from '../../../core/view/signing-status.ts';
+import { formatNext } from '../../../core/format.ts';
 import { withClaims, type Admission } from '../admission/admit.ts';
 import { requireHandedOver } from '../admission/handed-over.ts';
 import { highestWatermark, raiseStartingWatermark } from '../admission/watermark.ts';
@@ -198,7 +199,8 @@ const openArbiter = async (
     }
     if (outcome.outcome === 'unknown') throw noResponse(config, outcome.cause);
   });
-  return `${config.id}: its arbiter is open above ${formatDuty(floor)}; next: baton gate add ${config.id} NODE, for each node that should sign`;
+  const next = `baton gate add ${config.id} NODE, for each node that should sign`;
+  return `${config.id}: its arbiter is open above ${formatDuty(floor)};${formatNext(next, { indent: 1 })}`;
 };
 
 export interface WriteOptions {

@@ -19,7 +19,7 @@ import {
 import type { WaitingRecord } from '../../../core/safety/approval.ts';
 import type { BatchId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { pluralize } from '../../../core/format.ts';
+import { formatNext, pluralize } from '../../../core/format.ts';
 import {
   describePendingRequest,
   formatPendingRequest,
@@ -155,7 +155,7 @@ const runSlowChecks = async (follower: Follower, progress: DrainProgress): Promi
     context.clock.timeout(readMs),
   ).catch(logAndReturn('Reading the watchers', undefined));
   if (watchers?.watchAlive === false) {
-    const line = '! Watch is not running, so this cannot finish.\n  next: baton doctor';
+    const line = `! Watch is not running, so this cannot finish.\n${formatNext('baton doctor')}`;
     printOnce('watch', line);
   }
   const moving = progress.moves.filter(({ state }) => state === 'moving');

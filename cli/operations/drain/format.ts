@@ -4,7 +4,7 @@ import { formatMachineNames } from '../../../core/drain/record.ts';
 import type { BatchMove } from '../../../core/failover/requests/batch.ts';
 import { maySelfApprove } from '../../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
-import { endWithPeriod, formatList, pluralize } from '../../../core/format.ts';
+import { endWithPeriod, formatList, formatNext, pluralize } from '../../../core/format.ts';
 import { endDryRunCommand } from '../checks/check-dry-run.ts';
 import type { ListPlan, Obstacle } from './plan.ts';
 
@@ -40,7 +40,7 @@ export const formatMoveTable = (moves: readonly TableMove[], getName: NodeNamer)
 };
 
 export const formatObstacles = (obstacles: readonly Obstacle[]): string[] =>
-  obstacles.flatMap(({ message, next }) => [`  ${message}`, `    next: ${next}`]);
+  obstacles.flatMap(({ message, next }) => [`  ${message}`, formatNext(next, { indent: 4 })]);
 
 const formatHeading = ({ kind, machines, moves }: ListPlan): string => {
   const subject =
@@ -72,7 +72,7 @@ const formatMoveNotes = (plan: ListPlan): string[] => [
     ? ['A validator can miss a duty while it moves.']
     : []),
   ...(plan.parameters?.['DryRun'] === 'true'
-    ? ['The stack has DryRun=true, so nothing will move.', `  next: ${endDryRunCommand}`]
+    ? ['The stack has DryRun=true, so nothing will move.', formatNext(endDryRunCommand)]
     : []),
 ];
 

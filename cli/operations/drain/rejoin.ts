@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { listAbsentNodes, type AbsentNode } from '../../../core/view/rejoin.ts';
-import { formatDuration, formatList } from '../../../core/format.ts';
+import { formatDuration, formatList, formatNext } from '../../../core/format.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { maxWatchShards, readSnapshots } from '../../../functions/queries/snapshot.ts';
@@ -84,5 +84,8 @@ export const waitForRejoin = async (
 export const formatAbsent = ({ absent }: RejoinWait): string[] =>
   absent?.flatMap(({ validator, text, command }) => [
     `  ${validator}: ${text}`,
-    `    next: ${command ?? `baton status ${validator}`}`,
-  ]) ?? ['  Baton could not read whether the nodes have rejoined.', '    next: baton status'];
+    formatNext(command ?? `baton status ${validator}`, { indent: 4 }),
+  ]) ?? [
+    '  Baton could not read whether the nodes have rejoined.',
+    formatNext('baton status', { indent: 4 }),
+  ];

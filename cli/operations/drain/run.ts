@@ -15,7 +15,7 @@ import {
   nameList,
   splitObstacles,
 } from '../../../core/view/drains.ts';
-import { endWithPeriod, pluralize } from '../../../core/format.ts';
+import { endWithPeriod, formatNext, pluralize } from '../../../core/format.ts';
 import { requireYes, type Context } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult, JsonOutput } from '../../io/output.ts';
@@ -93,6 +93,8 @@ export const toPlanResult = (
 interface Outcome {
   readonly state: DrainProgress['state'];
   readonly lines: readonly string[];
+  readonly advice?: string;
+  /** The bare command, for JSON. */
   readonly next: string | null;
 }
 
@@ -108,9 +110,9 @@ const describeUnfinished = ({ again }: ListRun, progress: DrainProgress): Outcom
     ...(approval && !drain.end
       ? [`  an approver types: ${getDecisionCommands(approval).yes}`]
       : []),
-    `  next: ${again}${drain.end ? '' : `   (to stop it: baton cancel ${drain.id})`}`,
   ];
-  return { state, lines, next: again };
+  const advice = drain.end ? again : `${again}   (to stop it: baton cancel ${drain.id})`;
+  return { state, lines, advice, next: again };
 };
 
 const describeSuccess = (progress: DrainProgress): Outcome => {
@@ -149,7 +151,7 @@ const describeFailure = (
     ...(isStopped
       ? [`  The ${drain.kind} stopped: ${endWithPeriod(drain.end?.message ?? '')}`]
       : []),
-    ...(remedy === undefined || remedy === again ? [] : [`    next: ${remedy}`]),
+    ...(remedy === undefined || remedy === again ? [] : [formatNext(remedy, { indent: 4 })]),
     ...formatObstacles(others),
     ...(left === null ? [] : [`  ${left}`]),
     `To plan what is left: ${again}`,
@@ -185,7 +187,7 @@ export const toListResult = (
     if (!isOver(progress)) return describeUnfinished(run, progress);
     return isSuccess ? describeSuccess(progress) : describeFailure(run, progress, obstacles);
   };
-  const { state, lines, next } = describe();
+  const { state, lines, advice = null, next } = describe();
   const isWaiting = run.options.wait && run.options.dryRun !== true;
   const isAccepted = !isWaiting && drain.end === undefined;
   const cuts = describePowerCuts(drain, progress.moves, ({ validator, from }) =>
@@ -193,6 +195,7 @@ export const toListResult = (
   );
   return {
     lines: cuts === null ? lines : [`! ${cuts}`, ...lines],
+    next: advice,
     json: {
       id: drain.id,
       kind: drain.kind,

@@ -120,12 +120,12 @@ export const fenceTest = async (
   const summaries: FenceTestSummary[] = [];
   for (const validator of fleet) summaries.push(await summarize(context, validator));
   const ok = summaries.every((summary) => summary.ok);
-  const next = '  next: see docs/runbooks/FenceTestFailed.md';
   return {
     lines:
       summaries.length === 0
         ? ['No validator is enrolled or prepared.']
-        : [...summaries.flatMap(({ lines }) => lines), ...(ok ? [] : [next])],
+        : summaries.flatMap(({ lines }) => lines),
+    next: ok ? null : 'see docs/runbooks/FenceTestFailed.md',
     json: { ok, validators: summaries.map(({ json }) => json) },
     ...(ok ? {} : { exitCode: exitCodes.notFit }),
   };

@@ -282,8 +282,8 @@ const close = async (
   return {
     lines: [
       `${config.id}: the arbiter is closed${earlier ? ' already' : ''}. Nothing above ${formatDuty(watermark)} was or will be signed through it.`,
-      `  next: baton gate remove ${config.id} NODE, for each member, so that no machine keeps the key`,
     ],
+    next: `baton gate remove ${config.id} NODE, for each member, so that no machine keeps the key`,
     json: { validator: config.id, closed: true, watermark },
   };
 };

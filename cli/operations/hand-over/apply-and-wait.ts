@@ -2,6 +2,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { falseAttestationWarning } from '../../../core/watch/still-signing.ts';
 import { formatDowntime } from '../../../core/view/downtime.ts';
+import { formatNext } from '../../../core/format.ts';
 import { checkProfiles } from '../checks/check-profiles.ts';
 import { findWorstState, type Finding } from '../checks/finding.ts';
 import { diffFile } from '../plan/changes.ts';
@@ -9,7 +10,7 @@ import { isPrepared } from '../plan/monitored-changes.ts';
 import { listOwnKeyNodes } from '../admission/handed-over.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
-import type { CommandResult } from '../../io/output.ts';
+import { listLines, type CommandResult } from '../../io/output.ts';
 import { apply, type ApplyOptions, type Silence } from '../apply/apply.ts';
 import { findRecoveryCopy, type RecoveryOptions } from './check-recovery.ts';
 import { checkReadiness } from './checks.ts';
@@ -81,7 +82,7 @@ const formatTable = (findings: readonly Finding[]): string[] => {
       .filter((finding) => finding.state === state)
       .flatMap((finding) => [
         `${state.padEnd(9)}  ${getSubject(finding).padEnd(width)}  ${finding.sentence}`,
-        ...(finding.next === null ? [] : [`           next: ${finding.next}`]),
+        ...(finding.next === null ? [] : [formatNext(finding.next, { indent: 11 })]),
       ]),
   );
 };
@@ -142,10 +143,16 @@ const notEnrolled = async (
 };
 
 /** The only place that advises deleting a key, because only this command opens the recovery copy. */
-const adviseOnCopies = ({ json }: Result): string =>
-  json.checks?.some(({ check, state }) => check === 'recovery' && state === 'ok')
-    ? '  Next, store the verified recovery copy and its identity offline, and then delete the plain copies of this key.'
-    : '  This run verified no recovery copy, so keep your copies of the key, in offline storage.';
+const addAdvice = (result: Result, action: string): Result => {
+  if (result.json.checks?.some(({ check, state }) => check === 'recovery' && state === 'ok')) {
+    const deletion =
+      'Next, store the verified recovery copy and its identity offline, and then delete the plain copies of this key.';
+    return { ...result, next: { before: [deletion], action } };
+  }
+  const warning =
+    '  This run verified no recovery copy, so keep your copies of the key, in offline storage.';
+  return { ...result, lines: [...result.lines, warning], next: action };
+};
 
 const waitForSignature = async (
   { output }: Context,
@@ -156,24 +163,21 @@ const waitForSignature = async (
   output.progress(`Waiting for the first signature of ${id} through Baton.`);
   const signed = await wait.forSignature();
   if (typeof signed === 'string') {
-    const lines = [
-      `${id} is enrolled, but the chain shows no signature yet: ${describeEnd(signed, getSignatureMinutes(config))}.`,
-      `  next: baton status ${id}   (or the same command, which waits again)`,
-    ];
-    return { ...result, lines: [...result.lines, ...lines], exitCode: exitCodes.notReached };
+    return {
+      ...result,
+      lines: [
+        ...listLines(result),
+        `${id} is enrolled, but the chain shows no signature yet: ${describeEnd(signed, getSignatureMinutes(config))}.`,
+      ],
+      next: `baton status ${id}   (or the same command, which waits again)`,
+      exitCode: exitCodes.notReached,
+    };
   }
   const { downMs } = signed;
   const down = downMs === null ? '' : ` ${formatDowntime(downMs)}`;
-  const lines = [
-    `${id} signs through Baton.${down}`,
-    adviseOnCopies(result),
-    `  next: baton doctor ${id}`,
-  ];
-  return {
-    ...result,
-    lines: [...result.lines, ...lines],
-    json: { ...result.json, ...(downMs !== null && { downMs }) },
-  };
+  const lines = [...listLines(result), `${id} signs through Baton.${down}`];
+  const json = { ...result.json, ...(downMs !== null && { downMs }) };
+  return addAdvice({ ...result, lines, json }, `baton doctor ${id}`);
 };
 
 const enrolAndWait = async (

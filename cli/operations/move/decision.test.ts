@@ -4,7 +4,7 @@ import { BatonError } from '../../../core/errors.ts';
 import type { DecisionResponse, DecisionRequest } from '../../../core/approvals/decision.ts';
 import { makeConfig, makeApproval, run, v } from '../../../test/support/core.ts';
 import { contextFromEnvironment, type Context } from '../context.ts';
-import { createOutput } from '../../io/output.ts';
+import { createOutput, listLines } from '../../io/output.ts';
 import { submitDecision, type DecisionOptions } from './decision.ts';
 import { expectFailure } from '../../../test/support/cli/messages.ts';
 
@@ -76,7 +76,7 @@ describe('a decision', () => {
       const { context, sent, observed } = setUp({ reply: response });
       const result = await submitDecision(context, 'hub-1', options);
       expect(result.json).toEqual(json);
-      expect(result.lines).toMatchSnapshot();
+      expect(listLines(result)).toMatchSnapshot();
       expect(sent).toEqual([{ validator: v, ...options }]);
       expect(observed.waiting).toBe(0);
     },

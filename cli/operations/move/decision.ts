@@ -238,8 +238,8 @@ export const showPlan = async (
     lines: [
       ...formatPlan(record, batch),
       describeMissingApprovals(record, batch?.policies ?? [record]),
-      `  next: ${getDecisionCommands(record).yes}`,
     ],
+    next: getDecisionCommands(record).yes,
     json: {
       validator,
       state,
@@ -329,8 +329,8 @@ export const submitDecision = async (
         ? `${outcome}; your answer is counted.`
         : 'Denied; your answer is counted.',
       ...batchLines,
-      `  next: baton status ${validator}`,
     ],
+    next: `baton status ${validator}`,
     json: { validator, state, counted, quorum, execution },
   };
 };

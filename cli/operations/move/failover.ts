@@ -219,6 +219,7 @@ export const toMoveResult = (
     : `${ended.error ?? ended.status}: ${what}`;
   return {
     lines: formatEnding({ ...ended.ending, what: summary }),
+    next: ended.ending.next,
     json: {
       validator,
       execution,
@@ -239,7 +240,8 @@ const joinExecution = async (
   const line = `${execution} is already waiting for approval; your request joins it.`;
   if (!wait) {
     return {
-      lines: [line, `  next: baton status ${validator}`],
+      lines: [line],
+      next: `baton status ${validator}`,
       json: { validator, execution, status: 'RUNNING', joined: true },
     };
   }
@@ -295,7 +297,8 @@ export const failover = async (
   await context.requests.request({ want: 'move', execution, reason, move });
   if (!options.wait) {
     return {
-      lines: [`Started ${execution}.`, `  next: baton explain ${execution}`],
+      lines: [`Started ${execution}.`],
+      next: `baton explain ${execution}`,
       json: { validator: config.id, execution, status: 'RUNNING' },
     };
   }

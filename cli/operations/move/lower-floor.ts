@@ -66,7 +66,7 @@ export const lowerFloor = async (
   await context.requests.request({ want: 'move', execution, reason, move });
   const json = { validator: config.id, execution, status: 'RUNNING' };
   if (!options.wait) {
-    return { lines: [`Started ${execution}.`, `  next: baton explain ${execution}`], json };
+    return { lines: [`Started ${execution}.`], next: `baton explain ${execution}`, json };
   }
   context.output.progress(`Started ${execution}.`);
   return toMoveResult(config.id, execution, await followExecution(context, execution));

@@ -7,6 +7,7 @@ import { submitDecision } from './decision.ts';
 import type { Context } from '../context.ts';
 import { readSingleOperator } from '../single-operator.ts';
 import { isYes } from '../../io/terminal.ts';
+import { formatError } from '../../io/output.ts';
 
 /**
  * Lets a single operator answer in the terminal that follows the execution. The answer takes the
@@ -46,6 +47,6 @@ export const offerAnswer = async (
     await Promise.race([promptAnswer(context, record), ...(signal ? [once(signal, 'abort')] : [])]);
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
-    context.output.progress(`${error.code}: ${error.message}\n  next: ${error.fix}`);
+    context.output.progress(formatError(error.toJSON()));
   }
 };

@@ -95,8 +95,8 @@ export const planMove = async (
   return {
     lines: [
       `Planned: ${config.id} to ${nodeLabel(config, move.to)} ${formatWindow(move)}. Baton assesses it at that time, and asks for approval if the policy requires it.`,
-      `  next: baton status ${config.id}   or: baton cancel ${execution}`,
     ],
+    next: `baton status ${config.id}   or: baton cancel ${execution}`,
     json: {
       validator: config.id,
       execution,

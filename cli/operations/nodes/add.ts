@@ -312,10 +312,13 @@ export const addNodes = async (
             ],
       ),
       ...notes.flat(),
-      needsRegistration
-        ? '  next: run the same command again'
-        : `  next, as custodian: baton apply ${file}   (add --prepare if the key is not sealed yet)`,
     ],
+    next: needsRegistration
+      ? 'run the same command again'
+      : {
+          action: `baton apply ${file}   (add --prepare if the key is not sealed yet)`,
+          qualifier: 'as custodian',
+        },
     json: { nodes },
     exitCode: needsRegistration ? exitCodes.handedOver : exitCodes.done,
   };

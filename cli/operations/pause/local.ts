@@ -89,14 +89,14 @@ export const pauseWatches = async (
     options.state === undefined ? '--watch' : `--state ${quoteForShell(options.state)}`;
   const exception =
     pause.untilMs === undefined ? '' : ', unless it is due over an hour after the pause';
-  const { lines, json } = reportPaused([...results.values()], {
+  const { json, ...text } = reportPaused([...results.values()], {
     pause,
     effect: `On this machine, baton watch sends no alert about missed duties. A coming penalty still alerts${exception}.`,
     resumeCommand: `baton resume ${target}`,
     selection: options.all ? '--all' : names.join(' '),
   });
   const result = onlyName === undefined ? json : toPauseJson(parseValidator(onlyName), pause);
-  return { lines, json: { ...result, watch: true } };
+  return { ...text, json: { ...result, watch: true } };
 };
 
 export const resumeWatches = async (
@@ -110,11 +110,11 @@ export const resumeWatches = async (
     await change(context.output, watch, { action: 'resume', validators });
     for (const { id, pause } of watch.validators) pauses.set(id, pause ?? pauses.get(id));
   }
-  const { lines, json } = reportResumed(
+  const { json, ...text } = reportResumed(
     [...pauses].map(([validator, ended]) => ({ validator, ended })),
   );
   const onlyName = findOnlyName(names, options);
   const result =
     onlyName === undefined ? json : { validator: parseValidator(onlyName), paused: false as const };
-  return { lines, json: { ...result, watch: true } };
+  return { ...text, json: { ...result, watch: true } };
 };

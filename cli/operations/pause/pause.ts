@@ -83,10 +83,8 @@ const pauseOne = async (
     ? 'no failover will start. Its guards keep running.'
     : 'missed duties send no alert. A coming penalty still does.';
   return {
-    lines: [
-      `${config.id} is paused ${formatPauseEnd(record)}: ${effect}`,
-      `  next: baton resume ${config.id}`,
-    ],
+    lines: [`${config.id} is paused ${formatPauseEnd(record)}: ${effect}`],
+    next: `baton resume ${config.id}`,
     json: toPauseJson(config.id, record),
   };
 };

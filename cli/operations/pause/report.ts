@@ -54,8 +54,8 @@ export const reportPaused = (
       ...results
         .filter(({ kept }) => kept)
         .map(({ validator, inEffect }) => `  ${validator} stays ${describePause(inEffect)}`),
-      ...(paused.length === 0 ? [] : [`  next: ${resumeCommand} ${toResume}`]),
     ],
+    next: paused.length === 0 ? null : `${resumeCommand} ${toResume}`,
     json: {
       validators: results.map(({ validator, inEffect, kept }) => ({
         ...toPauseJson(validator, inEffect),

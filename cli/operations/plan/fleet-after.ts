@@ -5,6 +5,7 @@ import {
   listPlacementWarnings,
   type PlacementWarning,
 } from '../../../core/fleet/placement-warnings.ts';
+import { formatNext } from '../../../core/format.ts';
 import type { Context } from '../context.ts';
 import type { Changes } from './changes.ts';
 
@@ -54,5 +55,5 @@ export const reviewPlacement = async (
 
 export const formatPlacementWarning = ({ message, next }: PlacementWarning): string[] => [
   `Warning: ${message}`,
-  `  next: ${next}`,
+  formatNext(next),
 ];

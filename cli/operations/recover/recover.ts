@@ -118,7 +118,8 @@ const handOver = (
   progress: RecoveryProgress & { readonly next: string },
   lines: readonly string[],
 ): CommandResult<typeof recoverJson> => ({
-  lines: [...lines, `  next: ${progress.next}`],
+  lines,
+  next: progress.next,
   json: toJson(validator, to, progress),
   exitCode: exitCodes.handedOver,
 });
@@ -131,40 +132,30 @@ const startOrFollow = async (
 ): Promise<CommandResult<typeof recoverJson>> => {
   const { config, node, options } = input;
   if (!progress.execution) {
-    const { lines, json, exitCode } = await failover(context, config.id, {
+    const { json, ...result } = await failover(context, config.id, {
       kind: 'failover',
       to: node.id,
       reason: options.reason,
       wait: options.wait === true,
     });
     const at = options.wait ? 'ended' : 'running';
-    return {
-      lines,
-      json: toJson(config.id, node.name, { ...progress, at, ...json }),
-      ...(exitCode === undefined ? {} : { exitCode }),
-    };
+    return { ...result, json: toJson(config.id, node.name, { ...progress, at, ...json }) };
   }
   const { execution } = progress;
   if (!options.wait) {
     return {
-      lines: [
-        `${execution} is already running; nothing else was started.`,
-        `  next: baton explain ${execution}`,
-      ],
+      lines: [`${execution} is already running; nothing else was started.`],
+      next: `baton explain ${execution}`,
       json: toJson(config.id, node.name, { ...progress, at: 'running', status: 'RUNNING' }),
     };
   }
   context.output.progress(`${execution} is already running.`);
-  const { lines, json, exitCode } = toMoveResult(
+  const { json, ...result } = toMoveResult(
     config.id,
     execution,
     await followExecution(context, execution),
   );
-  return {
-    lines,
-    json: toJson(config.id, node.name, { ...progress, at: 'ended', ...json }),
-    ...(exitCode === undefined ? {} : { exitCode }),
-  };
+  return { ...result, json: toJson(config.id, node.name, { ...progress, at: 'ended', ...json }) };
 };
 
 /**
@@ -218,7 +209,8 @@ export const recover = async (
   if (next.step === 'refuse') throw new BatonError(next.code, next.sentence, { fix: next.fix });
   if (next.step === 'done') {
     return {
-      lines: [next.sentence, `  next: baton status ${validator}`],
+      lines: [next.sentence],
+      next: `baton status ${validator}`,
       json: toJson(validator, node.name, { at: 'done', ...progress }),
     };
   }

@@ -4,7 +4,7 @@ import { getPrincipalName } from '../../safety/approval.ts';
 import { validatorId, type ValidatorId } from '../../safety/ids.ts';
 import { toOneLine } from '../../safety/text.ts';
 import { formatUtc } from '../../safety/time.ts';
-import { endWithPeriod } from '../../format.ts';
+import { endWithPeriod, formatNext } from '../../format.ts';
 
 /**
  * The fleet's circuit breaker.
@@ -195,4 +195,4 @@ export const mayFenceWhileFrozen = (
 export const formatFrozen = (frozen: { readonly sentence: string } | null): string[] =>
   frozen === null
     ? []
-    : [`${endWithPeriod(frozen.sentence)} ${frozenEffectMessage}`, '  next: baton breaker'];
+    : [`${endWithPeriod(frozen.sentence)} ${frozenEffectMessage}`, formatNext('baton breaker')];

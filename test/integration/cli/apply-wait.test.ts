@@ -23,6 +23,7 @@ import {
   useHandOverWorld,
 } from '../../support/cli/hand-over-world.ts';
 import { toStableText } from '../../support/wording.ts';
+import { listLines } from '../../../cli/io/output.ts';
 
 /** `apply --wait`: the checks, the hand-over and the enrolment. */
 
@@ -50,10 +51,10 @@ const expectUntouched = async (): Promise<void> => {
 };
 
 const expectSigning = async (): Promise<void> => {
-  const { exitCode = 0, lines } = await protect();
+  const { exitCode = 0, ...printed } = await protect();
   expect(exitCode).toBe(0);
   expect(await cli.leases().read(hub)).toMatchObject({ holder: amber, term: 1 });
-  expect(toStableText(lines)).toMatchSnapshot();
+  expect(toStableText(listLines(printed))).toMatchSnapshot();
 };
 
 test.each([2_000, 5_000])(
@@ -140,10 +141,10 @@ test.each([
 ])('refuses if the chain shows signatures, but the holder %s', async (_, holderReport) => {
   world.holderReport = holderReport;
   await writeKeyFiles(amber, {});
-  const { json, lines, exitCode } = await protect();
+  const { json, exitCode, ...printed } = await protect();
   expect(exitCode).toBe(7);
   expect(json.checks?.filter(({ state }) => state === 'fail')).toMatchObject([{ check: 'signer' }]);
-  expect(lines.join()).not.toContain('baton apply');
+  expect(listLines(printed).join()).not.toContain('baton apply');
   await expectUntouched();
 });
 
@@ -182,9 +183,11 @@ test.each([true, false])(
       attest: cli.statement,
       ...(isVerified && { identity }),
     };
-    const { json, lines } = await applyAndWait(createContext(), path, options);
+    const { json, ...printed } = await applyAndWait(createContext(), path, options);
     expect(json.applied).toBe(true);
-    expect(/delete|remove|shred/i.test([...world.lines, ...lines].join())).toBe(isVerified);
+    expect(/delete|remove|shred/i.test([...world.lines, ...listLines(printed)].join())).toBe(
+      isVerified,
+    );
   },
 );
 

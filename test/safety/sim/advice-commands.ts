@@ -7,7 +7,7 @@ import { drain } from '../../../cli/commands/drain/drain.ts';
 import { explain } from '../../../cli/commands/explain/explain.ts';
 import { readmit } from '../../../cli/commands/readmit/readmit.ts';
 import { status } from '../../../cli/commands/status/status.ts';
-import type { CommandResult } from '../../../cli/io/output.ts';
+import { listLines, type CommandResult } from '../../../cli/io/output.ts';
 import { apply } from '../../../cli/operations/apply/apply.ts';
 import type { Context } from '../../../cli/operations/context.ts';
 import { failover } from '../../../cli/operations/move/failover.ts';
@@ -130,8 +130,11 @@ export const runStep = async (desk: Desk, step: Step): Promise<readonly string[]
     return [];
   }
   const full = findMachine(desk, /off ([\w-]+) .* raise its capacity/.exec(step.command)?.[1]);
-  if (full) return (await raiseCapacity(desk, full)).lines;
-  if (step.command.startsWith('baton ')) return (await runBaton(desk, step))?.lines ?? [];
+  if (full) return listLines(await raiseCapacity(desk, full));
+  if (step.command.startsWith('baton ')) {
+    const result = await runBaton(desk, step);
+    return result ? listLines(result) : [];
+  }
   runOnNode(desk, step);
   return [];
 };

@@ -41,6 +41,7 @@ import type { Machine } from './node/machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 import { createRequestClient } from '../../support/cli/request-client.ts';
+import { listLines } from '../../../cli/io/output.ts';
 
 /** The operators who request failovers, approve and attest, each with the real commands. */
 
@@ -246,7 +247,7 @@ export class Operators {
     // without the node.
     for (let tries = 0, waits = 0; tries < 3 && waits < 6; tries += 1) {
       try {
-        const { lines } = await submitDecision(context, record.validator, options);
+        const lines = listLines(await submitDecision(context, record.validator, options));
         this.#world.log(`${kind} answers ${decision}: ${lines[0] ?? ''}`);
         for (const line of lines) this.#world.checker.onOutput(line);
         return;

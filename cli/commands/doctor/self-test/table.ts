@@ -1,4 +1,5 @@
 import type { SelfTestCheck } from '../../../../core/self-test/check.ts';
+import { formatNext } from '../../../../core/format.ts';
 import type { HealthState } from '../../../operations/checks/finding.ts';
 
 /** Lays out the results of the self-test. */
@@ -27,7 +28,7 @@ export const formatTable = (checks: readonly SelfTestCheck[]): string[] => {
       const details = reason === null ? message : `${reason}: ${message}`;
       return [
         formatRow(name, formatState(check), time, details),
-        ...(next === null ? [] : [formatRow('', '', '', `next: ${next}`)]),
+        ...(next === null ? [] : [formatRow('', '', '', formatNext(next, { indent: 0 }))]),
       ];
     }),
   ];

@@ -1,7 +1,7 @@
 import { drain, type DrainOptions } from '../../../../cli/commands/drain/drain.ts';
 import { returnToPreferred } from '../../../../cli/commands/switchover/preferred.ts';
 import type { Context } from '../../../../cli/operations/context.ts';
-import type { CommandResult } from '../../../../cli/io/output.ts';
+import { listLines, type CommandResult } from '../../../../cli/io/output.ts';
 import { BatonError } from '../../../../core/errors.ts';
 import { robin } from '../operators.ts';
 import type { World } from '../world.ts';
@@ -49,8 +49,8 @@ const startCommand = (
   const stackReader = { ...base.stackReader, parameters: async () => ({}) };
   void run({ ...base, stackReader, output: { ...base.output, progress: print } })
     .then(
-      ({ lines, json, exitCode = 0 }) => {
-        print(lines.join('\n'));
+      ({ json, exitCode = 0, ...printed }) => {
+        print(listLines(printed).join('\n'));
         command.exitCode = exitCode;
         command.json = json;
         command.isSafeToReboot = (json as { safeToReboot?: boolean }).safeToReboot === true;
