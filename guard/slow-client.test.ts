@@ -49,9 +49,9 @@ class SlowDriver extends HotDriver<{ rpc: string }> {
       keyUnasked: { code: 'Unasked', message },
     };
   }
-  protected async hasKey() {
+  protected async queryKey() {
     if (!this.#client.responds) throw new Error('no response');
-    return this.#client.hasKey;
+    return { hasKey: this.#client.hasKey };
   }
   protected async query() {
     return { synced: true, height: 1, obstacle: null };
@@ -60,7 +60,7 @@ class SlowDriver extends HotDriver<{ rpc: string }> {
     return null;
   }
   protected async loadKey() {
-    await this.hasKey();
+    await this.queryKey();
     await this.beforeKey();
     Object.assign(this.#client, { hasKey: true, keyFile: this.rules.onRestart !== 'loses-key' });
   }

@@ -25,7 +25,8 @@ export interface ClientKeeperOptions {
 
 /**
  * Keeps the validator client running where the guard is the signer. The client has no key, so a
- * restart needs no right to sign, and a standby's client is restarted too.
+ * restart needs no right to sign, and a standby's client is restarted too. It runs beside the
+ * guard's reconciler, where a slow start would delay a demotion, and which active-active members lack.
  */
 export class ClientKeeper {
   readonly #options: ClientKeeperOptions;

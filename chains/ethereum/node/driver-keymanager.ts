@@ -18,7 +18,7 @@ import {
   type Health,
   type InheritedClient,
 } from '../../interface/node/driver.ts';
-import { ensureStopped, pollUntil } from '../../shared/node/node.ts';
+import { ensureStopped, pollUntil, throwIfClosing } from '../../shared/node/node.ts';
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
 import { raiseToCarried } from './carried-state.ts';
 import type { EthereumNode } from '../config.ts';
@@ -158,7 +158,7 @@ export class KeymanagerDriver implements Driver {
     this.#proposersAbort = new AbortController();
     this.#proposerError = null;
     const signals = [this.#proposersAbort.signal, clock.timeout(durationMs(importMs))];
-    if (this.#isClosing()) return;
+    if (this.#closing) return;
     this.#proposerError = await setProposers(
       this.#settings,
       { publicKeys: config.chain.publicKeys, proposers },
@@ -180,7 +180,7 @@ export class KeymanagerDriver implements Driver {
       const startingWatermark =
         isResumed === true ? await this.#resume.resolve(lowest, histories, signal) : lowest;
       this.keyRun = (await this.#monitor.read()).run;
-      if (this.#isClosing()) throw new Error('the gate closed before the keys were imported');
+      throwIfClosing(this.#closing);
       const filesBefore = this.#folders.list();
       this.#resume.forget();
       this.usedRun = undefined;
@@ -223,7 +223,7 @@ export class KeymanagerDriver implements Driver {
       this.#isStarting = await systemctl.start(config.unit);
     }
     const hasEnded = async (): Promise<boolean> =>
-      this.#isClosing() || signal.aborted || (await this.#monitor.check()).hasCrashed;
+      this.#closing || signal.aborted || (await this.#monitor.check()).hasCrashed;
     try {
       const loadedKeys = await this.#waitForKeyList(hasEnded);
       this.#isStarting = false;
@@ -274,10 +274,6 @@ export class KeymanagerDriver implements Driver {
 
   #isOpen(): boolean {
     return this.#open;
-  }
-
-  #isClosing(): boolean {
-    return this.#closing;
   }
 
   // A client has no gate that closes immediately. `demote` follows, and an import in progress must

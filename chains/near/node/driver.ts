@@ -7,7 +7,12 @@ import { KeyFolder } from '../../shared/node/key-folder.ts';
 import { LastStop } from '../../shared/node/last-stop.ts';
 import { replaceForUser } from '../../../adapters/os/users-file.ts';
 import type { Activation, Driver, DriverOptions } from '../../interface/node/driver.ts';
-import { HotDriver, type ClientReply, type HotClientRules } from '../../shared/node/hot-driver.ts';
+import {
+  HotDriver,
+  type ClientReply,
+  type HotClientRules,
+  type KeyReply,
+} from '../../shared/node/hot-driver.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import {
   RestartWatermark,
@@ -64,7 +69,9 @@ export const createHangUp =
       })
     ).exitCode === 0;
 
-export class NearDriver extends HotDriver<NearNode> {
+type StatusReply = KeyReply & Pick<ClientReply, 'synced' | 'height'>;
+
+export class NearDriver extends HotDriver<NearNode, StatusReply> {
   protected readonly rules: HotClientRules = {
     keyLost: {
       code: 'ValidatorLost',
@@ -213,21 +220,22 @@ export class NearDriver extends HotDriver<NearNode> {
     await this.unit.stop();
   }
 
-  /** A standby must be no validator at all. */
-  protected async hasKey(signal: AbortSignal): Promise<boolean> {
+  protected async queryKey(signal: AbortSignal): Promise<StatusReply> {
     const status = await this.#status(signal);
-    if (this.key === 'given') return this.#isValidator(status);
-    return (status.validator_account_id ?? status.validator_public_key ?? null) !== null;
+    const { syncing, latest_block_height: height } = status.sync_info;
+    if (!syncing) this.#lastStop.onHead(height);
+    // A standby must be no validator at all.
+    const hasAnyKey = (status.validator_account_id ?? status.validator_public_key ?? null) !== null;
+    const hasKey = this.key === 'given' ? this.#isValidator(status) : hasAnyKey;
+    return { hasKey, synced: !syncing, height };
   }
 
-  protected async query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply> {
-    const { syncing, latest_block_height: height } = (await this.#status(signal)).sync_info;
-    if (!syncing) this.#lastStop.onHead(height);
-    if (hasKey) return { synced: !syncing, height, obstacle: null };
+  protected async query({ hasKey, synced, height }: StatusReply): Promise<ClientReply> {
+    if (hasKey) return { synced, height, obstacle: null };
     const obstacle =
       (await this.checkLaunch()) ??
       checkShardTracking(this.#readSettings(), this.options.chain.accountId);
-    return { synced: !syncing, height, obstacle };
+    return { synced, height, obstacle };
   }
 
   /**

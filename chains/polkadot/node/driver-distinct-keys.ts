@@ -18,7 +18,7 @@ import {
   type InheritedClient,
 } from '../../interface/node/driver.ts';
 import { KeyFolder } from '../../shared/node/key-folder.ts';
-import { StartupDelay } from '../../shared/node/node.ts';
+import { StartupDelay, throwIfClosing } from '../../shared/node/node.ts';
 import { callRpc, type RpcCall } from '../../shared/rpc/rpc.ts';
 import { FinalityWait, slotMs, type Resumption } from './finality-wait.ts';
 import { KeyInspector, type Inspection } from './key-inspector.ts';
@@ -155,7 +155,7 @@ export class DistinctKeysDriver implements Driver {
       throw new Error(`the starting watermark is of kind ${floor.kind}: expected a height`);
     }
     const requireOpening = (): void => {
-      if (this.#isClosing) throw new Error('the gate closed before the activation finished');
+      throwIfClosing(this.#isClosing);
       if (this.#isStartedEarly) throw new NotReadyError(null, `${unit} was started too early`);
     };
     if (this.#trusted || this.#isStartedEarly) this.#onStopped();
@@ -167,10 +167,7 @@ export class DistinctKeysDriver implements Driver {
           this.#delay = { floor: floor.slot, delay: new StartupDelay(clock, startupDelayMs) };
         }
         this.#floorToVerify = floor.slot;
-        await this.#delay.delay.wait(() => {
-          requireOpening();
-          return false;
-        }, signal);
+        await this.#delay.delay.wait(requireOpening, signal);
       } else await this.#finality.wait(activation, { url: chain.witness, requireOpening }, signal);
     }
     requireOpening();

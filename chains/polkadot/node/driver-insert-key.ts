@@ -3,7 +3,12 @@ import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { DistressError, type Distress } from '../../../core/guard/distress.ts';
 import { elapsedMs, type MonotonicMs } from '../../../core/safety/time.ts';
 import type { Activation, Health } from '../../interface/node/driver.ts';
-import { HotDriver, type ClientReply, type HotClientRules } from '../../shared/node/hot-driver.ts';
+import {
+  HotDriver,
+  type ClientReply,
+  type HotClientRules,
+  type KeyReply,
+} from '../../shared/node/hot-driver.ts';
 import { KeyFolder } from '../../shared/node/key-folder.ts';
 import { chownToUser, findUnitUser } from '../../shared/node/node.ts';
 import { callRpc, type RpcCall } from '../../shared/rpc/rpc.ts';
@@ -57,12 +62,16 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
     this.keyFolder = new KeyFolder(options.paths);
   }
 
-  protected hasKey(signal: AbortSignal): Promise<boolean> {
+  #hasKey(signal: AbortSignal): Promise<boolean> {
     const { rpc: url } = this.options.chain;
     return hasSessionKeys(this.#call, { url, keys: this.#sealedKeys }, signal);
   }
 
-  protected async query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply> {
+  protected async queryKey(signal: AbortSignal): Promise<KeyReply> {
+    return { hasKey: await this.#hasKey(signal) };
+  }
+
+  protected async query({ hasKey }: KeyReply, signal: AbortSignal): Promise<ClientReply> {
     const progress = await fetchProgress(this.#call, this.options.chain.rpc, signal);
     if (progress.synced && this.key === 'given') this.#finality.lastStop.onHead(progress.height);
     return { ...progress, obstacle: hasKey ? null : await this.#findObstacle(signal) };
@@ -116,7 +125,7 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
     const { synced } = await fetchProgress(this.#call, chain.rpc, signal);
     if (!synced) throw new Error('the node is syncing');
     const keys = parseSessionKeys(activation.key, this.#sealedKeys);
-    if (await this.hasKey(signal)) {
+    if (await this.#hasKey(signal)) {
       throw new Error(
         'the node already has the session keys, although the guard has not inserted them',
       );
@@ -138,13 +147,13 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
       this.onForeignKey();
       throw new Error(`the node did not store the keys in ${paths.keyDir}`);
     }
-    if (!(await this.hasKey(signal))) throw new Error('the node does not report the session keys');
+    if (!(await this.#hasKey(signal))) throw new Error('the node does not report the session keys');
   }
 
   protected async removeKey(signal: AbortSignal): Promise<void> {
     const hadKeys = this.key === 'given' || !this.keyFolder.isEmpty();
     if (this.keyFolder.isEmpty()) {
-      const hasKeys = await this.hasKey(signal).catch(logAndReturn('Checking the keys', null));
+      const hasKeys = await this.#hasKey(signal).catch(logAndReturn('Checking the keys', null));
       if (hasKeys === false && !hadKeys) return;
       // With a keystore elsewhere, a restart would make it a validator again.
       if (hasKeys === true) this.onForeignKey();

@@ -1,7 +1,7 @@
 import { starting, validatorDown, type Distress } from '../../../core/guard/distress.ts';
 import { isDown } from '../../../core/guard/next-action.ts';
 import { ensureStopped, type NodeDeps } from './node.ts';
-import { UnitMonitor } from './unit-monitor.ts';
+import { getUnitPhase, UnitMonitor } from './unit-monitor.ts';
 
 export interface UnitObservation {
   readonly phase: 'stopped' | 'failed' | 'starting' | 'unknown';
@@ -56,10 +56,12 @@ export class ClientUnit {
   /** For a client that does not respond. */
   async observe(): Promise<UnitObservation> {
     this.#isResponding = false;
-    const { state, loadState, hasCrashed, run } = await this.#read();
-    if (state === 'inactive' || state === 'failed') {
+    const status = await this.#read();
+    const { state, loadState, run } = status;
+    const phase = getUnitPhase(status);
+    if (phase === 'failed' || phase === 'stopped') {
       this.#respondedRun = undefined;
-      if (this.#hasRun && hasCrashed) return { phase: 'failed', isHeldDown: false };
+      if (this.#hasRun && phase === 'failed') return { phase, isHeldDown: false };
       return { phase: 'stopped', isHeldDown: this.#hasRun || loadState === 'masked' };
     }
     const isUp = state === 'active' || state === 'activating';

@@ -12,7 +12,12 @@ import {
   type InheritedClient,
 } from '../../interface/node/driver.ts';
 import type { KeyFolder } from './key-folder.ts';
-import type { NodeDeps } from './node.ts';
+import { throwIfClosing, type NodeDeps } from './node.ts';
+
+/** The client's first reply. A driver adds whatever else it shows, so that `query` need not ask again. */
+export interface KeyReply {
+  readonly hasKey: boolean;
+}
 
 /** What a responding client says about itself. */
 export interface ClientReply {
@@ -42,7 +47,10 @@ export interface HotClientRules {
  * The common part of the drivers whose client runs on holder and standby, and takes the key while it
  * runs. Such a client needs minutes to start, so it is stopped only if it may have the key.
  */
-export abstract class HotDriver<Node extends { readonly rpc: string }> implements Driver {
+export abstract class HotDriver<
+  Node extends { readonly rpc: string },
+  Reply extends KeyReply = KeyReply,
+> implements Driver {
   readonly keyMode = 'hot';
   protected readonly options: NodeDeps & { readonly chain: Node };
   protected readonly unit: ClientUnit;
@@ -63,9 +71,9 @@ export abstract class HotDriver<Node extends { readonly rpc: string }> implement
   }
 
   /** @throws Error if the client does not respond. */
-  protected abstract hasKey(signal: AbortSignal): Promise<boolean>;
+  protected abstract queryKey(signal: AbortSignal): Promise<Reply>;
   /** @throws Error if the client does not respond. */
-  protected abstract query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply>;
+  protected abstract query(reply: Reply, signal: AbortSignal): Promise<ClientReply>;
   /** Why the client might start with a key that is not the guard's, or null. */
   protected abstract checkLaunch(): Promise<Distress | null>;
   /** Must call `beforeKey` before any part of the key leaves the guard. */
@@ -82,7 +90,7 @@ export abstract class HotDriver<Node extends { readonly rpc: string }> implement
   }
 
   protected requireOpening(): void {
-    if (this.#isClosing) throw new Error('the gate closed before the activation finished');
+    throwIfClosing(this.#isClosing);
   }
 
   protected async beforeKey(): Promise<void> {
@@ -155,9 +163,9 @@ export abstract class HotDriver<Node extends { readonly rpc: string }> implement
     const { clock, stopMs, startsWithoutKey } = this.options;
     if (this.keyFolder?.isEmpty() === false) return false;
     const deadline = AbortSignal.any([signal, clock.timeout(durationMs(stopMs / 2))]);
-    const hasKey = await this.hasKey(deadline).catch(logAndReturn('Querying the client', null));
-    if (hasKey === true) this.onForeignKey();
-    if (hasKey !== null) return !hasKey;
+    const reply = await this.queryKey(deadline).catch(logAndReturn('Querying the client', null));
+    if (reply?.hasKey === true) this.onForeignKey();
+    if (reply !== null) return !reply.hasKey;
     const { phase } = await this.unit.observe();
     return phase === 'starting' && startsWithoutKey() && (await this.#findStartObstacle()) === null;
   }
@@ -191,9 +199,10 @@ export abstract class HotDriver<Node extends { readonly rpc: string }> implement
 
   async #checkResponding(isOpen: boolean, signal: AbortSignal): Promise<Health> {
     const wasGiven = this.#key === 'given';
-    const hasKey = await this.hasKey(signal);
+    const reply = await this.queryKey(signal);
+    const { hasKey } = reply;
     await this.unit.onResponse();
-    const { synced, height, obstacle, isLoading = false } = await this.query(hasKey, signal);
+    const { synced, height, obstacle, isLoading = false } = await this.query(reply, signal);
     let phase: ClientPhase = hasKey ? 'signing' : 'ready';
     if (!synced) phase = 'catching-up';
     if (isLoading) phase = 'starting';

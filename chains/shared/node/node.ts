@@ -171,6 +171,11 @@ export class RestartWatermark {
   }
 }
 
+/** A client has no gate that closes at once, so an activation calls this between its steps. */
+export const throwIfClosing = (isClosing: boolean): void => {
+  if (isClosing) throw new Error('the gate closed before the activation finished');
+};
+
 const maxWaitMs = 30_000;
 
 /**
@@ -190,11 +195,11 @@ export class StartupDelay {
    * @throws Error if the delay outlasts the time allowed for an action. The next lease read
    * retries.
    */
-  async wait(isClosing: () => boolean, signal: AbortSignal): Promise<void> {
+  async wait(requireOpening: () => void, signal: AbortSignal): Promise<void> {
     const clock = this.#clock;
     const leftMs = (): number => this.#endMs - clock.monotonicMs();
     const ended = await pollUntil({ clock, timeoutMs: maxWaitMs, signal }, async () => {
-      if (isClosing()) throw new Error('the gate closed before the activation finished');
+      requireOpening();
       return leftMs() <= 0;
     });
     if (!ended) {

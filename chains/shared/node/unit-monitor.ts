@@ -63,6 +63,7 @@ export interface UnitCheck extends Pick<UnitStatus, 'run'> {
   readonly phase: 'failed' | 'stopped' | 'unknown' | null;
   /** Why the unit is not running, or null. */
   readonly distress: Distress | null;
+  /** Unlike the phase `failed`, this is false for a run that has got past the start lock. */
   readonly hasCrashed: boolean;
   readonly isMasked: boolean;
 }
@@ -97,6 +98,11 @@ const classifyEnd = (properties: ReadonlyMap<string, string>, endedByItself: boo
   const result = properties.get('Result');
   const isOrderly = orderlyStatuses.includes(properties.get('ExecMainStatus') ?? '');
   return result === 'success' || (result === 'exit-code' && isOrderly) ? 'exited' : 'crashed';
+};
+
+export const getUnitPhase = ({ state, hasCrashed }: UnitStatus): UnitCheck['phase'] => {
+  if (state === 'inactive' || state === 'failed') return hasCrashed ? 'failed' : 'stopped';
+  return state === 'active' ? null : 'unknown';
 };
 
 /** Follows the state and the restart count of the validator's systemd unit. */
@@ -165,9 +171,8 @@ export class UnitMonitor {
    */
   async check(keyRun: string | null = null): Promise<UnitCheck> {
     const status = await this.read();
-    const { hasCrashed, loadState, state, run } = status;
-    let phase: UnitCheck['phase'] = state === 'active' ? null : 'unknown';
-    if (state === 'inactive' || state === 'failed') phase = hasCrashed ? 'failed' : 'stopped';
+    const { hasCrashed, loadState, run } = status;
+    let phase = getUnitPhase(status);
     if (phase === null && keyRun !== null && run !== null && run !== keyRun) phase = 'failed';
     return {
       run,

@@ -6,7 +6,12 @@ import { durationMs, elapsedMs, type MonotonicMs } from '../../../core/safety/ti
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { decodeText } from '../../../adapters/os/text-file.ts';
 import type { Activation, Driver, DriverOptions, Handover } from '../../interface/node/driver.ts';
-import { HotDriver, type ClientReply, type HotClientRules } from '../../shared/node/hot-driver.ts';
+import {
+  HotDriver,
+  type ClientReply,
+  type HotClientRules,
+  type KeyReply,
+} from '../../shared/node/hot-driver.ts';
 import {
   RestartWatermark,
   buildNodeDeps,
@@ -65,7 +70,11 @@ export interface SolanaOptions extends NodeDeps {
   readonly call?: RpcCall;
 }
 
-export class SolanaDriver extends HotDriver<SolanaNode> {
+interface IdentityReply extends KeyReply {
+  readonly identity: string;
+}
+
+export class SolanaDriver extends HotDriver<SolanaNode, IdentityReply> {
   protected readonly rules: HotClientRules = {
     keyLost: {
       code: 'IdentityLost',
@@ -345,18 +354,18 @@ export class SolanaDriver extends HotDriver<SolanaNode> {
     return { code: 'GuardRefused', message };
   }
 
-  protected async hasKey(signal: AbortSignal): Promise<boolean> {
-    return (await this.#readIdentity(signal)) === this.options.chain.identity;
+  protected async queryKey(signal: AbortSignal): Promise<IdentityReply> {
+    const identity = await this.#readIdentity(signal);
+    return { identity, hasKey: identity === this.options.chain.identity };
   }
 
-  protected async query(hasKey: boolean, signal: AbortSignal): Promise<ClientReply> {
+  protected async query({ identity }: IdentityReply, signal: AbortSignal): Promise<ClientReply> {
     const { rpc, spareIdentity, identity: staked } = this.options.chain;
     const height = await fetchSlot(this.#call, rpc, signal);
     const synced = await requireHealthy(this.#call, rpc, signal).then(
       () => true,
       () => false,
     );
-    const identity = hasKey ? staked : await this.#readIdentity(signal);
     if (identity !== staked && identity !== spareIdentity) {
       const message = `the validator runs as ${identity}, but chain.spareIdentity is ${spareIdentity}.`;
       return { synced, height, obstacle: { code: 'IdentityUnknown', message } };

@@ -11,7 +11,7 @@ import {
   type Health,
   type InheritedClient,
 } from '../../interface/node/driver.ts';
-import { ensureStopped, pollUntil, StartupDelay } from '../../shared/node/node.ts';
+import { ensureStopped, pollUntil, StartupDelay, throwIfClosing } from '../../shared/node/node.ts';
 import { UnitMonitor, type UnitCheck } from '../../shared/node/unit-monitor.ts';
 import type { SystemdNode } from '../config.ts';
 import { starting, type Distress } from '../../../core/guard/distress.ts';
@@ -108,7 +108,9 @@ export class SystemdDriver implements Driver {
   async #start({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl, clock } = this.#options;
     const { chain, unit } = config;
-    if (isResumed === true) await this.#startupDelay.wait(() => this.#closing, signal);
+    if (isResumed === true) {
+      await this.#startupDelay.wait(() => throwIfClosing(this.#closing), signal);
+    }
     if (
       chain.stateCheckCommand &&
       (await this.#run(chain.stateCheckCommand, { timeoutMs: config.timing.stopMs })).exitCode !== 0
@@ -127,13 +129,13 @@ export class SystemdDriver implements Driver {
     );
     this.#needsDelay = true;
     this.#keyFolder.write('key', key);
-    if (this.#isClosing()) throw new Error('the gate closed before the activation finished');
+    throwIfClosing(this.#closing);
     if (!(await systemctl.start(unit))) throw new Error(`${unit} did not start`);
     this.keyRun = (await this.#monitor.read()).run;
     this.#isStarting = true;
     let polls = 0;
     await pollUntil({ clock, timeoutMs: maxStartWaitMs, signal }, async () => {
-      if (this.#isClosing()) throw new Error(`${unit} did not become ready`);
+      if (this.#closing) throw new Error(`${unit} did not become ready`);
       if (await this.#isReady()) return true;
       if (polls++ % pollsPerCrashCheck === 0 && (await this.#checkUnit()).hasCrashed) {
         throw new Error(`${unit} crashed before it was ready`);
@@ -191,10 +193,6 @@ export class SystemdDriver implements Driver {
     const sinceMs = this.#activatingSinceMs;
     if (sinceMs === null || elapsedMs(sinceMs, clock.monotonicMs()) < quickStartMs) return null;
     return starting(config.unit, 'it is resting, or chain.readinessCommand has not passed.');
-  }
-
-  #isClosing(): boolean {
-    return this.#closing;
   }
 
   // A unit has no gate that closes immediately. `demote` follows and stops it within stopMs, which
