@@ -240,6 +240,9 @@ export const createChains = (
   };
 };
 
+/** Each further request at a time opens a connection, which costs as much as several requests. */
+export const maxHealthConnections = 2;
+
 /**
  * For a watcher. Duty health gets its own queue and back-off, so that neither its slow queries nor a
  * provider's limit on them can blind the probes. All share the idle connections.
@@ -251,8 +254,7 @@ export const createWatchChains = (options: ConnectOptions, { stored = false } = 
     createChains(createConnect({ ...options, send, ...own }), { stored, recent });
   const failover = create({ policy: failoverPolicy });
   const monitoring = create({ policy: monitoringPolicy });
-  // Each further request at a time opens a connection, which costs as much as several requests.
-  const health = create({ policy: healthPolicy, maxConcurrent: 2 });
+  const health = create({ policy: healthPolicy, maxConcurrent: maxHealthConnections });
   return {
     ...failover,
     probe: (config, ...args) => (hasNodes(config) ? failover : monitoring).probe(config, ...args),

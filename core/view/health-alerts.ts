@@ -170,7 +170,7 @@ const changeConditions =
     ),
   });
 
-export const markExplained = (
+const markExplained = (
   condition: TrackedCondition,
   severity: Severity,
   nowMs: number,
@@ -178,6 +178,15 @@ export const markExplained = (
   const { notified: _notified, incident: _incident, ...rest } = condition;
   return { ...rest, explained: { severity, untilMs: nowMs + getAftermathMs(condition) } };
 };
+
+/** Attributes them to an outage that operators know of, so that they alert only if they outlast it. */
+export const explainSymptoms = (
+  symptoms: readonly Member[],
+  nowMs: number,
+): PlannedAlert['update'] =>
+  changeConditions(symptoms, (entry) =>
+    isSymptom(entry) ? markExplained(entry, entry.severity, nowMs) : entry,
+  );
 
 /** While a validator with nodes is down, its symptoms belong to the failover's incident. */
 const planExplained = (group: Group, context: Context): PlannedAlert | null => {
@@ -204,9 +213,7 @@ const planExplained = (group: Group, context: Context): PlannedAlert | null => {
     notice: notice ?? null,
     news: [page],
     validators: listIds(symptoms),
-    update: changeConditions(symptoms, (entry) =>
-      isSymptom(entry) ? markExplained(entry, entry.severity, nowMs) : entry,
-    ),
+    update: explainSymptoms(symptoms, nowMs),
   };
 };
 

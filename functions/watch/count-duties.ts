@@ -1,5 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type { Chains, RoundCache } from '../../chains/queries/index.ts';
+import { maxHealthConnections, type Chains, type RoundCache } from '../../chains/queries/index.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import type { ValidatorHealth } from '../../core/view/health-alerts.ts';
 import { findMonitor } from './read-health.ts';
@@ -11,8 +11,7 @@ import { findMonitor } from './read-health.ts';
 
 /** A minute of the fastest chain, which covers a restart. A longer gap stays uncounted. */
 const maxGapBlocks = 150;
-const maxConcurrentRequests = 4;
-/** Each further request at a time opens a connection, which costs as much as several requests. */
+/** Fewer blocks are not worth another connection. */
 const blocksPerConnection = 5;
 
 type UnreadDuty = Pick<DutyResult, 'kind' | 'at'>;
@@ -67,7 +66,7 @@ export const readDuties = async (
         unread.push(...duties.filter(isUndecided));
       }
     };
-    const length = Math.min(maxConcurrentRequests, Math.ceil(unread.length / blocksPerConnection));
+    const length = Math.min(maxHealthConnections, Math.ceil(unread.length / blocksPerConnection));
     await Promise.all(Array.from({ length }, readUntilFailure));
     // The next watcher then finds the same gap.
     signal.throwIfAborted();

@@ -16,6 +16,7 @@ import { applyVerdict } from '../../core/health/verdict-conditions.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { monotonicMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import {
+  explainSymptoms,
   listUnreported,
   planAlerts,
   type PlannedAlert,
@@ -45,6 +46,11 @@ export interface HealthMonitorDeps {
     validator: ValidatorId,
     condition: TrackedCondition,
   ) => boolean | Promise<boolean>;
+  /** Whether the condition was counted just after an outage that operators know of. */
+  readonly isLateSymptom?: (
+    validator: ValidatorId,
+    condition: TrackedCondition,
+  ) => Promise<boolean>;
   /** The key of the failover's incident, while a validator with nodes is down. */
   readonly getOutagePage?: (validator: ValidatorId) => string | undefined;
   /** Whether the failover's verdict is `inactive`, for a validator with nodes. */
@@ -149,14 +155,21 @@ export class HealthMonitor {
 
   /** Sends the alerts that are due, and marks them in the records. Never rejects. */
   sendAlerts(signal: AbortSignal): Promise<void> {
-    const { clock, notify, deliver, isHeld, getOutagePage } = this.#deps;
+    const { clock, notify, deliver, isHeld, isLateSymptom, getOutagePage } = this.#deps;
     return this.#runOnce('Sending health alerts', signal, async () => {
       const fleet = this.list();
       const nowMs = clock.epochMs();
       const held = new Set<TrackedCondition>();
       await Promise.all(
-        listUnreported(fleet, nowMs).map(async ({ config, condition }) => {
-          if (await isHeld?.(config.id, condition)) held.add(condition);
+        listUnreported(fleet, nowMs).map(async (member) => {
+          const { config, condition } = member;
+          if (await isHeld?.(config.id, condition)) {
+            held.add(condition);
+          } else if (await isLateSymptom?.(config.id, condition)) {
+            // As a planned alert, this would delay the rest of its incident by a round.
+            this.updateRecord(config.id, explainSymptoms([member], nowMs));
+            held.add(condition);
+          }
         }),
       );
       for (const alert of planAlerts(fleet, nowMs, { held, getOutagePage })) {

@@ -13,7 +13,7 @@ import { clearConditions, isHeldByPause, isHeldByVerdict } from '../../core/heal
 import { applyVantages } from '../../core/health/vantage-down.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import { isShared, markExplained, type PlannedAlert } from '../../core/view/health-alerts.ts';
+import { isShared, type PlannedAlert } from '../../core/view/health-alerts.ts';
 import { getOutagePage } from '../../core/watch/outage.ts';
 import { getShardKey, homeVantage, planShards, type ShardPlan } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
@@ -96,8 +96,8 @@ export class HealthWatcher {
       scheduler: options.scheduler,
       isInactive: (id) => this.#probed.get(id)?.state === 'inactive',
       load: (id) => this.#load(id),
-      isHeld: async (id, condition) =>
-        (await this.#isHeld(id, condition.type)) || this.#explainByLastOutage(id, condition),
+      isHeld: (id, { type }) => this.#isHeld(id, type),
+      isLateSymptom: (id, condition) => this.#isLateSymptom(id, condition),
       getOutagePage: (id) => this.#probed.get(id)?.outagePage,
       deliver: (alert) => this.#deliver(alert),
     });
@@ -278,25 +278,15 @@ export class HealthWatcher {
     return this.#paused.has(id);
   }
 
-  /** @returns whether the condition is a late symptom of an outage that operators know of. */
-  async #explainByLastOutage(id: ValidatorId, condition: TrackedCondition): Promise<boolean> {
-    const { records, lease: leases, clock } = this.#deps;
+  async #isLateSymptom(id: ValidatorId, condition: TrackedCondition): Promise<boolean> {
+    const { records, lease: leases } = this.#deps;
     const isNew = condition.notified === undefined && condition.explained === undefined;
     if (!isNew || !isSymptom(condition) || !this.#probed.has(id)) return false;
     const [outage, lease] = await Promise.all([
       records.journal.readOutage(id, homeVantage, this.#invocationSignal),
       leases.read(id, this.#invocationSignal),
     ]).catch(logAndReturn(`Reading the last outage of ${id}`, []));
-    if (!followsReportedOutage(condition, outage, lease)) return false;
-    this.#monitor.updateRecord(id, (record) => ({
-      ...record,
-      conditions: record.conditions.map((entry) =>
-        entry.type === condition.type
-          ? markExplained(entry, entry.severity, clock.epochMs())
-          : entry,
-      ),
-    }));
-    return true;
+    return followsReportedOutage(condition, outage, lease);
   }
 
   /** A shared alert also stands for records that are still loading, and for other shards. */

@@ -25,11 +25,8 @@ const block = z.object({
   }),
 });
 
-/** False if the status does not say. */
-export const onlyEndorses = (status: Status, account: string): boolean =>
-  producers
-    .safeParse(status)
-    .data?.validators.every((producer) => producer.account_id !== account) ?? false;
+/** `not-due` for an account that produces no blocks, and only endorses. */
+type Approval = 'seen' | 'unseen' | 'not-due';
 
 /**
  * Whether one of the newest blocks above a height has this account's approval.
@@ -38,10 +35,10 @@ export const onlyEndorses = (status: Status, account: string): boolean =>
 export const findApproval = async (
   endpoint: Endpoint,
   { status, account, above }: { status: Status; account: string; above: number },
-): Promise<boolean> => {
+): Promise<Approval> => {
   const { validators, sync_info: sync } = producers.parse(status);
   const index = validators.findIndex((producer) => producer.account_id === account);
-  if (index === -1) return false;
+  if (index === -1) return 'not-due';
   let blockHash = sync.latest_block_hash;
   let epoch: string | undefined;
   for (let count = 0; count < maxBlocks; count += 1) {
@@ -49,9 +46,9 @@ export const findApproval = async (
     const { header } = block.parse(await cachedRpc(endpoint)(endpoint.url, query, endpoint.signal));
     epoch ??= header.epoch_id;
     // An earlier epoch has another order.
-    if (header.height <= above || header.epoch_id !== epoch) return false;
-    if (header.approvals[index]) return true;
+    if (header.height <= above || header.epoch_id !== epoch) return 'unseen';
+    if (header.approvals[index]) return 'seen';
     blockHash = header.prev_hash;
   }
-  return false;
+  return 'unseen';
 };

@@ -18,7 +18,7 @@ import {
 } from '../../interface/probe.ts';
 import { findBestWindow } from '../../shared/observe/quiet-time.ts';
 import { cachedRpc, type Endpoint } from '../../shared/rpc/round-cache.ts';
-import { findApproval, onlyEndorses } from './approvals.ts';
+import { findApproval } from './approvals.ts';
 import { parseConfig, type NearChain } from '../config.ts';
 import { fetchAuthors, fetchSyncedStatus, type Status } from '../protocol/node-rpc.ts';
 import {
@@ -163,8 +163,9 @@ const evaluate = (
   const isRecent = baseline?.['endorsed'] !== undefined && duty.done >= 0 && duty.missed >= 0;
   if (!isRecent) return withCounts({ result, memory }, counts);
   const steady = Number(missed <= expected * maxSteadyMissShare);
-  const { seenAt, countedAt = head } = baseline;
-  const duties = seenAt === undefined ? [duty] : spreadDuty(duty, countedAt, !signed);
+  const { countedAt = head } = baseline;
+  const hasSkippedCounters = (previous?.memory.head ?? countedAt) > countedAt;
+  const duties = hasSkippedCounters ? spreadDuty(duty, countedAt, !signed) : [duty];
   return withCounts({ result: { ...result, duties }, memory }, { ...counts, steady });
 };
 
@@ -195,28 +196,28 @@ const observeNewBlocks = async (
   const head = status.sync_info.latest_block_height;
   const before = previous?.memory;
   const mayWait = isOnlyWatched && before?.observation === 'signing';
-  const hasApproved =
+  const approval =
     mayWait &&
     (await findApproval(endpoint, { status, account, above: before.head ?? head }).catch(
-      logAndReturn('Reading the approvals', false),
+      logAndReturn('Reading the approvals', 'unseen' as const),
     ));
   const { countedAt = -Infinity, steady } = before?.counts ?? {};
   const maySkip = (blocks: number): boolean =>
     head - countedAt <= blocks && !hasValidatorSet(endpoint);
-  if (hasApproved && maySkip(maxUncountedBlocks)) {
+  if (mayWait && approval === 'seen' && maySkip(maxUncountedBlocks)) {
     const reading = advancedHead(head, head, true, `It approved a new block, head ${head}.`);
     return withCounts(reading, { ...before.counts, seenAt: head });
   }
-  if (mayWait && steady === 1 && maySkip(maxUnseenBlocks) && onlyEndorses(status, account)) {
+  if (mayWait && approval === 'not-due' && steady === 1 && maySkip(maxUnseenBlocks)) {
     const message = `It endorsed up to block ${countedAt}, when its work was last counted.`;
     const reading = advancedHead(head, before.lastSigned, true, message);
-    return withCounts(reading, { ...before.counts, seenAt: countedAt });
+    return withCounts(reading, before.counts);
   }
   const set = await fetchValidatorSet(endpoint);
   const member = findMember(set, account);
   if (!member) return observeInactive(account, set, head);
   const counts = { ...toCounts(member, set), countedAt: head };
-  const unseenShare = hasApproved ? 1 : getUnseenShare(head, counts, previous);
+  const unseenShare = approval === 'seen' ? 1 : getUnseenShare(head, counts, previous);
   const reading = evaluate(head, counts, previous, unseenShare);
   return member.slashed
     ? withSlashing(reading, 'The validator is marked as slashed.', set.epoch)
