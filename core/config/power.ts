@@ -144,6 +144,15 @@ export const getPowerConfig = ({ power: setting }: Powered): PowerConfig | null 
   return setting === true ? { kind: 'ec2' } : setting;
 };
 
+/** Null also if the validator has no such node. */
+export const findNodePower = (
+  { nodes }: { readonly nodes: readonly (Powered & { readonly id: string })[] },
+  id: string,
+): PowerConfig | null => {
+  const node = nodes.find((entry) => entry.id === id);
+  return node ? getPowerConfig(node) : null;
+};
+
 /**
  * The identifiers of the machine behind a node's `power` setting. Two nodes that share one are the
  * same machine, or one of them is misconfigured.

@@ -6,7 +6,7 @@ import {
 } from '../approvals/attestation.ts';
 import { noPowerCut, type RequestText } from '../request-text.ts';
 import { nodeLabel, nodeName, type ValidatorConfig } from '../config/config.ts';
-import { getPowerConfig } from '../config/power.ts';
+import { findNodePower } from '../config/power.ts';
 import { describeLoweringRisk } from '../failover/lower-floor.ts';
 import { needsProof, type Plan } from '../failover/plan.ts';
 import { endWithPeriod, pluralize } from '../format.ts';
@@ -34,8 +34,7 @@ const describeCause = (config: ValidatorConfig, plan: Plan): string => {
 };
 
 const canCutPower = (config: ValidatorConfig, plan: Plan, node: NodeId): boolean =>
-  plan.accepts.includes('powered-off') &&
-  config.nodes.some((entry) => entry.id === node && getPowerConfig(entry) !== null);
+  plan.accepts.includes('powered-off') && findNodePower(config, node) !== null;
 
 const describeWayBack = (config: ValidatorConfig, plan: Plan): string => {
   const how = canCutPower(config, plan, plan.candidate) ? ', by a power cut if need be,' : '';
@@ -72,7 +71,7 @@ export const describeNeighbours = (neighbours: readonly string[]): string =>
 
 /** Hetzner's switch is a button, and its state is shown late. */
 export const withPanelWarning = (text: string, config: ValidatorConfig, node: NodeId): string =>
-  config.nodes.some((entry) => entry.id === node && getPowerConfig(entry)?.kind === 'hetzner-robot')
+  findNodePower(config, node)?.kind === 'hetzner-robot'
     ? `${text} Do not turn it off in Hetzner's panel: Baton's order would start it again.`
     : text;
 

@@ -59,8 +59,8 @@ export interface ValidatorSnapshot extends PlacementFacts {
   readonly quarantined: readonly NodeId[];
   readonly pendingOrders?: PendingOrders | undefined;
   readonly rejoins?: Readonly<Record<string, RejoinProgress | undefined>>;
-  /** The nodes whose provider's switch a real cut has confirmed. Absent means none. */
-  readonly confirmedSwitches?: readonly NodeId[] | undefined;
+  /** The nodes whose provider's switch a real cut has confirmed. */
+  readonly confirmedSwitches: readonly NodeId[];
 
   readonly readErrors: {
     readonly malformed: string | null;

@@ -1,5 +1,5 @@
 import type { Announce } from '../../adapters/power/switch.ts';
-import { getPowerConfig } from '../../core/config/power.ts';
+import { findNodePower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Neighbour } from '../../core/failover/fencing/neighbours.ts';
 import {
@@ -56,11 +56,10 @@ export const recordPoweredOff = async ({
   pass,
   signal,
 }: ProofSearch): Promise<void> => {
-  const node = config.nodes.find(({ id }) => id === lease.holder);
-  const power = node && getPowerConfig(node);
+  const power = findNodePower(config, lease.holder);
   if (!power) return;
   const observedMs = deps.clock.epochMs();
-  const users = [{ node: node.id }, ...(pass.neighbours ?? [])];
+  const users = [{ node: lease.holder }, ...(pass.neighbours ?? [])];
   await updateOrders(
     deps,
     { users, observedMs, change: (order) => onPoweredOff(order, power.kind, observedMs) },

@@ -3,7 +3,7 @@ import { getPowerSwitch } from '../../adapters/power/select.ts';
 import { nodeName } from '../../core/config/config.ts';
 import {
   describeUnconfirmed,
-  getPowerConfig,
+  findNodePower,
   isProviderPower,
   type ProviderPower,
 } from '../../core/config/power.ts';
@@ -303,8 +303,7 @@ const seekServerOff = async (search: ProofSearch, power: ProviderPower): Promise
 
 export const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
   const { deps, config, lease, pass } = search;
-  const node = config.nodes.find(({ id }) => id === lease.holder);
-  const power = node && getPowerConfig(node);
+  const power = findNodePower(config, lease.holder);
   if (!power) return noProof('its power cannot be switched');
   if (isProviderPower(power)) return seekServerOff(search, power);
   const last = pass.lastPowerRead;

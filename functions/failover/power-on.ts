@@ -2,7 +2,7 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import { getPowerSwitch } from '../../adapters/power/select.ts';
 import { isStopObstacle } from '../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getPowerConfig, isProviderPower } from '../../core/config/power.ts';
+import { findNodePower, isProviderPower } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
@@ -85,16 +85,15 @@ const canUseOff = async (
   cut: PowerCut,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const { nodes, policy, timing } = user.config;
-  const node = nodes.find(({ id }) => id === user.node);
-  const power = node && getPowerConfig(node);
+  const { policy, timing } = user.config;
+  const power = findNodePower(user.config, user.node);
   if (!power || !acceptsEvidence(policy, 'powered-off')) return false;
   if (power.kind === 'ec2') return true;
   if (!isProviderPower(power)) {
     return clock.epochMs() < cut.atMs + timing.fenceDeadlineMs + fenceRetryMs;
   }
   const [isConfirmed, record] = await Promise.all([
-    records.servers.isConfirmed(node.id, power, signal),
+    records.servers.isConfirmed(user.node, power, signal),
     records.servers.read(power, signal),
   ]);
   return isConfirmed && coversGuard(listCutGuards(record), toCutGuard(user));
@@ -111,8 +110,7 @@ export const restorePower = async (
   signal: AbortSignal,
 ): Promise<string | null> => {
   const { records, clock } = deps;
-  const nodeConfig = config.nodes.find(({ id }) => id === node);
-  const power = nodeConfig && getPowerConfig(nodeConfig);
+  const power = findNodePower(config, node);
   if (!power) return null;
   const cut = await records.machines.readCut(config.id, node, signal);
   if (cut === undefined || cut.isClosed) return null;

@@ -1,5 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { getPowerConfig, isProviderPower } from '../../core/config/power.ts';
+import { findNodePower, isProviderPower } from '../../core/config/power.ts';
 import { hasSameHeartbeat, trackHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import {
   decidePowerCut,
@@ -101,9 +101,9 @@ export const readSignsOfLife = async (search: ProofSearch): Promise<CutInput> =>
   };
 };
 
+/** Unlike the cut, this counts an unreadable confirmation as given, so that the fence keeps trying. */
 const canProvePowerOff = async ({ deps, config, lease, signal }: ProofSearch): Promise<boolean> => {
-  const node = config.nodes.find(({ id }) => id === lease.holder);
-  const power = node && getPowerConfig(node);
+  const power = findNodePower(config, lease.holder);
   if (!power || !acceptsEvidence(config.policy, 'powered-off')) return false;
   if (!isProviderPower(power)) return true;
   return deps.records.servers

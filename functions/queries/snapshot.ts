@@ -169,8 +169,9 @@ export const buildSnapshot = async (
     outage,
     silence,
     rejoins: await readRejoins(sources, validator, quarantined, signal),
-    confirmedSwitches:
-      reading.config && (await readConfirmedSwitches(sources, reading.config, signal)),
+    confirmedSwitches: reading.config
+      ? await readConfirmedSwitches(sources, reading.config, signal)
+      : [],
     running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.polls[0] ?? {},
     companions: await readCompanions(sources, reading.polls[0] ?? {}, signal),

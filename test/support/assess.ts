@@ -31,6 +31,7 @@ export const makeAssessInput = (options: Partial<AssessInput> = {}): AssessInput
   unknown: {},
   nowMs: epochMs(100_000_000),
   claimRunning: false,
+  confirmedSwitches: [],
   dryRun: false,
   approvalAlways: false,
   reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, signing: false }) },

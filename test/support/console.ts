@@ -91,6 +91,7 @@ export const makeSnapshot = (change: SnapshotOverrides = {}): ValidatorSnapshot 
     atMs: nowMs,
     watchAlive: true,
     restored: false,
+    confirmedSwitches: [],
     attempts: [],
     drains: {},
     loads: {},

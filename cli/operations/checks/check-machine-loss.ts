@@ -22,7 +22,7 @@ const descriptions: Readonly<Record<Outcome, string>> = {
 };
 
 const getOutcome = (
-  { config, confirmedSwitches = [] }: State,
+  { config, confirmedSwitches }: State,
   node: NodeConfig,
   tests: Tests,
 ): Outcome => {
@@ -44,7 +44,7 @@ const describeConditions = ({ config: { nodes, policy } }: State): string[] => {
 const adviseProof = ({ config, confirmedSwitches }: State, node: NodeConfig): string => {
   const { id, policy } = config;
   const awaitsCut =
-    getLossProof(policy, node, [node.id]) !== getLossProof(policy, node, confirmedSwitches ?? []);
+    getLossProof(policy, node, [node.id]) !== getLossProof(policy, node, confirmedSwitches);
   return awaitsCut ? describeUnconfirmed(id, node.name) : lossRemedy;
 };
 

@@ -32,7 +32,7 @@ export const withoutUnconfirmed = (
 
 export const checkSwitches = ({
   config,
-  confirmedSwitches = [],
+  confirmedSwitches,
 }: Pick<ValidatorState, 'config' | 'confirmedSwitches'>): Finding[] => {
   if (config.custody === 'gate' || !acceptsEvidence(config.policy, 'powered-off')) return [];
   const message = 'Its switch gives no proof until a real cut, while it is a standby, confirms it.';

@@ -59,6 +59,7 @@ const buildInput = ({ holder = {}, change, more = {} }: Overrides = {}): Outlook
     lease,
     reports: { [amber]: report },
     silent: silent ? [amber] : [],
+    confirmedSwitches: [],
     to: cedar,
     fences: { ...fences, requester: { arn: caller, isAlone } },
   };

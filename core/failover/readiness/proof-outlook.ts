@@ -1,6 +1,6 @@
 import { describeFacts } from '../../approvals/attestation.ts';
 import { type Policy, type ValidatorConfig, nodeName } from '../../config/config.ts';
-import { describeUnconfirmed, getPowerConfig, isProviderPower } from '../../config/power.ts';
+import { describeUnconfirmed, findNodePower, isProviderPower } from '../../config/power.ts';
 import { getPrincipalName } from '../../safety/approval.ts';
 import type { EvidenceKind } from '../../safety/evidence.ts';
 import type { NodeId } from '../../safety/ids.ts';
@@ -186,13 +186,8 @@ const predictEc2PowerOff = ({ lease, fences }: OutlookInput): ExplainedOutlook =
   return ['expected', `EC2 shows it as ${state}, and Baton will stop it once the term is taken.`];
 };
 
-const findPowerSwitch = ({ config, lease }: OutlookInput): ReturnType<typeof getPowerConfig> => {
-  const node = config.nodes.find(({ id }) => id === lease.holder);
-  return node ? getPowerConfig(node) : null;
-};
-
 const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
-  const power = findPowerSwitch(input);
+  const power = findNodePower(input.config, input.lease.holder);
   if (power === null) {
     return [
       'never',
@@ -200,7 +195,7 @@ const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
     ];
   }
   if (power.kind === 'ec2') return predictEc2PowerOff(input);
-  const { config, lease, confirmedSwitches = [] } = input;
+  const { config, lease, confirmedSwitches } = input;
   if (isProviderPower(power) && !confirmedSwitches.includes(lease.holder)) {
     return ['never', describeUnconfirmed(config.id, nodeName(config, lease.holder))];
   }
@@ -316,7 +311,8 @@ export const suggestPolicyChanges = (input: OutlookInput, guardSigns: boolean): 
   const { config, lease, fences } = input;
   const { policy } = config;
   const power =
-    findPowerSwitch(input) === null || !acceptsEvidence(policy, 'powered-off')
+    findNodePower(input.config, input.lease.holder) === null ||
+    !acceptsEvidence(policy, 'powered-off')
       ? predictEc2PowerOff(input)
       : null;
   const lapse =

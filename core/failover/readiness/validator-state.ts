@@ -32,8 +32,8 @@ export interface StoredFacts extends PlacementFacts {
   readonly claimRunning: boolean;
   /** Whether all nodes use this table, or null if that does not matter. */
   readonly here: TableCheck | null;
-  /** The nodes whose provider's switch a real cut has confirmed. Absent means none. */
-  readonly confirmedSwitches?: readonly NodeId[] | undefined;
+  /** The nodes whose provider's switch a real cut has confirmed. */
+  readonly confirmedSwitches: readonly NodeId[];
 }
 
 export type StoredFact = keyof StoredFacts;

@@ -131,8 +131,9 @@ test('names every check, in order', async () => {
       { nowMs: epochMs(1), chains: registry },
     ),
     ...checkFailover(makeAssessInput(), uncheckedFences),
-    checkMachineLoss({ config }, []),
+    checkMachineLoss({ config, confirmedSwitches: [] }, []),
     ...checkSwitches({
+      confirmedSwitches: [],
       config: {
         ...config,
         custody: 'release',
