@@ -69,6 +69,7 @@ const createLeaseGuard = (
         systemctl: unit,
         isStopConfirmed: () => unit.isStopConfirmed(),
         startsWithoutKey: lifecycle.ownKey.isKeyless,
+        readLaunch: lifecycle.ownKey.readLaunch,
         maySign,
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),

@@ -17,7 +17,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../adapters/os/clock.ts';
 import { connectToAws, requireRegion } from './aws/aws-connection.ts';
 import type { Succession } from './machine/succession.ts';
-import { inspectLaunch, watchClient } from './reporting/client-watch.ts';
+import { watchClient } from './reporting/client-watch.ts';
 import type { StartCheck } from './unit/checked-unit.ts';
 import { superviseCompanions } from './companions/host.ts';
 import type { CompanionSupervisor } from './companions/supervisor.ts';
@@ -178,7 +178,8 @@ export const createSharedParts = (
       const watch = {
         chain: config.chain,
         clock: systemClock,
-        launch: () => inspectLaunch(unit, config.unit),
+        readLaunch: ownKey.readLaunch,
+        getHome: ownKey.getHome,
         log,
         audit: signingUnit && (() => signingUnit.audit()),
         write: (info: ClientInfo) => records.writeClient(config, info, timeout()),

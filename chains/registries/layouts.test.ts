@@ -323,7 +323,7 @@ describe('Polkadot', () => {
       start: `${plain} "$@"`,
       unused,
     },
-    'a keystore that only the script names': { start: ready, unused, fixes: ['ExecStart'] },
+    'a keystore that only the script names': { start: ready, unused },
     'a password': {
       start: `${ready} --password-filename p`,
       unused,

@@ -2,12 +2,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { KeyFolder } from '../../chains/shared/node/key-folder.ts';
-import type { Obstacle } from '../../chains/interface/node/launch.ts';
+import {
+  unreadLaunch,
+  type ClientLaunch,
+  type Obstacle,
+} from '../../chains/interface/node/launch.ts';
 import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import type { GateState } from '../companions/supervisor.ts';
 import type { GuardConfig } from '../config/config.ts';
+import { SharedLaunch } from '../launch/shared-launch.ts';
 import { getClientSetup } from './client-setups.ts';
 import {
   ownSetupFile,
@@ -66,6 +71,10 @@ export interface OwnKeyFollower {
   readonly getDistress: () => Distress | null;
   /** False also if the inventory is unknown. */
   readonly isKeyless: () => boolean;
+  /** As old as the last inventory, but never from an earlier run of the unit. */
+  readonly readLaunch: () => Promise<ClientLaunch>;
+  /** The folder that the operator has named with `--home`. */
+  readonly getHome: () => string | undefined;
   /** Rejects if the validator can sign without its guard. */
   readonly requireNone: () => Promise<void>;
   /** Reads the unit and the disk again, and rejects if a start would load any key. */
@@ -91,6 +100,8 @@ export const followMarker = (config: GuardConfig): OwnKeyFollower => {
     observes: getDistress() !== null,
     getDistress,
     isKeyless: () => getDistress() === null,
+    readLaunch: async () => unreadLaunch,
+    getHome: () => undefined,
     requireNone: async () => requireNoDistress(getDistress()),
     requireKeylessStart: async () => undefined,
     run: async () => undefined,
@@ -124,8 +135,13 @@ const applyInventory = async (host: FollowerHost, inventory: Inventory): Promise
   }
 };
 
-export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> => {
-  const { config, clock, log } = host;
+export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollower> => {
+  const { config, clock, log } = machine;
+  const shared = new SharedLaunch({
+    read: machine.launch,
+    readRunId: () => machine.property(config.unit, 'InvocationID'),
+  });
+  const host: FollowerHost = { ...machine, launch: () => shared.read() };
   const { stateDir } = config.paths;
   const { isBound, completeChain } = getClientSetup(config);
   let inventory = await takeInventory(host);
@@ -196,6 +212,8 @@ export const followOwnKey = async (host: FollowerHost): Promise<OwnKeyFollower> 
     // An observer never reports that all is well, not even just before it restarts.
     getDistress: () => distress ?? (observes ? notHandedOver : getStandbyDistress()),
     isKeyless: () => inventory.state === 'none',
+    readLaunch: () => shared.readRecent(),
+    getHome: () => inventory.context.home,
     requireNone: async () => {
       // This runs during a failover, so it does not ask systemd or a container runtime again.
       const current = await takeInventory({

@@ -88,6 +88,7 @@ export const findHome = ({ environment, user }: Command): string | null => {
 export const toInvocation = (command: Command): Invocation => ({
   args: command.args,
   environment: command.environment,
+  hasHiddenVariables: command.hasHiddenVariables,
   userHome: findHome(command),
   image: null,
   locate: (path) => locate(command, path),

@@ -101,6 +101,7 @@ const inspect = async (
     running: [...containers.running, ...running.map(toInvocation)],
     gaps: removeDuplicates(findings.gaps),
     isUnanswered: host.deadline.aborted && findings.gaps.length > 0,
+    runId: properties.get('InvocationID'),
     files: [...findings.files],
     listStorage: () => listStorage([base, ...commands], containers, host),
     listOutsiders: () => listOutsiders(host.root, unit, new Set([...pids, ...containers.pids])),

@@ -1,6 +1,6 @@
 import { verify } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import * as z from 'zod';
 import { readClientFile } from '../../../adapters/os/client-files.ts';
 import { getRawPublicKey, toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
@@ -8,14 +8,14 @@ import { tryParseJson } from '../../../core/parse.ts';
 import type { Obstacle, Outsider } from '../../interface/node/launch.ts';
 import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { refuse } from '../../interface/node/transfer.ts';
-import { clientCheck } from './client-check.ts';
+import { checkDoubleSignHeight } from './double-sign-check.ts';
 import { parseNode, type CometbftNode } from '../config.ts';
 import {
   findNamedHome,
   findNodeHome,
-  listNodeCommands,
-  listUsualHomes,
+  isCertainHome,
   signerSetting,
+  startsNode,
   type NodeHome,
 } from './node-home.ts';
 import { readNodeStatus } from './node-status.ts';
@@ -59,12 +59,10 @@ const hasSignState = (file: string): boolean =>
 
 /** Each chain names its program differently, so only its home shows that it is a node. */
 export const isNode = (program: Outsider): boolean => {
-  if (!program.args.slice(1).some((arg) => ['start', 'node'].includes(arg))) return false;
+  if (!startsNode(program)) return false;
   if (program.failure !== null) return findNamedHome(program) !== undefined;
   const home = findNodeHome([program]);
-  return (
-    home !== null && (!home.isGuessed || listUsualHomes(program).includes(basename(home.folder)))
-  );
+  return home !== null && isCertainHome(home);
 };
 
 /** A container may know the guard's socket under another path. */
@@ -120,12 +118,9 @@ const listObstacles = (
       fix: `Move that setting to ${home.configFile}.`,
     });
   }
-  const setting = clientCheck.setting?.({
-    args: [...listNodeCommands(launch.next).flatMap(({ args }) => args), '--home', home.folder],
-    environment: {},
-    read: readClientFile,
-  });
-  if (setting?.state === 'on') {
+  // The hand-over restarts the node.
+  const setting = checkDoubleSignHeight({ ...context, launch: { ...launch, running: [] } });
+  if (setting.state === 'on') {
     obstacles.push({ cause: setting.sentence.replace(/\.$/, ''), fix: setting.fix });
   }
   if (status === null && home.rpc !== null && new URL(home.rpc).port !== new URL(node.rpc).port) {

@@ -1,13 +1,15 @@
 import { existsSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
 import { listClientFolder, readClientFile } from '../../../adapters/os/client-files.ts';
-import { listFlagValues, type Invocation } from '../../interface/node/launch.ts';
+import { listFlagValues, toPlainInvocation, type Invocation } from '../../interface/node/launch.ts';
 
 /** Finds a CometBFT node's home folder, and reads and edits its config.toml. */
 
 export const signerSetting = 'priv_validator_laddr';
 
 export interface NodeHome {
+  /** The command whose home it is. */
+  readonly command: Invocation;
   /** The unit names no home, so this is the only default folder that fits its program. */
   readonly isGuessed: boolean;
   readonly folder: string;
@@ -81,9 +83,16 @@ export const findNamedHome = (command: Invocation): string | undefined => {
   );
 };
 
+/** False for a guess that is only based on the lack of other homes. */
+export const isCertainHome = ({ isGuessed, command, folder }: NodeHome): boolean =>
+  !isGuessed || listUsualHomes(command).includes(basename(folder));
+
+export const startsNode = ({ args }: Invocation): boolean =>
+  args.slice(1).some((arg) => ['start', 'node'].includes(arg));
+
 /** A script may run other programs before the node, and a Compose project beside it. */
 export const listNodeCommands = (commands: readonly Invocation[]): readonly Invocation[] => {
-  const starts = commands.filter(({ args }) => args.includes('start') || args.includes('node'));
+  const starts = commands.filter(startsNode);
   return (starts.length > 0 ? starts : commands).toReversed();
 };
 
@@ -152,6 +161,7 @@ const readHome = (command: Invocation, given: string | undefined): NodeHome | nu
   const override = findOverride(command, signerSetting);
   return {
     ...found,
+    command,
     configFile,
     keyFile: readPath('priv_validator_key_file', 'config/priv_validator_key.json'),
     stateFile: readPath('priv_validator_state_file', 'data/priv_validator_state.json'),
@@ -162,14 +172,7 @@ const readHome = (command: Invocation, given: string | undefined): NodeHome | nu
 };
 
 /** Stands in for a unit that cannot be read, so that the operator can still name its home. */
-const unknownCommand: Invocation = {
-  args: [],
-  environment: {},
-  userHome: null,
-  image: 'unknown',
-  locate: (path) => path,
-  toCommand: (args) => [...args],
-};
+const unknownCommand: Invocation = { ...toPlainInvocation([]), image: 'unknown' };
 
 /**
  * @param given the folder that the operator named. It counts if the unit itself names none.

@@ -4,7 +4,12 @@ import type { InspectLayout, LayoutContext } from '../../interface/node/layout.t
 import type { InspectedClient } from './clients/client.ts';
 import { listAccessories, listSignRecords, readPublicKeys } from './clients/contents.ts';
 import { listImportSources } from './clients/eth-docker.ts';
-import { canSign, listClients, listImportsAtStart } from './clients/find-client.ts';
+import {
+  canSign,
+  findHiddenOption,
+  listClients,
+  listImportsAtStart,
+} from './clients/find-client.ts';
 import { describeForeignKey, findForeignSigner } from './clients/foreign-keys.ts';
 import { findPublicKeys } from './clients/key-files.ts';
 import { listObstacles } from './clients/obstacles.ts';
@@ -19,21 +24,15 @@ const nameTheKeys =
   "Pass the keystores with --key-file PATH, or the client's data folder with --home DIR.";
 const keepTheProject =
   "First check that the container's volume exists: a Compose project with a new name has none of the old one's.";
-/** A variable after such a flag is its value. Anywhere else it may stand for more flags. */
-const takesValue =
-  /^-[^=]*(graffiti|recipient|address|host|port|endpoint|node|url|provider|dir)s?$/i;
 
 const unique = (paths: readonly string[]): string[] => [...new Set(paths)];
 
 const findHiddenPlace = (client: InspectedClient): string | null => {
-  const { name, invocation, program, settings, view, loaded, keyList } = client;
+  const { name, settings, view, loaded, keyList } = client;
   if (settings.failure !== null) return settings.failure;
   const path = [...loaded, keyList].find((place) => place && view.locate(place) === null);
   if (path) return `${name} reads its keys from ${path}, which Baton cannot find on this machine`;
-  const hidden = invocation.args
-    .slice(program.length)
-    .find((arg, index, args) => /^[$@]/.test(arg) && !takesValue.test(args[index - 1] ?? ''));
-  return hidden ? `${name} takes options from ${hidden}, which Baton cannot read` : null;
+  return findHiddenOption(client);
 };
 
 /** Why the clients' settings may not show all places. */

@@ -1,15 +1,9 @@
 import type { ChainConfig } from '../../../core/config/config.ts';
 import type { ClientInfo } from '../../../core/guard/client.ts';
 import type { RunProgram } from '../../shared/node/node.ts';
+import type { LayoutContext } from './layout.ts';
 
-/** How systemd runs the validator's client. */
-export interface Launch {
-  /** The arguments of `ExecStart`, then those of each process in the unit. */
-  readonly args: readonly string[];
-  readonly environment: Readonly<Record<string, string>>;
-  /** The text of a file; null when the guard cannot read it. */
-  readonly read: (file: string) => string | null;
-}
+export type ClientSetting = NonNullable<ClientInfo['setting']>;
 
 /** What an admin command needs beyond the guard's sandbox. */
 export interface AdminAccess {
@@ -32,21 +26,10 @@ export interface ClientCheck {
   readonly admin?: AdminCommand;
   /** Queries the client on this node. @throws if it does not report its version. */
   release(node: ChainConfig, signal: AbortSignal): Promise<NonNullable<ClientInfo['release']>>;
-  setting?(launch: Launch): NonNullable<ClientInfo['setting']>;
+  /**
+   * The setting that would stop a standby. It is `off` only if that is known of the running client
+   * and of the next start.
+   * @throws if a file cannot be read.
+   */
+  setting?(context: Pick<LayoutContext, 'launch' | 'home'>): ClientSetting;
 }
-
-/** The last value of `--flag VALUE` or `--flag=VALUE`. Empty for a flag without a value. */
-export const findFlag = ({ args }: Launch, flag: string): string | undefined => {
-  const index = args.findLastIndex((arg) => arg === flag || arg.startsWith(`${flag}=`));
-  const arg = args[index];
-  if (arg === undefined) return undefined;
-  if (arg !== flag) return arg.slice(flag.length + 1);
-  const next = args[index + 1] ?? '';
-  return next.startsWith('-') ? '' : next;
-};
-
-/** The value of `key` in a flat TOML, YAML or JSON file. Comment lines are ignored. */
-export const findConfigValue = (text: string, key: string): string | undefined =>
-  new RegExp(String.raw`^[^#\n]*?(?<![\w-])${key}"?[ \t]*[=:][ \t]*["']?(\w+)`, 'm').exec(
-    text,
-  )?.[1];

@@ -8,6 +8,7 @@ import type { Timing } from '../../../core/safety/timing.ts';
 import type { Ceiling, Watermark } from '../../../core/safety/watermark.ts';
 import type { runCommand, Systemctl } from '../../../adapters/os/commands.ts';
 import type { StateFile } from '../../shared/signer/watermark-file.ts';
+import type { ClientLaunch } from './launch.ts';
 
 export interface Health {
   readonly synced: boolean;
@@ -151,6 +152,8 @@ export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly isStopConfirmed?: (() => boolean) | undefined;
   /** True if the key inventory has shown that the client has no key of its own. */
   readonly startsWithoutKey?: (() => boolean) | undefined;
+  /** How the unit starts the client. Without it, that is unknown. */
+  readonly readLaunch?: (() => Promise<ClientLaunch>) | undefined;
   /** Runs the configured commands, each as its owner. Without it, they run as the guard. */
   readonly run?: typeof runCommand | undefined;
   /**

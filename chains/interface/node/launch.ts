@@ -1,4 +1,4 @@
-/** How a unit starts its client, as far as that tells where the client's keys are. */
+/** How a unit starts its client. `guard/launch/` reads it. */
 
 /** Why Baton cannot go on, and what the operator does about it. */
 export interface Obstacle {
@@ -16,6 +16,8 @@ export interface Invocation {
    */
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
+  /** Something that could not be read, such as a login shell's profile, may set more variables. */
+  readonly hasHiddenVariables?: boolean;
   /** The home folder as the program sees it; null if it is unknown. */
   readonly userHome: string | null;
   /** The container's image; null for a program that runs on the host. */
@@ -60,6 +62,8 @@ export interface ClientLaunch {
   readonly gaps: readonly Obstacle[];
   /** systemd or the container runtime did not respond, so another reading may have fewer gaps. */
   readonly isUnanswered?: boolean;
+  /** systemd's id for the run of the unit during which this was read. */
+  readonly runId?: string | undefined;
   /** The unit file, its drop-ins, environment files, scripts and Compose files. */
   readonly files: readonly string[];
   /** Asks the container runtimes again, so it can take seconds. Missing if the unit is unreadable. */
@@ -67,6 +71,24 @@ export interface ClientLaunch {
   /** The programs that run outside the unit and its containers. The guard's sandbox hides them. */
   readonly listOutsiders?: () => Outsider[];
 }
+
+/** For a guard without a machine of its own, as in a drill. */
+export const unreadLaunch: ClientLaunch = {
+  next: [],
+  running: [],
+  gaps: [{ cause: 'the unit was not read', fix: 'Run the guard under systemd.' }],
+  files: [],
+};
+
+/** A command on the host, of which only the arguments are known. */
+export const toPlainInvocation = (args: readonly string[]): Invocation => ({
+  args,
+  environment: {},
+  userHome: null,
+  image: null,
+  locate: (path) => path,
+  toCommand: (others) => [...others],
+});
 
 /** Every value of `--flag VALUE` and `--flag=VALUE`, in order. Empty for a flag without a value. */
 export const listFlagValues = (

@@ -1,11 +1,17 @@
 import { basename, dirname, join } from 'node:path';
-import { isSameFile, listClientFolder, readClientFile } from '../../../adapters/os/client-files.ts';
+import { isSameFile, listClientFolder } from '../../../adapters/os/client-files.ts';
 import {
   ClientSearch,
   getProgramName,
   isFirstOfItsCause,
+  pickClients,
 } from '../../shared/node/client-search.ts';
-import { listFlagValues, type Invocation, type Obstacle } from '../../interface/node/launch.ts';
+import {
+  listFlagValues,
+  type ClientLaunch,
+  type Invocation,
+  type Obstacle,
+} from '../../interface/node/launch.ts';
 import type { ClientLayout, InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { parseNode } from '../config.ts';
 
@@ -41,6 +47,19 @@ const listKeystores = (base: string): string[] =>
 const listDatabases = (keystore: string): string[] =>
   ['db', 'paritydb'].map((name) => join(dirname(keystore), name, 'full'));
 
+const hasKeystore = (client: Invocation, folder: string): boolean => {
+  const keystore = findValue(client, '--keystore-path');
+  return keystore !== undefined && isSameFile(client.locate(keystore) ?? '', folder);
+};
+
+/** Whether the node keeps its keys in the guard's folder, now and after its next start. */
+export const usesKeyFolder = (launch: ClientLaunch, keyDir: string): boolean => {
+  const nodes = pickClients([...launch.next, ...launch.running], launch, isNode);
+  if (nodes.length > 0) return nodes.every((node) => hasKeystore(node, keyDir));
+  // A launcher that Baton cannot follow must be given the folder. Its node is checked once it runs.
+  return launch.next.some(({ args, toCommand }) => toCommand(args).join(' ').includes(keyDir));
+};
+
 const listFlagObstacles = (client: Invocation, { config }: LayoutContext): Obstacle[] => {
   const { unit, paths } = config;
   const movesKeys = parseNode(config.chain).mode === 'insert-key';
@@ -62,8 +81,7 @@ const listFlagObstacles = (client: Invocation, { config }: LayoutContext): Obsta
     );
   }
   const keystore = findValue(client, '--keystore-path');
-  const usesKeyDir =
-    keystore !== undefined && isSameFile(client.locate(keystore) ?? '', paths.keyDir);
+  const usesKeyDir = hasKeystore(client, paths.keyDir);
   if (movesKeys && !usesKeyDir) {
     add(
       `${unit} keeps the node's keys in ${keystore ?? 'its base path'}`,
@@ -92,16 +110,12 @@ const listFlagObstacles = (client: Invocation, { config }: LayoutContext): Obsta
   return obstacles;
 };
 
-/** The driver inserts keys only if it finds its folder in the unit's own command. */
+/** The driver starts no node whose keystore is unknown. */
 const listUnitObstacles = ({ config: { unit, paths }, launch }: LayoutContext): Obstacle[] => {
-  const texts = launch.files.filter((file) => /\.(service|conf)$/.test(file)).map(readClientFile);
-  const commands = texts.join('\n').match(/^\s*ExecStart\s*=(.*\\\n|\s*[#;].*\n)*.*/gm);
-  const command = commands?.at(-1)?.replaceAll('%t', '/run');
-  const spellings = [paths.keyDir, `${dirname(paths.keyDir)}/%`];
-  if (command === undefined || spellings.some((text) => command.includes(text))) return [];
+  if (usesKeyFolder({ ...launch, running: [] }, paths.keyDir)) return [];
   return [
     {
-      cause: `ExecStart of ${unit} does not name ${paths.keyDir}`,
+      cause: `no command of ${unit} that Baton can read names ${paths.keyDir}`,
       fix: `Put --keystore-path ${paths.keyDir} into ExecStart itself. A script can pass it on with "$@".`,
     },
   ];

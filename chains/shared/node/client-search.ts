@@ -19,8 +19,18 @@ const takesValue =
 
 export const getProgramName = ({ args }: Invocation): string => basename(args[0] ?? '');
 
+/** An argument of unknown value that may stand for further flags. */
+export const findHiddenArgument = ({ args }: Invocation): string | undefined =>
+  args.find(
+    (arg, index) => index > 0 && arg.startsWith('$') && !takesValue.test(args[index - 1] ?? ''),
+  );
+
+/** A script may add options of its own. Prysm's launcher only passes its arguments on. */
+export const isScript = (program: string): boolean =>
+  /(?<!^prysm)\.(sh|bash|py|pl|rb)$|^(python[\d.]*|perl|ruby)$/.test(basename(program));
+
 /** A start script counts only if none of the programs does, because it may add flags. */
-const pickClients = (
+export const pickClients = (
   invocations: readonly Invocation[],
   { files }: ClientLaunch,
   isClient: (invocation: Invocation) => boolean,
@@ -77,10 +87,8 @@ export class ClientSearch {
     if (launch.gaps.length > 0 && this.next.some(({ image }) => image !== null)) {
       this.doubt(`the containers of ${config.unit} could not be read in full`);
     }
-    for (const { args } of this.next) {
-      const hidden = args.find(
-        (arg, index) => index > 0 && arg.startsWith('$') && !takesValue.test(args[index - 1] ?? ''),
-      );
+    for (const client of this.next) {
+      const hidden = findHiddenArgument(client);
       if (hidden !== undefined) this.doubt(`${config.unit} takes unknown arguments from ${hidden}`);
     }
   }

@@ -4,9 +4,10 @@ import {
   ClientSearch,
   isFirstOfItsCause,
   listJsonFiles,
+  pickClients,
   readKeyCandidate,
 } from '../../shared/node/client-search.ts';
-import type { Invocation, Obstacle } from '../../interface/node/launch.ts';
+import type { ClientLaunch, Invocation, Obstacle } from '../../interface/node/launch.ts';
 import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode, type SolanaNode } from '../config.ts';
@@ -37,6 +38,29 @@ const parseAddress = (text: string): string | null => {
 };
 
 const readAddress = (file: string): string | null => parseAddress(readKeyCandidate(file));
+
+const readIdentitySetting = (client: Invocation, kind: SolanaNode['client']): readonly string[] => {
+  if (kind === 'agave' || !isFiredancer(client)) return readAgaveSettings(client).identity.values;
+  const file = client.locate(findFiredancerFile(client) ?? '');
+  return file === null ? [] : readFiredancerSettings(client, file).identity.values;
+};
+
+/**
+ * Whether the validator is seen to start with the staked identity. The key inventory reports what
+ * cannot be seen.
+ * @throws if a file cannot be read.
+ */
+export const startsStaked = (
+  launch: ClientLaunch,
+  node: Pick<SolanaNode, 'client' | 'identity'>,
+): boolean => {
+  const commands = [...launch.next, ...launch.running];
+  const clients = pickClients(commands, launch, node.client === 'agave' ? isAgave : isFiredancer);
+  // A launcher that Baton cannot follow may pass `--identity` on.
+  return (clients.length > 0 ? clients : commands)
+    .flatMap((client) => readIdentitySetting(client, node.client).map(client.locate))
+    .some((file) => file !== null && readAddress(file) === node.identity);
+};
 
 /** The keypairs that the unit passes to the validator once it runs. */
 const listLaterKeys = (commands: readonly Invocation[], search: ClientSearch): string[] =>

@@ -1,27 +1,18 @@
 import { homedir } from 'node:os';
-import { join } from 'node:path';
-import { parse as parseToml } from 'smol-toml';
-import { z } from 'zod';
-import { readClientFile } from '../../../adapters/os/client-files.ts';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
-import { toRpcUrl } from '../../../chains/cometbft/node/node-home.ts';
+import { findNodeHome, isCertainHome } from '../../../chains/cometbft/node/node-home.ts';
+import { toPlainInvocation } from '../../../chains/interface/node/launch.ts';
 
-/** The address at which a guard reaches its own node. */
-
-const rpcSettings = z.object({ rpc: z.object({ laddr: z.string().startsWith('tcp://') }) });
-
-/** Reads CometBFT's config.toml, in case init runs on a node. `gaiad` has its home in ~/.gaia. */
+/** The address at which a guard reaches its own CometBFT node, in case init runs on a node. */
 export const findLocalRpc = (unit: string): { file: string; url: string } | undefined => {
-  const daemon = unit.replace(/\.service$/, '');
-  const named = process.env['DAEMON_HOME'];
-  const usual = [daemon, daemon.replace(/d$/, '')].map((name) => join(homedir(), `.${name}`));
-  for (const home of named ? [...usual, named] : usual) {
-    const file = join(home, 'config', 'config.toml');
+  const command = { ...toPlainInvocation([unit.replace(/\.service$/, '')]), userHome: homedir() };
+  // The shell's variable comes last, because it may be meant for another chain.
+  for (const given of new Set([undefined, process.env['DAEMON_HOME']])) {
     try {
-      const settings = rpcSettings.safeParse(parseToml(readClientFile(file) ?? '')).data;
-      if (settings) return { file, url: toRpcUrl(settings.rpc.laddr) };
+      const home = findNodeHome([command], given);
+      if (home?.rpc && isCertainHome(home)) return { file: home.configFile, url: home.rpc };
     } catch (error) {
-      logFailure(`Reading ${file}`, error);
+      logFailure("Reading the node's config.toml", error);
     }
   }
   return undefined;

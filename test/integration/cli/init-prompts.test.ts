@@ -146,6 +146,7 @@ describe('with an endpoint', () => {
   ])('with a config.toml in %s, the answer "%s" gives the RPC %s', async (home, typed, rpc) => {
     const folder = join(dirname(out), home, 'config');
     mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'genesis.json'), '{}');
     writeFileSync(
       join(folder, 'config.toml'),
       '[p2p]\nladdr = "tcp://0.0.0.0:14956"\n[rpc]\nladdr = "tcp://0.0.0.0:14957"\n',

@@ -56,6 +56,9 @@ export interface ClientRules extends SettingsSyntax {
   readonly dataOptions: readonly string[];
   /** The options that turn the keymanager API on. */
   readonly apiOptions: readonly string[];
+  /** The switch for doppelganger detection, with its aliases. */
+  readonly doppelgangerOptions: readonly [string, ...string[]];
+  readonly detectsDoppelgangersByDefault?: boolean;
   /** Options that make the client derive its keys instead of reading them. */
   readonly derivingOptions?: readonly string[];
   /** Its beacon node can load keys too. */

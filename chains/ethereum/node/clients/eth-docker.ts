@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import type { ClientLaunch, Invocation } from '../../../interface/node/launch.ts';
-import type { ClientName } from './client.ts';
+import type { ClientName, ClientRules } from './client.ts';
 
 /** eth-docker starts each client through a script in its image, which turns variables into flags. */
 
@@ -18,13 +18,26 @@ const signerFlags: Record<ClientName, (url: string) => string[]> = {
   Teku: (url) => [`--validators-external-signer-url=${url}`],
 };
 
-export const listAddedFlags = (invocation: Invocation, name: ClientName): string[] => {
+/** Other images have a script of the same name, but not this variable. */
+export const findDoppelgangerVariable = (invocation: Invocation): string | undefined =>
+  hasEntryScript(invocation) ? invocation.environment['DOPPELGANGER'] : undefined;
+
+const listDoppelgangerFlags = (invocation: Invocation, rules: ClientRules): string[] => {
+  const value = findDoppelgangerVariable(invocation);
+  const flag = `--${rules.doppelgangerOptions[0]}`;
+  if (value === 'true' || value?.includes('$')) return [`${flag}=${value}`];
+  return value !== undefined && rules.detectsDoppelgangersByDefault ? [`${flag}=false`] : [];
+};
+
+export const listAddedFlags = (invocation: Invocation, rules: ClientRules): string[] => {
   if (!hasEntryScript(invocation)) return [];
+  const { name } = rules;
   const { NETWORK, WEB3SIGNER, W3S_NODE = '', VC_EXTRAS = '' } = invocation.environment;
   const networkFlag = name === 'Prysm' ? `--${NETWORK}` : `--network=${NETWORK}`;
   return [
     ...(NETWORK ? [networkFlag] : []),
     ...(WEB3SIGNER === 'true' ? signerFlags[name](W3S_NODE) : []),
+    ...listDoppelgangerFlags(invocation, rules),
     ...(VC_EXTRAS.match(/\S+/g) ?? []),
   ];
 };

@@ -18,7 +18,10 @@ type Start = 'next' | 'running';
 export const allRules = [prysm, teku, lodestar, lighthouse, nimbus];
 /** Words of the commands that manage keys or records, and then exit. */
 const toolWord =
-  /^(accounts?|account_manager|wallet|deposits|import|export|exit|voluntary-exit|slashing-protection(-history)?|slashingdb|--version|--help)$/;
+  /^(accounts?|account_manager|wallet|deposits|import|export|exit|voluntary-exit|slashing-protection(-history)?|slashingdb|trustedNodeSync|--version|--help)$/;
+/** A variable after such a flag is its value. Anywhere else it may stand for more flags. */
+const takesValue =
+  /^-[^=]*(graffiti|recipient|address|host|port|endpoint|node|url|provider|dir)s?$/i;
 export const beaconOptions = ['execution-endpoint', 'jwt-secret', 'web3-url', 'el'];
 
 interface Command {
@@ -85,7 +88,7 @@ const toClient = (invocation: Invocation, { home }: Context, which: Start): Clie
   const subcommand = args.findIndex((arg) => rules.subcommands.includes(arg));
   const flags = [
     ...args.filter((_, index) => index !== subcommand),
-    ...listAddedFlags(invocation, rules.name),
+    ...listAddedFlags(invocation, rules),
   ];
   const settings = readSettings({ ...invocation, args: flags }, rules);
   const userHome = invocation.userHome ?? '$HOME';
@@ -122,6 +125,20 @@ export const listClients = (context: Context, which: Start): Client[] => {
     ({ invocation: { args, locate } }) => !launch.files.includes(locate(args[0] ?? '') ?? ''),
   );
   return programs.length > 0 ? programs : clients;
+};
+
+/** Why `settings` may lack some of the client's options, as a clause. */
+export const findHiddenOption = ({
+  name,
+  invocation,
+  program,
+  settings,
+}: Client): string | null => {
+  if (settings.failure !== null) return settings.failure;
+  const hidden = invocation.args
+    .slice(program.length)
+    .find((arg, index, args) => /^[$@]/.test(arg) && !takesValue.test(args[index - 1] ?? ''));
+  return hidden ? `${name} takes options from ${hidden}, which Baton cannot read` : null;
 };
 
 export const canSign = (client: Client): boolean =>

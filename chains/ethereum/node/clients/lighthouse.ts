@@ -51,6 +51,7 @@ export const lighthouse: ClientRules = {
   subcommands: ['validator_client', 'vc', 'validator', 'v'],
   uniqueOptions: ['init-slashing-protection', 'disable-auto-discover', 'builder-proposals'],
   dataOptions: ['datadir', 'd'],
+  doppelgangerOptions: ['enable-doppelganger-protection'],
   apiOptions: ['http'],
   defaultDataFolder: ({ settings, userHome }) => {
     const unnamed = settings.isOn('testnet-dir', 't') ? 'custom' : 'mainnet';

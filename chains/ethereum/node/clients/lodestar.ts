@@ -10,6 +10,7 @@ export const lodestar: ClientRules = {
   subcommands: ['validator'],
   uniqueOptions: ['rcConfig', 'importKeystores', 'keystoresDir', ...urlOptions],
   dataOptions: ['dataDir'],
+  doppelgangerOptions: ['doppelgangerProtection', 'doppelgangerProtectionEnabled'],
   apiOptions: ['keymanager'],
   derivingOptions: ['fromMnemonic', 'interopIndexes'],
   file: { options: ['rcConfig'], format: 'YAML' },

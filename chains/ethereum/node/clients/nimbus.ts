@@ -11,6 +11,8 @@ export const nimbus: ClientRules = {
   subcommands: [],
   uniqueOptions: ['web3-signer-url', 'doppelganger-detection', 'payload-builder'],
   dataOptions: ['data-dir', 'd'],
+  doppelgangerOptions: ['doppelganger-detection'],
+  detectsDoppelgangersByDefault: true,
   apiOptions: ['keymanager'],
   signsInBeaconNode: true,
   file: { options: ['config-file'], format: 'TOML' },

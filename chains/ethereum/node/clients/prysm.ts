@@ -25,6 +25,7 @@ export const prysm: ClientRules = {
     'beacon-rest-api-provider',
   ],
   dataOptions: ['datadir'],
+  doppelgangerOptions: ['enable-doppelganger'],
   apiOptions: ['rpc', 'web'],
   derivingOptions: ['interop-num-validators'],
   file: { options: ['config-file'], format: 'YAML' },

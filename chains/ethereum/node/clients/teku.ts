@@ -20,6 +20,7 @@ export const teku: ClientRules = {
     'validators-proposer-default-fee-recipient',
   ],
   dataOptions: ['data-path', 'data-base-path'],
+  doppelgangerOptions: ['doppelganger-detection-enabled'],
   apiOptions: ['validator-api-enabled'],
   signsInBeaconNode: true,
   file: { options: ['config-file', 'c'], format: 'YAML' },
