@@ -35,12 +35,14 @@ export const readPath = (value: unknown, path: readonly PropertyKey[]): unknown 
     value,
   );
 
+export const redacted = '(not shown)';
+
 /** The value at `path`, for a message. What may be a secret is not shown. */
 export const describeValue = (value: unknown, path: readonly PropertyKey[]): string => {
   const current = readPath(value, path);
   if (current === undefined) return 'nothing';
   const keyFields = path.map(String).filter((part) => secretField.test(part));
-  if (keyFields.some((part) => !publicField.test(part))) return '(not shown)';
+  if (keyFields.some((part) => !publicField.test(part))) return redacted;
   if (current !== null && typeof current === 'object') {
     return Array.isArray(current) ? `a list of ${current.length}` : 'an object';
   }
@@ -48,12 +50,10 @@ export const describeValue = (value: unknown, path: readonly PropertyKey[]): str
   const isInVantage =
     path.includes('vantages') && !path.includes('verdict') && path.at(-1) !== 'name';
   if (isInVantage && typeof current === 'string' && /[@?#=]|[^:/]\/./.test(current))
-    return '(not shown)';
+    return redacted;
   if (typeof current === 'bigint') return String(current).slice(0, maxShownLength);
   const text = JSON.stringify(current) ?? typeof current;
-  return keyFields.length > 0 && privateKey.test(text)
-    ? '(not shown)'
-    : truncate(text, maxShownLength);
+  return keyFields.length > 0 && privateKey.test(text) ? redacted : truncate(text, maxShownLength);
 };
 
 /**

@@ -23,6 +23,7 @@ export const readOptionalText = async (file: string): Promise<string | undefined
     if ((cause as { code?: unknown }).code === 'ENOENT') return undefined;
     throw new BatonError('ConfigInvalid', `cannot read ${file}`, {
       cause,
+      field: '--out',
       fix: 'Give another path with --out.',
     });
   }
@@ -95,6 +96,7 @@ export const writeAtomically = async (
     if ((cause as { code?: unknown }).code === 'EEXIST') throw alreadyExists(file);
     throw new BatonError('ConfigInvalid', `cannot write ${file}`, {
       cause,
+      field: '--out',
       fix: 'Give a writable path with --out.',
     });
   }

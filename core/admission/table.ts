@@ -1,5 +1,4 @@
 import { BatonError } from '../errors.ts';
-import { adoptCommand } from '../safety/table-identity.ts';
 import type { Purpose } from './plan.ts';
 
 /**
@@ -17,7 +16,8 @@ export const requireSafeTable = (
 ): void => {
   // The other steps prepare an adoption, and release no key.
   const needsAdoption = purposes.some((purpose) => ['enrol', 'export', 'use'].includes(purpose));
-  if (state === 'unsafe' && (needsAdoption || next !== adoptCommand)) {
+  const isAdoptable = next !== undefined;
+  if (state === 'unsafe' && (needsAdoption || !isAdoptable)) {
     throw new BatonError('TableUnsafe', sentence, {
       fix:
         next ??

@@ -1,6 +1,13 @@
 import * as z from 'zod';
 import type { ErrorCode } from '../errors.ts';
-import { describeValue, firstIssue, maxShownLength, readPath, truncate } from '../parse.ts';
+import {
+  describeValue,
+  firstIssue,
+  maxShownLength,
+  readPath,
+  redacted,
+  truncate,
+} from '../parse.ts';
 import { isRecord } from './chain-rules.ts';
 import { FieldError, type FieldPath } from './field-error.ts';
 import { findClosest, suggest } from './suggest.ts';
@@ -186,9 +193,9 @@ const explain = (
     return { path, message: `${name} is missing`, fix: `Add it: ${expected}.` };
   if (found === null) return { path, message: `${name} is empty: ${expected}`, fix: undefined };
   const isSecret = !Array.isArray(found) && publicFields?.includes(String(path.at(-1))) === false;
-  const described = isSecret ? '(not shown)' : describeValue(value, path);
+  const described = isSecret ? redacted : describeValue(value, path);
   const shown = isRecord(found) ? 'a section' : described;
-  const fix = shown === '(not shown)' ? undefined : suggestValue(issue, found);
+  const fix = shown === redacted ? undefined : suggestValue(issue, found);
   return { path, message: `${name} is ${shown}: ${expected}`, fix };
 };
 

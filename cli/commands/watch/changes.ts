@@ -19,8 +19,7 @@ const vantageDownAfterMs = 30_000;
 const listStateChanges = (before: HealthSummary | undefined, now: HealthSummary): Change[] => {
   const changes: Change[] = [];
   if (now.verdict !== null && now.verdict !== before?.verdict) {
-    const evidence = now.details?.replace(/^(Suspect|Failing): /, '');
-    changes.push({ event: 'verdict', message: `${now.verdict}. ${evidence}` });
+    changes.push({ event: 'verdict', message: `${now.verdict}. ${now.details}` });
   }
   if (now.status !== null && now.status !== before?.status) {
     changes.push({

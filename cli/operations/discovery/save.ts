@@ -68,7 +68,7 @@ const save = async (entries: readonly Entry[], file: string): Promise<Saved> => 
 /** @throws BatonError if the file is invalid or cannot be written. It is then unchanged. */
 export const saveEntries = (entries: readonly Entry[], file: string): Promise<Saved> =>
   save(entries, file).catch((cause: unknown) => {
-    if (!(cause instanceof BatonError) || !cause.fix.includes('--out')) throw cause;
+    if (!(cause instanceof BatonError) || cause.field !== '--out') throw cause;
     const fix = 'Name a file that you can write: --save FILE';
     throw new BatonError(cause.code, cause.message, { cause, field: '--save', fix });
   });
