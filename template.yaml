@@ -1208,6 +1208,7 @@ Resources:
                       - quarantine#*
                       - watch#*
                       - fence-test#*
+                      - history#*
                       - table
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: LogVotes

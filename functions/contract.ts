@@ -33,6 +33,8 @@ const waitedMs = z.number().min(0).max(86_400_000);
 const startRequest = moveRequest.extend({
   /** Set by Watch if it still waits for the holder's guard to replace this report. */
   suspect: reportRef.optional(),
+  /** Set by Watch to the holder, if its guard reports an interruption. */
+  interrupted: nodeId.optional(),
 });
 
 /** Input of the execution. */

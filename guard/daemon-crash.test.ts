@@ -194,6 +194,7 @@ test('a crash loop is reported until the daemon has run for a minute', async () 
     expect(harness.stored).toMatchObject({
       signing: true,
       distress: wording('ValidatorDown', 'x.service'),
+      downKind: 'crash-loop',
     });
     await harness.during(60_000);
     expect(harness.stored?.distress).toBe(null);

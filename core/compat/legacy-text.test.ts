@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeReport } from '../../test/support/core.ts';
-import { DistressError, formatDistress, toDistress } from '../guard/distress.ts';
+import { DistressError, formatDistress, toDistress, unitDead } from '../guard/distress.ts';
+import { reportsUnitDead } from '../guard/down-kind.ts';
 import {
   findVoidNodes,
   isStopObstacle,
@@ -10,8 +11,6 @@ import {
   parseFailedMove,
   parsePlanNodes,
   reportsDistress,
-  reportsUnitDead,
-  unitDead,
 } from './legacy-text.ts';
 
 // The texts are literals on purpose: released guards and workflows write exactly these.

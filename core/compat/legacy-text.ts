@@ -1,8 +1,8 @@
 import type { ClientInfo } from '../guard/client.ts';
-import { formatDistress, type Distress, type DistressCode } from '../guard/distress.ts';
+import type { DistressCode } from '../guard/distress.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
-import type { NodeReport } from '../safety/report.ts';
+import type { DownKind, NodeReport } from '../safety/report.ts';
 
 /**
  * The only module that recovers data from Baton's own messages. It reads what earlier releases
@@ -38,26 +38,19 @@ export const findVoidNodes = (
     reportsDistress(reports[node], 'TableReplaced'),
   );
 
-/** The guard is certain that the validator is down. Stored text is compared with this: keep it. */
-export const unitDead: Distress = {
-  code: 'ValidatorDown',
-  message: 'systemd cannot keep the node running.',
+/** Releases up to 0.4.0 write exactly this for the kind `dead`, and recognise nothing else. */
+export const releasedUnitDead = 'ValidatorDown: systemd cannot keep the node running.';
+
+const releasedCrashLoop = /^ValidatorDown: \S+ (has crashed( again)?,|keeps (crashing|restarting))/;
+const releasedInterruption =
+  /^ValidatorDown: \S+ (is inactive|is deactivating|was stopped|has crashed once)\b/;
+
+/** For the guards of releases up to 0.4.0, which report no kind. */
+export const parseDownKind = (distress: string): DownKind => {
+  if (distress === releasedUnitDead) return 'dead';
+  if (releasedCrashLoop.test(distress)) return 'crash-loop';
+  return releasedInterruption.test(distress) ? 'interrupted' : 'other';
 };
-
-export const reportsUnitDead = (report: Report): boolean =>
-  report?.distress === formatDistress(unitDead);
-
-/** A restart has not helped. */
-export const reportsCrashLoop = (report: Report): boolean =>
-  reportsUnitDead(report) ||
-  /^ValidatorDown: \S+ (has crashed( again)?,|keeps crashing)/.test(report?.distress ?? '');
-
-/**
- * The unit is starting, was stopped on request, as in a reboot, or has crashed for the first time.
- * @param text a report's distress, or the reason of a plan, which quotes it.
- */
-export const namesInterruption = (text: string): boolean =>
-  /\b(Starting: |ValidatorDown: \S+ (is inactive|is deactivating|has crashed once)\b)/.test(text);
 
 /**
  * The prefix of a `setting` that explains why the node cannot prove a stop. This has no field of

@@ -23,6 +23,8 @@ export const attempt = z.object({
   reason: z.string().overwrite(toOneLine),
   /** Set for a switchover, which counts towards no limit. */
   planned: z.boolean().optional(),
+  /** The holder, if its guard reported an interruption when Watch started the execution. */
+  interrupted: nodeId.optional(),
   /** Absent if Assess made no plan. */
   move: z
     .object({

@@ -16,6 +16,9 @@ test.each([
   ['Starting: a.service is starting', {}, true, false],
   ['ValidatorDown: a.service has crashed once, and the guard is restarting it.', {}, true, false],
   ['ValidatorDown: a.service has crashed again, and the guard is restarting it.', {}, true, true],
+  ['ValidatorDown: a.service keeps restarting.', { signing: true }, true, true],
+  ['ValidatorDown: x', { downKind: 'crash-loop' }, true, true],
+  ['ValidatorDown: a.service keeps crashing.', { downKind: 'other' }, true, false],
   ['ValidatorDown: a.service keeps crashing.', { signing: true }, true, true],
 ])(
   '%s %j is a failure of a warm client: %s, of one that must start: %s',

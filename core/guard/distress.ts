@@ -1,12 +1,20 @@
+import type { DownKind, NodeReport } from '../safety/report.ts';
+
 /** A problem on a node that its guard reports. */
 export interface Distress {
   /** Stable, such as `ValidatorDown`. Null when the message is that of an unclassified error. */
   readonly code: string | null;
   readonly message: string;
+  /** Only for `ValidatorDown`, where the default is `other`. */
+  readonly kind?: DownKind;
 }
 
 /** The codes on which decisions depend. */
 export type DistressCode =
+  /** The client does not run or does not respond. */
+  | 'ValidatorDown'
+  /** The client is on its way up. */
+  | 'Starting'
   /** The guard has relinquished the term that the lease gives it, and needs a new one. */
   | 'RecordLost'
   /** A full disk or an outage of AWS keeps the guard from opening its gate. */
@@ -77,6 +85,12 @@ export const validatorDown = (rpc: string, error: unknown): Distress => ({
   message: `the request to ${formatAddress(rpc)} (chain.rpc) failed: ${(error as Error).message.slice(0, 200)}`,
 });
 
+export const unitDead: Distress = {
+  code: 'ValidatorDown',
+  kind: 'dead',
+  message: 'systemd cannot keep the node running.',
+};
+
 export const starting = (unit: string, detail: string): Distress => ({
   code: 'Starting',
   message: `${unit} is starting: ${detail}`,
@@ -107,7 +121,7 @@ export const healthUnknown: Distress = {
   message: 'the health check did not finish.',
 };
 
-const maxLength = 500;
+export const maxDistressLength = 500;
 
 /**
  * The `distress` attribute of a report. Code and message share it, because the nodes' IAM policy
@@ -118,5 +132,12 @@ export function formatDistress(distress: Distress | null): string | null;
 export function formatDistress(distress: Distress | null): string | null {
   if (distress === null) return null;
   const { code, message } = distress;
-  return (code === null ? message : `${code}: ${message}`).slice(0, maxLength);
+  return (code === null ? message : `${code}: ${message}`).slice(0, maxDistressLength);
 }
+
+export const toDistressFields = (
+  distress: Distress | null,
+): Pick<NodeReport, 'distress' | 'downKind'> => ({
+  distress: formatDistress(distress),
+  ...(distress?.code === 'ValidatorDown' && { downKind: distress.kind ?? 'other' }),
+});

@@ -80,7 +80,20 @@ export const nodeReport = z.strictObject({
     })
     .optional(),
 });
-export type NodeReport = z.infer<typeof nodeReport>;
+
+/**
+ * How a validator is down.
+ * - `interrupted`: it was stopped on request, as in a reboot, or has crashed for the first time.
+ * - `crash-loop`: a restart has not helped.
+ * - `dead`: the same, and the guard is certain that it does not sign.
+ */
+export const downKind = z.enum(['interrupted', 'crash-loop', 'dead', 'other']);
+export type DownKind = z.infer<typeof downKind>;
+
+export type NodeReport = z.infer<typeof nodeReport> & {
+  /** Set with the distress `ValidatorDown`. core/compat/stored-report.ts has its stored form. */
+  downKind?: DownKind | undefined;
+};
 
 /**
  * Returns the record that the fenced holder handed over, if it relinquished the current term and

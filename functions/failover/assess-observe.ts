@@ -6,7 +6,6 @@ import type { PlacementFacts } from '../../core/failover/placement/placement.ts'
 import { isStillPlanned } from '../../core/failover/requests/planned-move.ts';
 import { estimateHead, getReadiness, moveKinds } from '../../core/failover/readiness/standby.ts';
 import { findObstacle } from '../../core/failover/readiness/stuck-standby.ts';
-import { reportsUnitDead } from '../../core/compat/legacy-text.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
@@ -32,6 +31,7 @@ import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 import { getChainFacts } from '../../chains/registries/chains.ts';
+import { reportsUnitDead } from '../../core/guard/down-kind.ts';
 
 /** Gathers what Assess decides on. */
 

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { formatDistress } from '../../core/guard/distress.ts';
-import { unitDead } from '../../core/compat/legacy-text.ts';
+import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, makeReport, robin, run } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';

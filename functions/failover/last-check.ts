@@ -1,5 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { isStopObstacle, reportsUnitDead } from '../../core/compat/legacy-text.ts';
+import { isStopObstacle } from '../../core/compat/legacy-text.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasOverride, type Plan } from '../../core/failover/plan.ts';
@@ -35,6 +35,7 @@ import { readConfirmedSwitches } from '../queries/switches.ts';
 import { uncheckedFences } from '../../core/failover/readiness/proof-outlook.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 import { checkCandidateKeys } from './active-keys.ts';
+import { reportsUnitDead } from '../../core/guard/down-kind.ts';
 
 /** Gathers the facts for core/failover/assess/last-check.ts, just before TakeTerm's write. */
 

@@ -31,13 +31,23 @@ export const recordFault = async (
   if (lease.term !== plan.term || lease.phase !== plan.phase) return;
   const report = reports.find((candidate) => candidate?.node === plan.holder);
   const withTimeout = (): AbortSignal => AbortSignal.any([signal, clock.timeout(timeoutMs)]);
-  const silence = await records.journal
-    .readSilence(config.id, homeVantage, withTimeout())
-    .catch(logAndReturn("Reading the holder's silence", undefined));
+  const runsOnlyWithKey = getChain(config).runsOnlyWithKey === true;
+  const [silence, attempts] = await Promise.all([
+    records.journal
+      .readSilence(config.id, homeVantage, withTimeout())
+      .catch(logAndReturn("Reading the holder's silence", undefined)),
+    runsOnlyWithKey && report?.signing
+      ? records.journal
+          .readAttempts(config.id, withTimeout())
+          .catch(logAndReturn('Reading the attempts', undefined))
+      : undefined,
+  ]);
+  const attempt = attempts?.find(({ execution }) => execution === plan.execution);
   const fault = findHolderFault(plan, {
     report,
-    runsOnlyWithKey: getChain(config).runsOnlyWithKey === true,
+    runsOnlyWithKey,
     isSilent: isSameReport(silence, report),
+    wasInterrupted: attempt?.interrupted === plan.holder,
   });
   if (fault === null) return;
   await records

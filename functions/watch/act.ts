@@ -4,6 +4,7 @@ import { watchPrincipal } from '../../core/failover/attempts.ts';
 import { isFailure } from '../../core/failover/endings.ts';
 import { maxDescriptionLength } from '../../core/failover/limits/breaker.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import type { Decision, Observed, StartAction } from '../../core/reconcile/decide.ts';
 import type { WithdrawAction } from '../../core/reconcile/withdrawal.ts';
 import type { ReportRef } from '../../core/watch/holder-health.ts';
@@ -16,6 +17,7 @@ import { findOrOpenIncident } from './open-incident.ts';
 import { pageOperators } from './page-operators.ts';
 import type { TrackedOutage } from './record-outage.ts';
 import type { WatchDeps, WatchState } from './watch-state.ts';
+import { reportsInterruption } from '../../core/guard/down-kind.ts';
 
 /** The last step of a round: carries out the decision. Every action can safely be repeated. */
 
@@ -70,11 +72,13 @@ interface Round {
   readonly decision: Decision;
   readonly vantage: string;
   readonly suspect?: ReportRef | undefined;
+  /** The holder's report as a fast probe read it. Its guard may have replaced it since. */
+  readonly report?: NodeReport | undefined;
 }
 
 const startExecution = async (
   deps: Pick<Deps, WatchDeps>,
-  { observed, decision, vantage, suspect }: Round,
+  { observed, decision, vantage, suspect, report }: Round,
   action: StartAction,
   signal: AbortSignal,
 ): Promise<Partial<Outcome>> => {
@@ -93,9 +97,11 @@ const startExecution = async (
     await deps.limits.releaseSlot(chainLabel(config.chain), release, signal);
   }
   const incident = await findOrOpenIncident(deps, { observed, vantage }, signal);
+  const holder = report ?? (observed.lease && observed.reports[observed.lease.holder]);
+  const interrupted = reportsInterruption(holder) ? holder?.node : undefined;
   const result = await startAutomaticFailover(
     deps,
-    { config, name, cause, incident, suspect },
+    { config, name, cause, incident, suspect, interrupted },
     signal,
   );
   if (result === 'started') return { requested: name, started: name };

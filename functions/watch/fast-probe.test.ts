@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { formatDistress } from '../../core/guard/distress.ts';
-import { unitDead } from '../../core/compat/legacy-text.ts';
+import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, birch, makeConfig, fencing, makeReport, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { watchUntil } from '../../test/support/failover.ts';
 import { wording } from '../../test/support/message-matchers.ts';
+import { executionInput } from '../contract.ts';
 import { watch } from './watch.ts';
 
 /** The validator fails just after a round. Regular rounds alone would detect that 14.9 s later. */
@@ -62,6 +62,21 @@ test.each<[string, (world: FakeWorld) => void, number]>([
     expect(states.slice(states.indexOf('failing'))).toEqual(['failing']);
     const silentNode = name === 'is silent' ? amber : undefined;
     expect((await world.records.journal.readSilence(v, 'home'))?.node).toBe(silentNode);
+  },
+);
+
+test.each([
+  ['interrupted', true, amber],
+  ['interrupted', false, amber],
+  ['crash-loop', true, undefined],
+] as const)(
+  'for a holder that is down as %s (wake-up signal: %s), the interrupted node is %s',
+  async (downKind, sendsWakeUp, node) => {
+    const { world } = await failing(
+      reports({ distress: 'ValidatorDown: x', downKind }),
+      sendsWakeUp,
+    );
+    expect(executionInput.parse(world.inputs[0]).interrupted).toBe(node);
   },
 );
 

@@ -141,7 +141,7 @@ export const runFastProbe = async (
       if (loop.last === null) continue;
       const { last } = loop;
       const { state, sentence } = computeVerdict(last.samples, config.policy.verdict, 'suspect');
-      const result = { ...last, uncounted: [] };
+      const result = { ...last, uncounted: [], report };
       if (holderState === 'unknown') {
         const isNear = isResponseOverdue(sinceCallMs + earlyStartMs, config.timing);
         if (isEarlyStartOpen && isNear && state === 'failing' && isSameReport(report, before)) {

@@ -12,7 +12,7 @@ import {
 } from '../../core/failover/limits/hourly-limit.ts';
 import { getSlotName, type Incident } from '../../core/failover/fencing/incident.ts';
 import type { Cause } from '../../core/failover/plan.ts';
-import type { ExecutionName } from '../../core/safety/ids.ts';
+import type { ExecutionName, NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { ReportRef } from '../../core/watch/holder-health.ts';
 import { readFreeze } from '../queries/breaker.ts';
@@ -88,16 +88,23 @@ export const startAutomaticFailover = async (
     readonly cause: Cause;
     readonly incident?: Incident | undefined;
     readonly suspect?: ReportRef | undefined;
+    readonly interrupted?: NodeId | undefined;
   },
   signal: AbortSignal,
 ): Promise<'started' | 'before' | 'later' | HoldReason> => {
-  const { config, name, cause, incident, suspect } = request;
+  const { config, name, cause, incident, suspect, interrupted } = request;
   const { limits } = deps;
   const start = async () =>
     (await deps.workflow.start(
       {
         name,
-        input: { validator: config.id, kind: 'failover', cause, ...(suspect && { suspect }) },
+        input: {
+          validator: config.id,
+          kind: 'failover',
+          cause,
+          ...(suspect && { suspect }),
+          ...(interrupted && { interrupted }),
+        },
       },
       signal,
     ))

@@ -2,6 +2,7 @@ import type { ReportRef } from '../../core/watch/holder-health.ts';
 import type { RoundCache } from '../../chains/queries/index.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import {
   gatherSample,
   keepRelevantSamples,
@@ -50,6 +51,8 @@ export interface LatestProbe extends ProbeHistory {
 export interface ProbeVerdict extends LatestProbe {
   /** Set if the verdict counts only if this report of the holder does not change. */
   readonly suspect?: ReportRef;
+  /** The holder's report, if the verdict of a fast probe rests on it. */
+  readonly report?: NodeReport;
   readonly verdict: Verdict;
 }
 

@@ -152,7 +152,7 @@ export const watchValidator = async (
       started: name,
       page,
       ...outcome
-    } = await act(deps, { observed, decision, vantage, outageWrite }, signal);
+    } = await act(deps, { observed, decision, vantage, report: probe.report, outageWrite }, signal);
     started = name;
     const tracked = page !== null && (await outageWrite);
     if (tracked) {

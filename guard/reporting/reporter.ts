@@ -1,7 +1,7 @@
 import type { Health } from '../../chains/interface/node/driver.ts';
 import { BatonError } from '../../core/errors.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
-import { formatDistress, type Distress } from '../../core/guard/distress.ts';
+import { toDistressFields, type Distress } from '../../core/guard/distress.ts';
 import { maxReportIntervalMs } from '../../core/guard/pace.ts';
 import {
   encodeTakeoverWait,
@@ -414,7 +414,7 @@ export class Reporter {
       synced: this.health.synced,
       height: this.health.height,
       build: this.#build,
-      distress: formatDistress(this.#distress()),
+      ...toDistressFields(this.#distress()),
       diskFreeBytes: diskFreeBytes(),
     };
   }

@@ -19,6 +19,7 @@ import {
 import { watermark } from '../../../core/safety/watermark.ts';
 import { itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
 import { matchExactly, putReport } from './report.ts';
+import { decodeReport } from '../../../core/compat/stored-report.ts';
 
 const clientItem = z.strictObject({ client: clientInfo });
 /** The attribute has this name because a node's policy lists the names that it may write. */
@@ -39,12 +40,15 @@ const notesKey = (validator: ValidatorId, node: NodeId): string =>
 
 type NodeKey = Pick<NodeReport, 'validator' | 'node'>;
 
-const readReport = (
+const readReport = async (
   table: Table,
   key: NodeKey,
   signal?: AbortSignal,
-): Promise<NodeReport | undefined> =>
-  readParsed(table, itemKeys.node(key.validator, key.node), nodeReport, signal, key);
+): Promise<NodeReport | undefined> => {
+  const pk = itemKeys.node(key.validator, key.node);
+  const stored = await readParsed(table, pk, nodeReport, signal, key);
+  return stored && decodeReport(stored);
+};
 
 /** The items about one node: what its guard reports, and whether it is quarantined. */
 export const nodeRecords = (table: Table) => ({

@@ -13,6 +13,7 @@ import {
   type Table,
 } from './items.ts';
 import { withSignal } from '../signal.ts';
+import { decodeReport, encodeReport } from '../../../core/compat/stored-report.ts';
 
 /**
  * Writes a node's report, which only its guard may do. The rule in core/safety/sole-writer.ts is
@@ -53,6 +54,7 @@ export const putReport = async (
   signal?: AbortSignal,
 ): Promise<WriteReply> => {
   const pk = itemKeys.node(report.validator, report.node);
+  const encoded = encodeReport(report);
   const conditional =
     expected === undefined ? {} : conditionParts(toCondition(expected, report.sequence));
   const parse = (item: Item): NodeReport =>
@@ -61,7 +63,7 @@ export const putReport = async (
     const { Attributes: before } = await client.send(
       new PutItemCommand({
         TableName: table,
-        Item: toStoredItem(report, pk),
+        Item: toStoredItem(encoded, pk),
         ...conditional,
         ReturnValues: 'ALL_OLD',
       }),
@@ -74,8 +76,8 @@ export const putReport = async (
     }
     const found = cause.Item && parse(cause.Item);
     const { rival: _, ...storedReport } = found ?? {};
-    return isDeepStrictEqual(storedReport, report)
+    return isDeepStrictEqual(storedReport, encoded)
       ? { outcome: 'unknown' }
-      : { outcome: 'refused', found };
+      : { outcome: 'refused', found: found && decodeReport(found) };
   }
 };

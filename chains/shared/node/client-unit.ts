@@ -13,6 +13,7 @@ type ClientUnitOptions = Pick<NodeDeps, 'unit' | 'units' | 'clock' | 'stopMs'>;
 
 export const stoppedByOperator = (unit: string): Distress => ({
   code: 'ValidatorDown',
+  kind: 'interrupted',
   message: `${unit} was stopped. Next: systemctl start ${unit}`,
 });
 

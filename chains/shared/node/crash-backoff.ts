@@ -1,6 +1,7 @@
 import type { Distress } from '../../../core/guard/distress.ts';
 import { stableMs } from '../../../core/guard/outage-rule.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
+import type { DownKind } from '../../../core/safety/report.ts';
 
 const firstDelayMs = 1_000;
 /** Short, because the validator may miss duties for this long after the cause has gone. */
@@ -18,7 +19,7 @@ export class CrashBackoff {
   #down: {
     readonly sinceMs: MonotonicMs;
     readonly delayMs: number;
-    readonly message: string;
+    readonly distress: Distress;
   } | null = null;
   #startedMs: MonotonicMs | null = null;
 
@@ -33,13 +34,18 @@ export class CrashBackoff {
       this.#nextDelayMs = 0;
     }
     this.#crashes += 1;
-    // core/compat/legacy-text.ts reads this message.
-    const count = this.#crashes === 1 ? 'once' : 'again';
-    this.#wait(`${this.#unit} has crashed ${count}, and the guard is restarting it.`);
+    const isFirst = this.#crashes === 1;
+    this.#wait(
+      isFirst ? 'interrupted' : 'crash-loop',
+      `${this.#unit} has crashed ${isFirst ? 'once' : 'again'}, and the guard is restarting it.`,
+    );
   }
 
   onFailedStart(reason: string): void {
-    this.#wait(`${this.#unit} has crashed, and the guard's last restart failed: ${reason}`);
+    this.#wait(
+      'crash-loop',
+      `${this.#unit} has crashed, and the guard's last restart failed: ${reason}`,
+    );
   }
 
   onStarted(): void {
@@ -48,8 +54,9 @@ export class CrashBackoff {
     this.#startedMs = this.#clock.monotonicMs();
   }
 
-  #wait(message: string): void {
-    this.#down = { sinceMs: this.#clock.monotonicMs(), delayMs: this.#nextDelayMs, message };
+  #wait(kind: DownKind, message: string): void {
+    const distress = { code: 'ValidatorDown', kind, message };
+    this.#down = { sinceMs: this.#clock.monotonicMs(), delayMs: this.#nextDelayMs, distress };
     this.#startedMs = null;
     this.#nextDelayMs = Math.min(maxDelayMs, Math.max(firstDelayMs, this.#nextDelayMs * 2));
   }
@@ -72,9 +79,10 @@ export class CrashBackoff {
 
   /** A daemon in a crash loop is up most of the time, so it is reported until it is stable. */
   get distress(): Distress | null {
-    const code = 'ValidatorDown';
-    if (this.#down !== null) return { code, message: this.#down.message };
+    if (this.#down !== null) return this.#down.distress;
     const isLooping = this.#crashes > 1 && !this.#isStable;
-    return isLooping ? { code, message: `${this.#unit} keeps crashing.` } : null;
+    return isLooping
+      ? { code: 'ValidatorDown', kind: 'crash-loop', message: `${this.#unit} keeps crashing.` }
+      : null;
   }
 }

@@ -29,7 +29,22 @@ test.each<[string, (number | string)[], (string | null)[]]>([
     nowMs += 5_000;
     found.push((await monitor.check()).distress);
   }
-  expect(found).toEqual(expected.map((message) => message && { code: 'ValidatorDown', message }));
+  expect(found).toEqual(
+    expected.map(
+      (message) =>
+        message && {
+          code: 'ValidatorDown',
+          kind: message === loops ? 'crash-loop' : 'other',
+          message,
+        },
+    ),
+  );
+});
+
+test.each(['inactive', 'deactivating'])('a unit that is %s is interrupted', async (state) => {
+  const systemctl = { properties: async () => parseProperties(`ActiveState=${state}`) };
+  const monitor = new UnitMonitor(systemctl, 'a.service', { monotonicMs: () => monotonicMs(0) });
+  expect((await monitor.check()).distress?.kind).toBe('interrupted');
 });
 
 const failed = (result: string, status: number): string =>

@@ -208,9 +208,14 @@ export class UnitMonitor {
     this.#samples = [...recent, { atMs: nowMs, restarts }];
 
     const code = 'ValidatorDown';
-    if (state !== 'active') return { code, message: `${this.#unit} is ${state}.` };
+    if (state !== 'active') {
+      const kind = state === 'inactive' || state === 'deactivating' ? 'interrupted' : 'other';
+      return { code, kind, message: `${this.#unit} is ${state}.` };
+    }
     const isCrashLooping = recent.some((sample) => restarts - sample.restarts >= minCrashes);
-    return isCrashLooping ? { code, message: `${this.#unit} keeps restarting.` } : null;
+    return isCrashLooping
+      ? { code, kind: 'crash-loop', message: `${this.#unit} keeps restarting.` }
+      : null;
   }
 
   /**

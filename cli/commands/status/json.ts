@@ -5,7 +5,7 @@ import { plannedMove } from '../../../core/failover/requests/planned-move.ts';
 import { approvalRecord } from '../../../core/safety/approval.ts';
 import { evidenceKinds } from '../../../core/safety/evidence.ts';
 import { nodeId, batchId } from '../../../core/safety/ids.ts';
-import { nodeReport } from '../../../core/safety/report.ts';
+import { downKind, nodeReport } from '../../../core/safety/report.ts';
 import { levels } from '../../../core/view/findings.ts';
 import { healthSummaryJson } from '../../operations/duty-health-json.ts';
 import { text, ms, validator, lease, health, count } from '../../io/json-fields.ts';
@@ -72,7 +72,7 @@ export const fleetJson = z.object({
           drain: z.enum(['draining', 'drained']).optional(),
           /** `report` is current only while this is `alive`. */
           guard: z.enum(['alive', 'silent', 'never reported', 'unknown']),
-          report: nodeReport.nullable(),
+          report: nodeReport.extend({ downKind: downKind.optional() }).nullable(),
         }),
       ),
       waiting: z

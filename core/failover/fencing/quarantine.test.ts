@@ -36,7 +36,7 @@ describe("the holder's fault", () => {
   ) =>
     findHolderFault(
       { ...failover, ...plan },
-      { report: makeReport(report), runsOnlyWithKey, isSilent },
+      { report: makeReport(report), runsOnlyWithKey, isSilent, wasInterrupted: false },
     );
 
   test.each([
@@ -60,6 +60,7 @@ describe("the holder's fault", () => {
     ['ValidatorDown: x.service keeps crashing.', true, 'hidden'],
     ['ValidatorDown: x.service has crashed once, and', true, 'visible'],
     ['ValidatorDown: x.service has crashed again, and', true, 'hidden'],
+    ['HealthCheckFailed: it printed Starting: never', true, 'hidden'],
     ['RecordLost: no file', true, 'visible'],
     ['OpenInterrupted: it restarted', true, 'visible'],
   ])(
@@ -77,12 +78,6 @@ describe("the holder's fault", () => {
     [false, 'visible'],
   ])('without distress, if the daemon needs the key (%s), is %s', (needsKey, kind) => {
     expect(classify({}, {}, needsKey)).toEqual({ kind, message: wording() });
-  });
-  test('is explained by a crash from which it has just recovered', () => {
-    const reason = 'Its guard reports ValidatorDown: x.service has crashed once.';
-    expect(classify({ cause: { ...cause, reason } }, { signing: true }, true)?.kind).toBe(
-      'visible',
-    );
   });
   test.each([
     [true, false, 'unexplained'],

@@ -1,10 +1,11 @@
 import * as z from 'zod';
-import { namesInterruption, reportsDistress } from '../../compat/legacy-text.ts';
+import { reportsDistress } from '../../compat/legacy-text.ts';
 import { evidenceKinds } from '../../safety/evidence.ts';
 import { term } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
 import { toOneLine } from '../../safety/text.ts';
 import type { Plan } from '../plan.ts';
+import { reportsInterruption } from '../../guard/down-kind.ts';
 
 /**
  * A fenced node is not a candidate until it has shown that it works, or an operator has readmitted
@@ -64,7 +65,7 @@ export type QuarantineNotes = z.infer<typeof quarantineNotes>;
 
 /** Distress that says nothing against the daemon. */
 const sparesDaemon = (report: NodeReport): boolean =>
-  namesInterruption(report.distress ?? '') ||
+  reportsInterruption(report) ||
   (['HealthUnknown', 'RecordLost', 'OpenInterrupted'] as const).some((code) =>
     reportsDistress(report, code),
   );
@@ -80,9 +81,11 @@ export const findHolderFault = (
     readonly report: NodeReport | undefined;
     readonly runsOnlyWithKey: boolean;
     readonly isSilent: boolean;
+    /** Its guard reported an interruption when Watch started this failover. */
+    readonly wasInterrupted: boolean;
   },
 ): Omit<HolderFault, 'term'> | null => {
-  const { report, runsOnlyWithKey, isSilent } = holder;
+  const { report, runsOnlyWithKey, isSilent, wasInterrupted } = holder;
   // Once the fence has begun, the report describes a standby, and the fault is already recorded.
   const isFenced = plan.phase === 'FENCING' || plan.phase === 'FENCED';
   if (!report || isFenced || plan.candidate === plan.holder) return null;
@@ -99,7 +102,7 @@ export const findHolderFault = (
     return { kind: report.signing || runsOnlyWithKey ? 'unexplained' : 'visible', message };
   }
   // A guard that is restarting a broken daemon has not reported the failure yet.
-  const hasRecovered = report.signing && namesInterruption(plan.cause.reason);
+  const hasRecovered = report.signing && wasInterrupted;
   const kind = runsOnlyWithKey && !hasRecovered ? 'unexplained' : 'visible';
   return { kind, message: 'it stopped signing' };
 };

@@ -118,6 +118,7 @@ export const failoverSteps = {
         'quarantine#*',
         'watch#*',
         'fence-test#*',
+        'history#*',
         'table',
       ]),
       logVotes,

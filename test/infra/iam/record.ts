@@ -1,4 +1,5 @@
 import { itemKeys } from '../../../adapters/aws/stores/items.ts';
+import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { suspectAfter } from '../../safety/sim/breaker.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/cloud/clients.ts';
@@ -11,12 +12,14 @@ import { getScenario, scenarios } from '../../safety/sim/scenarios.ts';
 import { swarmOptions } from '../../safety/sim/faults/swarm.ts';
 import { advance, runUnattended } from '../../safety/sim/unattended.ts';
 import { World } from '../../safety/sim/world.ts';
-import { amber, makeApproval } from '../../support/core.ts';
+import { amber, makeApproval, makeLease, makeReport } from '../../support/core.ts';
+import { makePlan } from '../../support/failover.ts';
+import { FakeWorld, never } from '../../support/deps.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
 import { recordDrainCalls } from './drain.ts';
 import { recordFenceCalls } from './fences.ts';
-import { recordOperatorCalls, storeItem } from './operators.ts';
+import { clientsOfFunction, recordOperatorCalls, storeItem } from './operators.ts';
 import { contextKeys, toAccessRequests } from './requests.ts';
 import { recordLostMachineCalls, recordRentedCalls, recordSharedMachineCalls } from './power.ts';
 import { recordRelayCalls } from './relay.ts';
@@ -24,6 +27,9 @@ import { listServiceCalls } from './services.ts';
 import { recordSlackCalls } from './slack.ts';
 import { recordVantageCalls } from './vantages.ts';
 import { resolveStack, vantageParameters, type Stack } from './stack.ts';
+import { tableName } from '../../safety/sim/node/guard-run.ts';
+import { recordFault } from '../../../functions/failover/record-fault.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
 
 /**
  * Records every call that the functions, guards and operators make, and evaluates it against the
@@ -278,6 +284,21 @@ const recordReservation = async (onCall: OnCall): Promise<void> => {
   world.scheduler.end();
 };
 
+/** TakeTerm reads the attempts only for a daemon that needs its key to run. */
+const recordFaultOfDaemon = async (onCall: OnCall): Promise<void> => {
+  const world = new World({ seed: 1, scenario: getScenario('switchover') });
+  const { dynamo } = clientsOfFunction('TakeTerm', world.services, onCall);
+  const records = createRecords({ client: dynamo, table: tableName });
+  const config = { ...world.config, chain: { kind: 'systemd' } };
+  const move = {
+    config,
+    plan: makePlan(new FakeWorld()),
+    lease: makeLease(),
+    reports: [makeReport()],
+  };
+  await recordFault({ records, clock: systemClock }, move, never);
+};
+
 /** The holder relinquishes, but the only accepted proof cannot be had, so it is reinstated. */
 const recordReinstatement = async (onCall: OnCall): Promise<void> => {
   const scenario = { ...getScenario('switchover'), evidence: ['stopped'] };
@@ -461,6 +482,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordLostMachineCalls(recorder.onCall);
   await recordRentedCalls(recorder.onCall);
   await recordReservation(recorder.onCall);
+  await recordFaultOfDaemon(recorder.onCall);
   recorder.addServices();
   return recorder;
 };

@@ -33,6 +33,7 @@ import { accessItem } from '../aws/access-item.ts';
 import { MemoryTable } from '../memory-table.ts';
 import { amber, makeLease, v } from '../core.ts';
 import { VirtualClock } from '../virtual-clock.ts';
+import { decodeReport, encodeReport } from '../../../core/compat/stored-report.ts';
 
 /**
  * Runs a guard on a virtual clock, with the real stores on an in-memory table. The table and the
@@ -243,7 +244,7 @@ export const withGuard = async (
   const leaseItem = accessItem(table, itemKeys.lease(validator), lease);
   const reportItem = accessItem(table, itemKeys.node(validator, node), nodeReport);
   leaseItem.set(options.lease ?? makeLease());
-  reportItem.set(options.stored);
+  reportItem.set(options.stored && encodeReport(options.stored));
   const connection = table.connect(async ({ action }, deliver) => {
     const isWrite = action !== 'GetItem';
     if (!harness.reachable || (isWrite && !harness.writable)) throw new Error('no table');
@@ -276,10 +277,11 @@ export const withGuard = async (
     writeMs: 0,
     readMs: 0,
     get stored() {
-      return reportItem.get();
+      const stored = reportItem.get();
+      return stored && decodeReport(stored);
     },
     set stored(value) {
-      reportItem.set(value);
+      reportItem.set(value && encodeReport(value));
     },
     reporter: null,
     maySign: () => false,

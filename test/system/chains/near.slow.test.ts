@@ -179,6 +179,7 @@ describe('demotion', () => {
     await stand.stop();
     expect((await driver.health(true, harness.never)).distress).toEqual({
       code: 'ValidatorDown',
+      kind: 'interrupted',
       message: expect.stringContaining('systemctl start neard.service') as string,
     });
     await driver.demote(harness.never);

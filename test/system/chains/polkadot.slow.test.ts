@@ -255,6 +255,7 @@ describe('insert-key', () => {
     await stand.stop();
     expect((await driver.health(true, harness.never)).distress).toEqual({
       code: 'ValidatorDown',
+      kind: 'interrupted',
       message: expect.stringContaining('systemctl start polkadot.service') as string,
     });
   });
