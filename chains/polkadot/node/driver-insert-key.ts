@@ -24,6 +24,7 @@ import {
   listEffective,
   StashKeysReader,
 } from '../protocol/stash-keys.ts';
+import { usesKeyFolder } from './layout.ts';
 
 /** A node's options change only when it restarts. */
 const launchCheckMs = 10_000;
@@ -112,9 +113,12 @@ export class InsertKeyDriver extends HotDriver<PolkadotNode> {
   }
 
   protected async checkLaunch(): Promise<Distress | null> {
-    const { unit, units, paths } = this.options;
-    if ((await units.property(unit, 'ExecStart')).includes(paths.keyDir)) return null;
-    const message = `${unit} must start the node with --keystore-path ${paths.keyDir}`;
+    const { unit, paths } = this.options;
+    const launch = await this.readLaunch();
+    if (usesKeyFolder(launch, paths.keyDir)) return null;
+    const rule = `${unit} must start the node with --keystore-path ${paths.keyDir}`;
+    const [gap] = launch.gaps;
+    const message = gap ? `${rule}, which the guard cannot verify: ${gap.cause}` : rule;
     return { code: 'GuardRefused', message };
   }
 

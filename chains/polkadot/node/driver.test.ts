@@ -8,6 +8,7 @@ import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
 import { createPolkadotDriver } from './driver.ts';
 import type { Driver } from '../../interface/node/driver.ts';
+import { toPlainLaunch } from '../../../test/support/guard/plain-launch.ts';
 
 /**
  * A node with its own keys that is down and cannot be queried: whether and when its guard starts
@@ -44,6 +45,7 @@ const startGuard = (
     units,
     run: async () => ({ exitCode: 1, stdout: '' }),
     clearWatermark: () => undefined,
+    readLaunch: async () => toPlainLaunch('polkadot --validator'),
     startsWithoutKey: () => true,
     call: async (_, { method }) => {
       if (node.replies && method in node.replies) return node.replies[method];

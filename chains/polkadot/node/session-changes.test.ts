@@ -17,6 +17,7 @@ import type { Driver, Health } from '../../interface/node/driver.ts';
 import { createRpc } from '../../shared/rpc/rpc.ts';
 import { node as nodeSchema, type PolkadotNode } from '../config.ts';
 import { createPolkadotDriver } from './driver.ts';
+import { toPlainLaunch } from '../../../test/support/guard/plain-launch.ts';
 
 /** What a guard reports and allows while the stash's keys change. */
 
@@ -64,7 +65,6 @@ class Machine {
     };
     this.node = node;
     this.units = new NodeUnits(unit, process);
-    this.units.settings['ExecStart'] = `polkadot --keystore-path ${node.keystore}`;
     this.#file = {
       kind: 'polkadot',
       mode: 'distinct-keys',
@@ -88,6 +88,7 @@ class Machine {
       units: this.units,
       run: async () => ({ exitCode: 1, stdout: '' }),
       clearWatermark: () => undefined,
+      readLaunch: async () => toPlainLaunch(`polkadot --keystore-path ${this.node.keystore}`),
       startsWithoutKey: () => true,
       call,
       chain: this.#file,

@@ -13,6 +13,7 @@ import {
 } from '../../interface/node/driver.ts';
 import type { KeyFolder } from './key-folder.ts';
 import { throwIfClosing, type NodeDeps } from './node.ts';
+import { unreadLaunch, type ClientLaunch } from '../../interface/node/launch.ts';
 
 /** The client's first reply. A driver adds whatever else it shows, so that `query` need not ask again. */
 export interface KeyReply {
@@ -87,6 +88,10 @@ export abstract class HotDriver<
 
   protected get isClosing(): boolean {
     return this.#isClosing;
+  }
+
+  protected async readLaunch(): Promise<ClientLaunch> {
+    return (await this.options.readLaunch?.()) ?? unreadLaunch;
   }
 
   protected requireOpening(): void {

@@ -38,7 +38,7 @@ export type RunProgram = (
   options: { timeoutMs: number; input?: Buffer },
 ) => Promise<{ readonly exitCode: number; readonly stdout: string }>;
 
-export interface NodeDeps {
+export interface NodeDeps extends Pick<DriverOptions, 'readLaunch'> {
   readonly unit: string;
   readonly stopMs: DurationMs;
   readonly paths: { readonly keyDir: string; readonly stateDir: string };
@@ -60,6 +60,7 @@ export const buildNodeDeps = ({
   systemctl,
   run = runCommand,
   startsWithoutKey = () => false,
+  readLaunch,
 }: Omit<DriverOptions, 'maySign'>): NodeDeps => ({
   unit: config.unit,
   stopMs: config.timing.stopMs,
@@ -68,6 +69,7 @@ export const buildNodeDeps = ({
   units: systemctl,
   run,
   startsWithoutKey,
+  readLaunch,
   clearWatermark: () => {
     state.remove();
   },

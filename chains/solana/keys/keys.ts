@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { DistressError } from '../../../core/guard/distress.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
@@ -68,20 +67,4 @@ export const parseKeys = (key: Buffer): SolanaKeys => {
     for (const bytes of [identity, voter]) bytes.fill(0);
   };
   return { ...publicKeys, identityText, voterText, drop };
-};
-
-/**
- * True if a unit's command line names a keypair of this identity. It cannot see into a start
- * script.
- * @param execStart the property as systemd prints it.
- */
-export const startsWithIdentity = (execStart: string, identity: string): boolean => {
-  const file = /\s(?:--identity|-i)[ =]([^\s;]+)/.exec(execStart)?.[1];
-  if (file === undefined) return false;
-  try {
-    const bytes = pair.parse(JSON.parse(readFileSync(file, 'utf8')));
-    return base58(Buffer.from(bytes.slice(32))) === identity;
-  } catch {
-    return false;
-  }
 };

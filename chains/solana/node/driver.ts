@@ -23,7 +23,7 @@ import { callRpc, type RpcCall } from '../../shared/rpc/rpc.ts';
 import { createClient, type Client, type EarlierVotes } from './client.ts';
 import { parseNode, type SolanaNode } from '../config.ts';
 import { FinalVotes } from './final-votes.ts';
-import { parseKeys, startsWithIdentity, type SolanaKeys } from '../keys/keys.ts';
+import { parseKeys, type SolanaKeys } from '../keys/keys.ts';
 import {
   fetchConsensus,
   requireHealthy,
@@ -43,6 +43,7 @@ import {
   getVotesStamp,
   writeVotes,
 } from './saved-votes.ts';
+import { startsStaked } from './layout.ts';
 
 /**
  * Solana: the validator runs on both holder and standby, under the node's own unstaked identity.
@@ -348,8 +349,13 @@ export class SolanaDriver extends HotDriver<SolanaNode, IdentityReply> {
   }
 
   protected async checkLaunch(): Promise<Distress | null> {
-    const { unit, units, chain } = this.options;
-    if (!startsWithIdentity(await units.property(unit, 'ExecStart'), chain.identity)) return null;
+    const { unit, chain } = this.options;
+    try {
+      if (!startsStaked(await this.readLaunch(), chain)) return null;
+    } catch (error) {
+      const message = `the guard cannot tell which identity ${unit} starts with: ${(error as Error).message}`;
+      return { code: 'StartRefused', message };
+    }
     const message = `${unit} must start the validator with --identity ${chain.spareKeypair}`;
     return { code: 'GuardRefused', message };
   }

@@ -13,6 +13,7 @@ import { runCommand } from '../../../adapters/os/commands.ts';
 import { createUnits } from './harness.ts';
 import { PolkadotHarness } from './polkadot.ts';
 import type { Driver } from '../../../chains/interface/node/driver.ts';
+import { toPlainLaunch } from '../../support/guard/plain-launch.ts';
 
 /**
  * A machine that loses power and returns in the same term, and one whose guard was never activated.
@@ -83,8 +84,7 @@ const boot = (
     ...(options.witness === undefined ? {} : { witness: options.witness }),
   };
   const units = createUnits('polkadot.service', stand, node);
-  units.settings['ExecStart'] =
-    options.execStart ?? `polkadot --validator --keystore-path ${keyDir}`;
+  const execStart = options.execStart ?? `polkadot --validator --keystore-path ${keyDir}`;
   const driver = createPolkadotDriver({
     unit: 'polkadot.service',
     stopMs: durationMs(1_000),
@@ -93,6 +93,7 @@ const boot = (
     units,
     run: runCommand,
     clearWatermark: () => undefined,
+    readLaunch: async () => toPlainLaunch(execStart),
     startsWithoutKey: () => true,
     chain: node,
     call: callWithFreeze,

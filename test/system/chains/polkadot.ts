@@ -16,6 +16,7 @@ import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair } from './scenarios.ts';
 import type { Driver } from '../../../chains/interface/node/driver.ts';
+import { toPlainLaunch } from '../../support/guard/plain-launch.ts';
 
 /** Two nodes of one stash on a fake protocol server, each under its own driver, in both modes. */
 
@@ -73,11 +74,12 @@ export class PolkadotHarness extends ChainHarness {
       rpc: stand.url,
     };
     const units = createUnits(unit, stand, node);
-    units.settings['ExecStart'] =
-      options.execStart ??
-      `{ path=/usr/bin/polkadot ; argv[]=/usr/bin/polkadot --validator --keystore-path ${keyDir} ; }`;
+    const launch = toPlainLaunch(
+      options.execStart ?? `polkadot --validator --keystore-path ${keyDir}`,
+    );
     const deps = this.nodeDeps(join(this.root, name), unit, units, options.stopMs ?? 3_000);
-    const boot = (): Driver => createPolkadotDriver({ ...deps, chain: node });
+    const boot = (): Driver =>
+      createPolkadotDriver({ ...deps, readLaunch: async () => launch, chain: node });
     return { stand, units, driver: boot(), boot, keys, keyDir };
   }
 

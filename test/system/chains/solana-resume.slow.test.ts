@@ -109,10 +109,9 @@ test('a guard that was only restarted continues immediately, with its validatorâ
 });
 
 test('a validator that would start with the staked key stays down', async () => {
-  const side = await harness.side('amber');
+  const staked = keypairFile(join(harness.root, 'staked.json'), harness.cluster.identity);
+  const side = await harness.side('amber', { execStart: `agave-validator --identity ${staked}` });
   await side.stand.stop();
-  side.units.settings['ExecStart'] =
-    `agave-validator --identity ${keypairFile(join(harness.root, 'staked.json'), harness.cluster.identity)} --ledger x`;
   await side.driver.demote(harness.never);
   expect(await harness.mayStart(side.driver)).toBe(false);
 });

@@ -22,6 +22,7 @@ import { t } from '../../support/core.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair } from './scenarios.ts';
+import { toPlainLaunch } from '../../support/guard/plain-launch.ts';
 
 /**
  * Two validators of one vote account on a fake protocol server, each under its own driver with its
@@ -76,7 +77,12 @@ export class SolanaHarness extends ChainHarness {
 
   async side(
     name: string,
-    options: { client?: SolanaNode['client']; stopMs?: number; asProcess?: boolean } = {},
+    options: {
+      client?: SolanaNode['client'];
+      stopMs?: number;
+      asProcess?: boolean;
+      execStart?: string;
+    } = {},
   ): Promise<SolanaSide> {
     const ledger = join(this.root, name);
     const stand = this.cluster.node({ name, ledger });
@@ -102,7 +108,11 @@ export class SolanaHarness extends ChainHarness {
     const units = createUnits(unit, stand, node);
     const deps = this.nodeDeps(ledger, unit, units, options.stopMs ?? 10_000);
     const run = options.asProcess === true ? runCommand : runInside;
-    const boot = (): SolanaDriver => new SolanaDriver({ ...deps, run, chain: node });
+    const start =
+      client === 'agave' ? `--identity ${node.spareKeypair}` : `run --config ${configFile}`;
+    const launch = toPlainLaunch(options.execStart ?? `${program} ${start}`);
+    const boot = (): SolanaDriver =>
+      new SolanaDriver({ ...deps, run, readLaunch: async () => launch, chain: node });
     return { stand, units, node, driver: boot(), boot };
   }
 

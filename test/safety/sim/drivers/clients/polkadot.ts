@@ -12,6 +12,7 @@ import { replyTo } from '../../../../system/chains/fakes/rpc-server.ts';
 import { json, type Request, type Response } from '../loopback.ts';
 import { clientUrl, publicUrl } from '../network.ts';
 import type { Client, DriverModel, Network, Site } from '../network.ts';
+import { toPlainLaunch } from '../../../../support/guard/plain-launch.ts';
 
 const blockMs = 6_000;
 /** A node reports that it is syncing only if its peers are further ahead than this. */
@@ -64,8 +65,10 @@ class Relay implements Network {
       node.readKeystore();
       return serve(node, request);
     };
+    const commandLine = `/usr/bin/polkadot --validator --rpc-methods unsafe --keystore-path ${node.keystore}`;
     return {
-      commandLine: `/usr/bin/polkadot --validator --rpc-methods unsafe --keystore-path ${node.keystore}`,
+      commandLine,
+      driverOptions: { readLaunch: async () => toPlainLaunch(commandLine) },
       guardChain: {
         kind: 'polkadot',
         mode,

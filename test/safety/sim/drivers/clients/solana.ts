@@ -15,6 +15,7 @@ import { failure, printed } from '../../operator/systemd.ts';
 import type { Prng } from '../../prng.ts';
 import { json, type Request, type Response } from '../loopback.ts';
 import { clientUrl, type Client, type DriverModel, type Site } from '../network.ts';
+import { toPlainLaunch } from '../../../../support/guard/plain-launch.ts';
 
 const program = '/usr/local/bin/agave-validator';
 /** agave reports healthy while it is at most this far behind. */
@@ -47,8 +48,10 @@ const createClient = (
     writeFileSync(file, (consensus === 'tower' ? buildTower : buildVoteHistory)(identity, slot));
   };
   node.head.backTo(cluster.slot, catchUp);
+  const commandLine = `${program} --identity ${spareKeypair} --ledger ${ledger} --full-rpc-api --no-xdp`;
   return {
-    commandLine: `${program} --identity ${spareKeypair} --ledger ${ledger} --full-rpc-api --no-xdp`,
+    commandLine,
+    driverOptions: { readLaunch: async () => toPlainLaunch(commandLine) },
     guardChain: {
       kind: 'solana',
       client: 'agave',
