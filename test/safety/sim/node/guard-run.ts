@@ -3,7 +3,8 @@ import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
 import type { Driver, DriverOptions } from '../../../../chains/interface/node/driver.ts';
 import type { Succession } from '../../../../guard/machine/succession.ts';
 import type { ValidatorUnit } from '../../../../guard/unit/validator-unit.ts';
-import { inspectLaunch, watchClient } from '../../../../guard/reporting/client-watch.ts';
+import { unreadLaunch } from '../../../../chains/interface/node/launch.ts';
+import { watchClient } from '../../../../guard/reporting/client-watch.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
 import { dirname } from 'node:path';
 import { OwnVote } from '../../../../chains/cometbft/node/own-vote.ts';
@@ -405,7 +406,8 @@ export class GuardRun {
         chain: config.chain,
         clock,
         check: undefined,
-        launch: () => inspectLaunch(unit, config.unit),
+        readLaunch: async () => unreadLaunch,
+        getHome: () => undefined,
         audit: () => unit.audit(),
         write: (info) =>
           records.writeClient(config, info, clock.timeout(config.timing.readTimeoutMs)),
