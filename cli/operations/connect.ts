@@ -61,16 +61,6 @@ const answerAsApprover = (context: Context, sessions: RoleSessions): Context['an
   },
 });
 
-/** An administrator may write configurations, but only a custodian may release a key to a node. */
-const releaseAsCustodian = (context: Context, sessions: RoleSessions): Context => {
-  const releaseAsCaller = context.keys.releaseTo.bind(context.keys);
-  context.keys.releaseTo = async (...args) => {
-    const custodian = (await canSwitch(sessions)) ? await context.asRole('custodian') : context;
-    return custodian === context ? releaseAsCaller(...args) : custodian.keys.releaseTo(...args);
-  };
-  return context;
-};
-
 /** @throws BatonError InputInvalid when credentials, Region, stack or role are missing. */
 export const connect = async (
   output: Output,
@@ -99,7 +89,9 @@ export const connect = async (
   const held = findStackRole(await findPermissionSet(), context.stackReader.stack);
   // One profile of Identity Center serves for every role, unless `--profile` chose this one.
   if (held !== undefined) return options.profile === undefined ? context.asRole(role) : context;
-  if (usesKey) return (await canSwitch(sessions)) ? context.asRole(role) : context;
+  const assumeRole = async (): Promise<Context> =>
+    (await canSwitch(sessions)) ? context.asRole(role) : context;
+  if (usesKey) return assumeRole();
   if (role === 'approver') return { ...context, answers: answerAsApprover(context, sessions) };
-  return role === 'custodian' ? releaseAsCustodian(context, sessions) : context;
+  return role === 'custodian' ? { ...context, asReleaser: assumeRole } : context;
 };

@@ -107,6 +107,8 @@ export interface Context {
    * @throws BatonError InputInvalid, with the fix, if the caller may not assume it.
    */
   asRole(this: Context, role: WorkingRole): Promise<Context>;
+  /** Set if the caller has kept an identity that may not release keys. See `releaseKey`. */
+  readonly asReleaser?: () => Promise<Context>;
   /** For a command that creates AWS clients of its own. */
   readonly clientOptions?: ClientOptions;
   /** Absent where the credentials come from no profile files, as in a drill. */
@@ -344,6 +346,15 @@ export const contextFromEnvironment = (
     interrupted: abortOnInterrupt,
   };
   return context;
+};
+
+/** An administrator may write configurations, but only a custodian may release a key to a node. */
+export const releaseKey = async (
+  context: Context,
+  request: Parameters<Keys['releaseTo']>[0],
+): ReturnType<Keys['releaseTo']> => {
+  const { keys } = (await context.asReleaser?.()) ?? context;
+  return keys.releaseTo(request);
 };
 
 export const parseValidator = (text: string): ValidatorId =>

@@ -284,8 +284,10 @@ export const removeNodes = async (
     admin,
     entries.map(({ node }) => node),
   );
-  const question = await formatQuestion(context, entries, { ...options, keyless });
-  await requireYes(context, options.yes, question);
+  if (!options.yes) {
+    const question = await formatQuestion(context, entries, { ...options, keyless });
+    await requireYes(context, options.yes, question);
+  }
   // A site that was set up by hand does not have the install document yet.
   for (const site of options.gone ? [] : sites) await deploySite(admin, site);
   const lines: string[] = [];

@@ -22,7 +22,7 @@ import { HeldClaims } from './claims.ts';
 import { requireNoKeyOnNodes, requireRemovable } from './handed-over.ts';
 import { listKeys } from './keys.ts';
 import { indexKeys, readClaims, requireNoOtherOwner } from './owners.ts';
-import { isMatch, selectKey, type SelectedKey } from './select-key.ts';
+import { isMatch, selectKey, warnUnused, type SelectedKey } from './select-key.ts';
 
 /**
  * The admission check. Every command that can lead a key to a node, revive a lease or take a key out
@@ -39,6 +39,7 @@ export interface Admission extends SelectedKey, KeyPlan {
 const tableMs = durationMs(10_000);
 
 type AdmissionPlan = Omit<Admission, 'index'>;
+type ReadIndex = () => Promise<KeyIndex>;
 
 /**
  * The configuration that the sealed key was admitted for. After an interrupted change, that is the
@@ -71,13 +72,17 @@ const isKeyRotated = async (
   !(await isMatch(context, config, sealed));
 
 /** Another validator's key, staged by mistake, must not block an edit that may end an outage. */
-const warnIfInUse = async (context: Context, { query }: KeyPlan): Promise<boolean> => {
+const warnIfInUse = async (
+  context: Context,
+  index: KeyIndex,
+  { query }: KeyPlan,
+): Promise<boolean> => {
   try {
-    await requireNoOtherOwner(context, await indexKeys(context), query);
+    await requireNoOtherOwner(context, index, query);
     return false;
   } catch (error) {
     if (!(error instanceof BatonError) || error.code !== 'KeyInUse') throw error;
-    context.output.progress(`! The replacement key stays unused. ${error.message}`);
+    warnUnused(context, error);
     return true;
   }
 };
@@ -87,7 +92,7 @@ const planChange = async (
   context: Context,
   config: ValidatorConfig,
   stored: ValidatorConfig,
-  reclaim: readonly string[],
+  { reclaim, readIndex }: { readonly reclaim: readonly string[]; readonly readIndex: ReadIndex },
 ): Promise<AdmissionPlan | null> => {
   const { vaults } = context.records;
   const change = classifyChange(
@@ -113,7 +118,7 @@ const planChange = async (
     (await isKeyRotated(context, config, sealed, staged));
   const plan = { ...selected, ...planChangedKeys(config, { before, keys, reclaim, isRotated }) };
   const isUnrelatedEdit = change === 'none' && hashJson(config) !== hashJson(stored);
-  return isUnrelatedEdit && (await warnIfInUse(context, plan)) ? null : plan;
+  return isUnrelatedEdit && (await warnIfInUse(context, await readIndex(), plan)) ? null : plan;
 };
 
 const hasMatchingKey = async (context: Context, config: ValidatorConfig): Promise<boolean> => {
@@ -154,10 +159,11 @@ const checkChangedNodes = async (
 const checkOwners = async (
   context: Context,
   plans: readonly AdmissionPlan[],
+  readIndex: ReadIndex,
 ): Promise<KeyIndex> => {
   const purposes = plans.map(({ purpose }) => purpose);
   requireSafeTable(await context.tableCheck.safety(context.clock.timeout(tableMs)), purposes);
-  const index = await indexKeys(context);
+  const index = await readIndex();
   for (const { query } of plans) await requireNoOtherOwner(context, index, query);
   return index;
 };
@@ -173,18 +179,21 @@ export const checkAdmission = async (
   requests: readonly AdmissionRequest[],
   reclaim: readonly string[] = [],
 ): Promise<Admission[]> => {
+  // It reads every validator of the stack, so at most once, and only if a key is concerned.
+  let indexing: Promise<KeyIndex> | undefined;
+  const readIndex: ReadIndex = () => (indexing ??= indexKeys(context));
   const plans: AdmissionPlan[] = [];
   for (const request of requests) {
     const { config, purpose, stored } = request;
     if (stored) await checkChangedNodes(context, config, stored);
     const plan =
       purpose === 'change' && stored
-        ? await planChange(context, config, stored, reclaim)
+        ? await planChange(context, config, stored, { reclaim, readIndex })
         : await planValidator(context, request, reclaim);
     if (plan) plans.push(plan);
   }
   if (plans.length === 0) return [];
-  const index = await checkOwners(context, plans);
+  const index = await checkOwners(context, plans, readIndex);
   return plans.map((plan) => ({ ...plan, index }));
 };
 
@@ -194,7 +203,7 @@ export const checkExistingKeys = async (
   request: AdmissionRequest & { readonly purpose: 'restore' | 'export' | 'use' },
 ): Promise<Admission> => {
   const plan = await planValidator(context, request, []);
-  return { ...plan, index: await checkOwners(context, [plan]) };
+  return { ...plan, index: await checkOwners(context, [plan], () => indexKeys(context)) };
 };
 
 /**

@@ -153,6 +153,7 @@ const requireFenced = async (
     );
   }
   return async () => {
+    // The votes are read again, because a fenced node may have returned and reported a later one.
     if (await context.records.past.markCarried(ended, query.validator)) return readSigned();
     const reason = `belongs to ${id}, which somebody changed in the meantime`;
     throw keyInUse(conflict, reason, `baton status ${id}`);

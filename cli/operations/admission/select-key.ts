@@ -20,6 +20,10 @@ export const isMatch = async (
   vault: Vault,
 ): Promise<boolean> => (await checkSealedKey(context, config, vault)) === null;
 
+export const warnUnused = ({ output }: Context, cause: BatonError): void => {
+  output.progress(`! The replacement key stays unused. ${cause.message}`);
+};
+
 /**
  * The key that matches the configuration and the network: the staged one if it does, else the sealed
  * one. A key that was staged for a later edit of the file must not block other changes.
@@ -33,7 +37,7 @@ export const selectKey = async (
     isEnrolling = false,
   }: { readonly mayPromote: boolean; readonly isEnrolling?: boolean },
 ): Promise<SelectedKey> => {
-  const { records, output } = context;
+  const { records } = context;
   await checkKmsKey(context, config);
   const sealed = await records.vaults.read(config.id);
   const staged = mayPromote ? await records.vaults.readStaged(config.id) : undefined;
@@ -41,7 +45,7 @@ export const selectKey = async (
     const mismatch = await checkSealedKey(context, config, staged);
     if (!mismatch) return { vault: staged, staged };
     if (!sealed || !(await isMatch(context, config, sealed))) throw mismatch;
-    output.progress(`! The replacement key stays unused. ${mismatch.message}`);
+    warnUnused(context, mismatch);
   } else if (sealed) {
     const mismatch = await checkSealedKey(context, config, sealed);
     if (mismatch) throw mismatch;

@@ -17,7 +17,7 @@ import { withClaims, type Admission } from '../admission/admit.ts';
 import { requireHandedOver } from '../admission/handed-over.ts';
 import { highestWatermark, raiseStartingWatermark } from '../admission/watermark.ts';
 import { forEachLane } from '../arbiter-lanes.ts';
-import type { Context } from '../context.ts';
+import { releaseKey, type Context } from '../context.ts';
 import type { Change } from '../plan/changes.ts';
 import { checkFarWatermark, checkLowWatermark } from '../plan/watermarks.ts';
 import { requireNoPendingOrder } from '../../../functions/queries/power-orders.ts';
@@ -143,7 +143,7 @@ const prepareLease = async (
     'MachineUnavailable',
   );
   const by = await context.whoAmI();
-  const sealed = await context.keys.releaseTo({
+  const sealed = await releaseKey(context, {
     vault,
     validator: config.id,
     node: holder.id,

@@ -12,7 +12,7 @@ import { requireNoKeyOnNodes } from '../admission/handed-over.ts';
 import { explainsSignatures } from '../admission/own-signer.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
 import { closeLanes, readArbiter, type CombinedArbiter } from '../arbiter-lanes.ts';
-import { nodeLabel, parseValidator, type Context } from '../context.ts';
+import { nodeLabel, parseValidator, releaseKey, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { checkFarWatermark } from '../plan/watermarks.ts';
 import type { gateJson } from './json.ts';
@@ -152,7 +152,7 @@ const prepareMemberKey = async (
   const { vault } = admission;
   if (kmsKey !== undefined || !vault) return { sealed: null, kmsKey };
   return {
-    sealed: await context.keys.releaseTo({
+    sealed: await releaseKey(context, {
       vault,
       validator: id,
       node: node.id,

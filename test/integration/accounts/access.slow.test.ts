@@ -6,6 +6,7 @@ import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { createOutput } from '../../../cli/io/output.ts';
 import { connect } from '../../../cli/operations/connect.ts';
+import { releaseKey } from '../../../cli/operations/context.ts';
 import { cloudContext } from '../../../cli/operations/sandbox/context.ts';
 import { buildStack } from '../../../infra/build/build-stack.ts';
 import { nodePrincipal } from '../../../local/cloud.ts';
@@ -158,6 +159,6 @@ test('an administrator who enrols a validator releases its key as custodian', as
   const { keys } = await context.asRole('custodian');
   const vault = await keys.seal({ validator: v, plaintext: Buffer.from('secret') });
   const release = { validator: v, vault, node: amber, term: t(1), principal: nodePrincipal(amber) };
-  expect(await context.keys.releaseTo(release)).toMatchObject({ node: amber, term: 1 });
+  expect(await releaseKey(context, release)).toMatchObject({ node: amber, term: 1 });
   expect(await context.whoAmI()).toBe(userArn('robin'));
 });
