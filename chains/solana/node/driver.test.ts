@@ -14,6 +14,7 @@ test.each([
   [other, 'IdentityUnknown'],
 ])('a standby that runs as %s reports %s', async (identity, code) => {
   const folder = tempDirForTest('solana-');
+  const methods: string[] = [];
   const replies: Record<string, unknown> = {
     getIdentity: { identity },
     getSlot: 7,
@@ -29,7 +30,10 @@ test.each([
     run: async () => ({ exitCode: 0, stdout: '' }),
     clearWatermark: () => undefined,
     startsWithoutKey: () => true,
-    call: async (_, { method }) => replies[method],
+    call: async (_, { method }) => {
+      methods.push(method);
+      return replies[method];
+    },
     chain: {
       kind: 'solana',
       client: 'agave',
@@ -43,4 +47,5 @@ test.each([
   });
   const health = await driver.health(false, new AbortController().signal);
   expect([health.height, health.distress?.code]).toEqual([7, code]);
+  expect(methods.filter((method) => method === 'getIdentity')).toHaveLength(1);
 });

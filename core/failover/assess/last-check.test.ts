@@ -110,6 +110,7 @@ describe('whether a proof is possible', () => {
       lease: makeLease(),
       reports: { [amber]: makeReport() },
       silent: [],
+      confirmedSwitches: [],
       to: birch,
       fences: uncheckedFences,
       ...change,
