@@ -46,6 +46,7 @@ const subfolders = {
     'peers',
     'member',
     'hand-over',
+    'install',
     '',
   ],
   cli: ['io', 'operations', 'commands', 'program', ''],

@@ -7,12 +7,16 @@ import type { ChainConfig } from '../core/config/config.ts';
 import { listDurationWarnings } from '../core/config/duration-units.ts';
 import { BatonError } from '../core/errors.ts';
 import { systemClock } from '../adapters/os/clock.ts';
+import { Systemctl } from '../adapters/os/commands.ts';
 import { decodeText } from '../adapters/os/text-file.ts';
 import { connectToAws } from './aws/aws-connection.ts';
 import { stopAfterGuard } from './companions/after-guard.ts';
 import { checkCompanionUnits } from './companions/check.ts';
 import { openCompanionUnits, setPermit } from './companions/host.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config/config.ts';
+import { takeFirstInventory } from './hand-over/command.ts';
+import { describePlan } from './install/plan-command.ts';
+import { writeUnits } from './install/write-units.ts';
 import { readMarker } from './state/marker.ts';
 import { thisMachine, type Machine } from './machine/machine-facts.ts';
 import { requireSafeMachine } from './machine/preflight.ts';
@@ -26,6 +30,8 @@ import { createValidatorUnit, stopUnguarded } from './unit/unit-host.ts';
  */
 
 const maxKeyFileBytes = 65_536;
+/** Longer than systemctl's own limit, so that a busy machine can answer. */
+const systemctlMs = 30_000;
 
 const isForeignKey = (file: string, chain: ChainConfig): boolean => {
   try {
@@ -189,23 +195,65 @@ const stopCompanions = async (file: string): Promise<string> => {
   return lines.join('');
 };
 
+interface InstallerArguments {
+  readonly config?: string;
+  readonly version?: boolean;
+  readonly 'check-config'?: string;
+  readonly 'check-unit'?: string;
+  readonly 'stop-unit'?: string;
+  readonly 'stop-companions'?: string;
+  readonly 'held-here'?: string;
+  readonly 'plan-install'?: string;
+  readonly 'write-units'?: string;
+  readonly 'key-file'?: readonly string[];
+  readonly home?: string;
+  readonly stop?: boolean;
+  readonly 'keep-running'?: boolean;
+  readonly command?: string;
+  readonly 'release-folder'?: string;
+}
+
+const planOnThisMachine = (file: string, argv: InstallerArguments): Promise<string> => {
+  const {
+    'key-file': keyFiles = [],
+    home,
+    stop = false,
+    'keep-running': keepRunning = false,
+  } = argv;
+  const config = loadGuardConfig(file);
+  const systemctl = new Systemctl({ timeoutMs: systemctlMs });
+  return describePlan(
+    {
+      config,
+      root: '/',
+      property: (unit, name) => systemctl.property(unit, name),
+      takeInventory: () => takeFirstInventory(config, { keyFiles, home }),
+    },
+    { stop, keepRunning },
+  );
+};
+
 /**
  * Runs the installer's command and returns its output, or returns null if the guard should start
  * instead.
  */
 export const runInstallerCommand = async (
-  argv: Readonly<Record<string, unknown>>,
+  argv: InstallerArguments,
   signal: () => AbortSignal,
   version: string,
 ): Promise<string | null> => {
-  const {
-    version: wantsVersion,
-    'check-config': file,
-    'key-file': keyFiles,
-    'held-here': held,
-  } = argv;
-  if (wantsVersion === true) return `${version}\n`;
+  const { 'check-config': file, 'held-here': held } = argv;
+  if (argv.version === true) return `${version}\n`;
   if (typeof argv['check-unit'] === 'string') return checkUnit(argv['check-unit']);
+  if (typeof argv['plan-install'] === 'string')
+    return planOnThisMachine(argv['plan-install'], argv);
+  if (typeof argv['write-units'] === 'string') {
+    const { command, 'release-folder': releaseFolder } = argv;
+    if (!command || !releaseFolder)
+      throw new Error('--write-units needs --command and --release-folder');
+    writeUnits(argv['write-units'], { command, releaseFolder });
+    return '';
+  }
   if (typeof argv['stop-unit'] === 'string') {
     const unit = await stopUnguarded(loadGuardConfig(argv['stop-unit']));
     await unit?.confirmStop();
@@ -213,7 +261,5 @@ export const runInstallerCommand = async (
   }
   if (typeof argv['stop-companions'] === 'string') return stopCompanions(argv['stop-companions']);
   if (typeof held === 'string') return `${await checkHeldHere(held, signal())}\n`;
-  return typeof file === 'string'
-    ? describeCheckedConfig(file, (keyFiles ?? []) as string[])
-    : null;
+  return typeof file === 'string' ? describeCheckedConfig(file, argv['key-file']) : null;
 };

@@ -3,6 +3,8 @@
 # node holds no key until the lease names it.
 # A validator that may have its own key is left alone until --hand-over (guard/hand-over/). After
 # that it starts only under its guard, and keeps running through an upgrade (systemd/after-guard.sh).
+# The new guard decides what happens to the validator, and writes the unit files (guard/install/).
+# The switch and the rollback are here, because they must work when a guard does not.
 set -eu
 
 usage() {
@@ -40,7 +42,7 @@ TEXT
 fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-2}"; }
 log() { printf '%s\n' "$1"; }
 
-validator='' config='' unit='' socket='' sums='' state='' node_home='' stop=no act=install
+validator='' config='' unit='' socket='' sums='' state='' node_home='' stop='' act=install
 # The install document sets SSM_Job. An older one passes no option, and must stop no validator either.
 keep_running=${SSM_Job:+yes}
 key_files='' # one path a line
@@ -279,9 +281,6 @@ require_unmasked() {
   done
 }
 
-# One guard per unit: a second would replace the first one's drop-in, and the unit would then
-# outlive its own guard.
-find_other_owner() { grep -lx "VALIDATOR_UNIT=$unit" /etc/baton/*.env 2>/dev/null | grep -vx "/etc/baton/$validator.env" | head -n 1; }
 read_installed_unit() { sed -n 's/^VALIDATOR_UNIT=//p' "/etc/baton/$validator.env" 2>/dev/null; }
 if [ "$act" != install ] && [ "$(read_installed_unit)" != "$unit" ]; then
   fail "--unit is '$unit': the guard of $validator on this node is for '$(read_installed_unit)' (/etc/baton/$validator.env)"
@@ -500,7 +499,8 @@ else
   check() { "$node" "$here/guard.mjs" "$@"; }
 fi
 facts=$(with_places check --check-config "$config") || fail "the guard would not run with '$config' on this machine: ${facts:-it printed no reason}"
-fact() { printf '%s\n' "$facts" | sed -n "s/^$1=//p" | head -n 1; }
+read_field() { printf '%s\n' "$1" | sed -n "s/^$2=//p" | head -n 1; } # LINES NAME
+fact() { read_field "$facts" "$1"; }
 # The guard must use the paths that a fence wipes and reads. A fence would miss a key elsewhere, and
 # still report proof.
 wrong=no
@@ -520,59 +520,26 @@ launch=$(check --check-unit "$config") || launch="obstacle=The guard cannot read
 facts=$(printf '%s\n' "$facts" "$launch")
 [ -z "$(fact obstacle)" ] || log "Warning: this node can sign, but no failover can prove that it has stopped. $(fact obstacle). See docs/operations/machines.md#containers-and-start-scripts."
 kind=$(fact kind)
-socket=$(fact socket)
-require_private_socket "$socket"
-[ -z "$(find_other_owner)" ] || fail "$unit belongs to the guard of another validator: $(find_other_owner)"
-case "$(read_installed_unit)" in '' | "$unit") ;; *) fail "the guard of $validator is for $(read_installed_unit) now: remove it first with --uninstall" ;; esac
-# A unit can follow only one gate.
-[ ! -e "$(companion_dropin "$unit")" ] || fail "$unit is a companion service of a validator: see $(companion_dropin "$unit")"
-for companion in $(fact companions); do
-  owner=$(grep -lsxF "VALIDATOR_UNIT=$companion" /etc/baton/*.env | head -n 1)
-  [ -z "$owner" ] || fail "companion service $companion is the unit of a validator ($owner): remove it from companions"
-  owner=$(companion_dropin "$companion")
-  [ ! -e "$owner" ] || grep -qF "/run/baton-companions/$validator/" "$owner" ||
-    fail "companion service $companion follows another validator ($owner): give each validator its own unit, or leave a shared one out of companions"
-done
+require_private_socket "$(fact socket)"
+plan=$(with_places check --plan-install "$config" ${stop:+--stop} ${keep_running:+--keep-running}) ||
+  fail "the guard could not inspect this machine, so nothing was changed: ${plan:-it printed no reason}"
+planned() { read_field "$plan" "$1"; }
+[ -z "$(planned conflict)" ] || fail "$(planned message)"
 require_unmasked
-# Drop-ins that sort after ours override it, and could unbind the validator from its guard.
-for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/lib/systemd/system/$unit.d"/*.conf "/usr/lib/systemd/system/$unit.d"/*.conf; do
-  if [ ! -f "$entry" ] || [ "${entry##*/}" = baton.conf ]; then continue; fi
-  [ "$(printf '%s\n' baton.conf "${entry##*/}" | LC_ALL=C sort | head -n 1)" = baton.conf ] || continue
-  undone=$(grep -En -m 1 '^[[:space:]]*((Restart|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=|Assert[A-Za-z]+[[:space:]]*=[[:space:]]*$)' "$entry") || continue
-  [ "$kind" = cometbft ] || fail "$entry is read after baton.conf and sets '$undone', which would detach $unit from its guard. Remove the line, or rename the file to sort before baton.conf"
-done
-# A first guard leaves a validator alone that runs, or that may have its own key: its driver would
-# start it. A later guard takes the inventory itself (guard/hand-over/own-key.ts).
-is_first=no keys=none
-if [ ! -L "$home/current" ] && is_down "$guard"; then
-  inventory=$(with_places check --config "$config" --hand inventory) || inventory='keys=unknown'
-  keys=$(printf '%s\n' "$inventory" | sed -n 's/^keys=//p')
-  [ "$keys" != unknown ] || printf '%s\n' "$inventory" | sed -n 's/^keysText=/Warning: /p'
-  if ! is_down "$unit"; then
-    is_first=yes keeps_key=yes
-    [ -n "$keep_running" ] || stop=yes
-  else
-    case "$keys:$kind:$keep_running" in
-      # These two guards start nothing before an enrolment, which an unknown inventory blocks.
-      none:* | unknown:cometbft:* | unknown:systemd:) ;;
-      # Distinct keys cannot sign twice. But they may be the active ones, so --keep-running applies.
-      distinct:*:) ;;
-      *) is_first=yes keeps_key=yes ;;
-    esac
-  fi
-fi
-if [ "$is_first" = yes ] && [ -S "$socket" ] && awk -v path="$socket" '$6 == "03" && $8 == path { found = 1 } END { exit !found }' /proc/net/unix; then
-  fail "another signer is connected to $socket, and the guard would compete with it: give the guard another socket in chain.socket"
-fi
-binds=no
-if [ "$stop" = yes ] && [ "$keeps_key" = yes ] && [ "$kind" != cometbft ]; then binds=yes keeps_key=no; fi
+[ -z "$(planned warning)" ] || log "Warning: $(planned warning)"
+client=$(planned client)
+case "$client" in
+  leave-alone) keeps_key=yes ;;
+  bind | guard) keeps_key=no ;;
+  *) fail "the guard printed no plan for $unit, so nothing was changed" ;;
+esac
 
 # --- Staging. Files are written, but none of them runs yet.
 release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; fact adminWrites; } | sha256sum | cut -c 1-12)
 now=$(read_release current)
 store_places() { [ -z "$key_files$node_home" ] || with_places run_hand places || true; }
 is_repair=no
-if [ "$binds:$now:$(show "$guard" ActiveState)" = "no:$release:active" ]; then
+if [ "$client" != bind ] && [ "$now:$(show "$guard" ActiveState)" = "$release:active" ]; then
   flaws=$(list_flaws && compare_file "$config" "/etc/baton/$validator.json")
   if [ -z "$flaws" ]; then
     systemctl daemon-reload
@@ -587,10 +554,12 @@ fi
 # An interrupted run has made this release current already.
 replaced=$now
 if [ "$now" = "$release" ] && is_switching; then replaced=$(read_replaced_release); fi
-# A client outlives the upgrade only if its guard has recorded its state (guard/machine/succession.ts).
-if [ -n "$now" ] && [ ! -e "$marker" ] && [ "$kind" != cometbft ] && ! is_down "$unit" &&
-  [ ! -e "/run/baton-guard/$validator/keyless" ] && [ ! -e "/run/baton-guard/$validator/signing" ]; then
-  check --config "$config" --hand check-upgrade || exit
+# The rejoin document recognises a current guard by the name of this check (infra/scripts/rejoin.sh).
+if [ "$(planned checksUpgrade)" = true ]; then
+  check --config "$config" --hand check-upgrade || {
+    [ $? != 4 ] || exit 4
+    fail "the new guard could not check this upgrade, so release $now stays installed and $unit keeps running" 3
+  }
 fi
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
@@ -610,47 +579,8 @@ printf '#!/bin/sh\nexec %s "$@"\n' "$(printf '%s' "$command" | sed "s|/current/|
 chmod 0755 "$stage/run"
 install -m 0600 "$config" "$stage/installed/guard.json"
 printf '%s\n' "$facts" >"$stage/installed/facts"
-sed "s|^ExecStart=.*|ExecStart=$command --config /etc/baton/%i.json|" \
-  "$stage/systemd/baton-guard@.service" >"$stage/installed/guard.service"
-# Some nodes keep their signing record or keys in files of their own user. The guard writes those
-# files and changes their owner.
-writes=$(fact writes)
-standby=$(fact standby)
-if [ "$standby" = yes ] && [ "$kind" != cometbft ]; then
-  opened="CapabilityBoundingSet=CAP_CHOWN\nSystemCallFilter=@chown\n${writes:+ReadWritePaths=$writes\n}"
-  sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
-elif [ -n "$writes" ]; then
-  sed -i "s|^\[Install\]\$|ReadWritePaths=$writes\n\n[Install]|" "$stage/installed/guard.service"
-fi
-# The guard must be able to run a command as another user, and to kill it. agave always calls capset.
-if [ "$(fact userCommands)" = yes ]; then
-  opened='CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_KILL\nSystemCallFilter=@setuid capset\n'
-  [ -z "$(fact adminWrites)" ] || opened="${opened}ReadWritePaths=$(fact adminWrites)\n"
-  [ -z "$(fact adminFamilies)" ] || opened="${opened}RestrictAddressFamilies=$(fact adminFamilies)\n"
-  sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
-fi
-# At boot, the guard's first demotion runs before podman restarts containers.
-if [ "$(fact launches)" = container ]; then
-  sed -i 's|^After=.*|& docker.service\nBefore=podman-restart.service|' "$stage/installed/guard.service"
-fi
-if [ -n "$(fact companions)" ]; then
-  sed -i -e "s|^Wants=.*|& $companions_unit|" -e 's|^RuntimeDirectory=.*|& baton-companions/%i|' "$stage/installed/guard.service"
-  sed "s|@VALIDATOR@|$validator|g" "$stage/systemd/companion.conf" >"$stage/installed/companion.conf"
-fi
-form='validator-signer.conf'
-if [ "$kind" != cometbft ]; then
-  form='validator-bound.conf'
-  sed -i 's|^RuntimeDirectory=baton/%i *|RuntimeDirectory=|' "$stage/installed/guard.service"
-  sed -e "s|@UNIT@|$unit|g" -e "s|@RELEASE@|$home/$release|g" "$stage/systemd/guard-of-client.conf" >"$stage/installed/guard-of-client.conf"
-fi
-sed -e "s|@VALIDATOR@|$validator|g" -e "s|@SOCKET@|$socket|g" "$stage/systemd/$form" >"$stage/installed/validator.conf"
-cat >"$stage/installed/facts.env" <<FACTS
-VALIDATOR_UNIT=$unit
-GUARD_UNIT=$guard
-KEY_DIR=/run/baton/$validator
-WATERMARK_FILE=/var/lib/baton/$validator/watermark.json
-STANDBY_RUNS=$standby
-FACTS
+check --write-units "$stage" --command "$command" --release-folder "$home/$release" >&2 ||
+  fail 'the unit files could not be written. Check that the disk is not full' 3
 rm -rf "${home:?}/$release"
 mv -T "$stage" "$home/$release"
 getent group baton >/dev/null || groupadd --system baton
@@ -689,19 +619,18 @@ roll_back() { # REASON
   fail "rolled back to release $replaced: its guard runs, and resumes when it has read the lease" 3
 }
 stop_for "$now" "$release" || fail "$unit or $guard did not stop, so release $now stays installed" 3
-if [ "$is_first:$keeps_key" = yes:yes ] && [ ! -e "$marker" ]; then
+if [ -n "$(planned newMarker)" ] && [ ! -e "$marker" ]; then
   install -d -m 0700 "$state_dir"
-  if [ "$keys" = own ]; then found=found; else found=unbound; fi
-  (umask 077 && echo "$found" >"$marker" && sync "$marker" "$state_dir")
+  (umask 077 && planned newMarker >"$marker" && sync "$marker" "$state_dir")
   # An earlier guard may have left its binding.
   rm -f "$dropin/baton.conf"
 fi
 log "$release $replaced" >"$switch_file"
 switch_to "$release"
-[ "$binds" = no ] || rm -f "$marker"
+[ "$client" != bind ] || rm -f "$marker"
 store_places
 check_effective_units "$kind" || roll_back "a drop-in or another unit file overrides the installed settings"
-[ "$standby" = yes ] || [ "$keeps_key" = yes ] || systemctl disable "$unit" >/dev/null 2>&1 || true
+[ "$(planned disablesUnit)" != true ] || systemctl disable "$unit" >/dev/null 2>&1 || true
 start_guard || roll_back "the guard of release $release does not start"
 [ -z "$replaced" ] || [ "$replaced" = "$release" ] || point previous "$replaced"
 for entry in "$home"/*/; do

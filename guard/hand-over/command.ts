@@ -5,7 +5,6 @@ import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
 import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
-import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { ensureStopped } from '../../chains/shared/node/node.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -19,7 +18,7 @@ import { requireCanSign } from '../machine/signing-fault.ts';
 import { createValidatorUnit } from '../unit/unit-host.ts';
 import { handBack } from './hand-back.ts';
 import { handOver, setUpStandby } from './hand-over.ts';
-import { namedPlacesFile, takeInventory } from './inventory.ts';
+import { namedPlacesFile, takeInventory, type Inventory } from './inventory.ts';
 import { describeInventory } from './key-search.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
 import { releaseStandby } from './release-standby.ts';
@@ -74,15 +73,15 @@ const createMachine = (config: GuardConfig): NodeMachine => {
   };
 };
 
-/** NAME=VALUE lines about a unit that has no guard yet. */
-const printInventory = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
-  const inventory = await takeInventory(machine, { ...options, stage: 'unbound' });
-  const { config } = machine;
-  const state = getHandOverRules(config.chain).keepsOwnKeys?.(config)
-    ? 'distinct'
-    : inventory.state;
-  print(`keys=${state}\nkeysText=${describeInventory(config, inventory)}`);
-};
+const resolvePaths = ({ keyFiles, home, state }: HandOptions): HandOptions => ({
+  keyFiles: keyFiles.map((file) => resolve(file)),
+  home: home === undefined ? undefined : resolve(home),
+  state: state === undefined ? undefined : resolve(state),
+});
+
+/** The inventory of a unit that has no guard yet. */
+export const takeFirstInventory = (config: GuardConfig, options: HandOptions): Promise<Inventory> =>
+  takeInventory(createMachine(config), { ...resolvePaths(options), stage: 'unbound' });
 
 /** Stores where the operator says that the client's key would be. */
 const namePlaces = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
@@ -99,7 +98,6 @@ const actions: Readonly<
   back: handBack,
   standby: setUpStandby,
   release: releaseStandby,
-  inventory: printInventory,
   'check-start': checkStart,
   'check-upgrade': checkUpgrade,
   places: namePlaces,
@@ -115,11 +113,8 @@ export const runHandCommand = async (
   try {
     const run = actions[action];
     if (!run) throw new Error(`--hand is ${action}: expected ${Object.keys(actions).join(', ')}`);
-    const keyFiles = options.keyFiles.map((file) => resolve(file));
-    const home = options.home === undefined ? undefined : resolve(options.home);
-    const state = options.state === undefined ? undefined : resolve(options.state);
     if (action === 'over') await requireCanSign(config.chain);
-    await run(createMachine(config), { keyFiles, home, state });
+    await run(createMachine(config), resolvePaths(options));
     return 0;
   } catch (error) {
     const isKnown = error instanceof BatonError;

@@ -1,14 +1,1 @@
-/** The facts about one validator that guard/install.sh leaves on a node, for the SSM documents. */
-export const formatFacts = (options: {
-  validator: string;
-  unit: string;
-  standbyRuns: boolean;
-}): string =>
-  [
-    `VALIDATOR_UNIT=${options.unit}`,
-    `GUARD_UNIT=baton-guard@${options.validator}.service`,
-    `KEY_DIR=/run/baton/${options.validator}`,
-    `WATERMARK_FILE=/var/lib/baton/${options.validator}/watermark.json`,
-    `STANDBY_RUNS=${options.standbyRuns ? 'yes' : 'no'}`,
-    '',
-  ].join('\n');
+export { formatFacts } from '../../core/guard/installed-facts.ts';

@@ -31,6 +31,7 @@ const good = {
   ...{
     standby: 'yes',
     writes: '',
+    client: 'guard',
     keyDir: '/run/baton/install-test',
     stateDir: '/var/lib/baton/install-test',
   },
@@ -48,14 +49,15 @@ const systemctl = (loaded: string, version = 'systemd 239 (239-82.el8)'): void =
   );
 };
 /**
- * Writes a fake guard that reports these facts about its configuration, in a folder with checksums
- * like the real build's.
+ * Writes a fake guard that reports these lines as its facts and as its plan, in a folder with
+ * checksums like the real build's.
  */
-const writeGuard = (facts: Record<string, string>): void => {
+const writeGuard = (facts: Record<string, string>, upgradeExitCode = 0): void => {
   const factLines = Object.entries(facts).map(([name, value]) => `${name}=${value}`);
   writeFileSync(
     join(dir, 'dist', 'guard.mjs'),
-    `process.stdout.write(${JSON.stringify(factLines.join('\n'))});\n`,
+    `process.stdout.write(${JSON.stringify(factLines.join('\n'))});
+     if (process.argv.includes('check-upgrade')) process.exitCode = ${upgradeExitCode};`,
   );
   writeFileSync(join(dir, 'dist', 'VERSION'), 'version=1\n');
   writeFileSync(join(dir, 'dist', 'fence.sh'), '');
@@ -115,6 +117,15 @@ test('a configuration for this validator is accepted', () => {
     output: '',
     writes: true,
   });
+});
+
+test.each([
+  [0, { code: 7, writes: true }],
+  [4, { code: 4, writes: false }],
+  [1, { code: 3, writes: false }],
+])('the check before an upgrade exits with %i: %j', (exitCode, expected) => {
+  writeGuard({ ...good, checksUpgrade: 'true' }, exitCode);
+  expect(install()).toMatchObject(expected);
 });
 
 test.each<[string, Record<string, string>, string]>([
@@ -192,6 +203,14 @@ test.each<[string, () => void, readonly string[], string, number]>([
     'SwapUnsafe',
     2,
   ],
+  [
+    'a conflict that the guard finds',
+    () => writeGuard({ ...good, conflict: 'UnitTaken', message: 'its reason' }),
+    [],
+    'its reason',
+    2,
+  ],
+  ['a guard without a plan', () => writeGuard({ ...good, client: '' }), [], 'no plan', 2],
   ['a fenced node', () => systemctl('masked'), [], 'this node is fenced', 4],
   [
     'a systemd that is too old',

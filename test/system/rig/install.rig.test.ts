@@ -21,6 +21,7 @@ import {
   makeEnvironment,
   toScriptResult,
 } from '../../integration/documents/document.ts';
+import { releasedTree } from '../../released/tree.ts';
 import { RigMachine } from './machine.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
 
@@ -35,6 +36,7 @@ const limitMs = 120_000;
 vi.setConfig({ testTimeout: limitMs });
 let machine: RigMachine;
 let dir = '';
+const withoutAws = { AWS_EC2_METADATA_DISABLED: 'true', AWS_ENDPOINT_URL: 'http://127.0.0.1:9' };
 
 /** A folder as `npm run bundle:guard` builds it, with one change and recomputed checksums. */
 const release = (name: string, change: (folder: string) => void): void => {
@@ -96,7 +98,7 @@ beforeAll(async () => {
     renameSync(join(folder, 'baton-guard'), join(dir, 'real'));
     writeFileSync(
       join(folder, 'baton-guard'),
-      '#!/bin/sh\ncase "$1" in --check-config) exec /releases/real "$@" ;; esac\nexit 1\n',
+      '#!/bin/sh\n[ "$1:$#" != --config:2 ] || exit 1\nexec /releases/real "$@"\n',
     );
     chmodSync(join(folder, 'baton-guard'), 0o755);
   });
@@ -112,7 +114,8 @@ beforeAll(async () => {
     clock: systemClock,
     binds: [`${dir}:/releases`],
   });
-  await sh(`for one in hub-1 hub-2; do
+  await sh(`systemctl import-environment ${Object.keys(withoutAws).join(' ')}
+    for one in hub-1 hub-2; do
     printf '[Service]\\nExecStart=/bin/sh -c "echo >>/starts-%s; exec sleep 30001"\\n' "$one" >/etc/systemd/system/$one.service; done
     # What an earlier installer left: a template for all of them.
     printf '[Service]\\nExecStart=/bin/sleep 30002\\n[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/baton-guard@.service
@@ -124,7 +127,7 @@ afterAll(async () => {
 });
 
 const sh = async (script: string): Promise<string> =>
-  (await machine.run(script, {}, limitMs)).stdout.trim();
+  (await machine.run(script, withoutAws, limitMs)).stdout.trim();
 const install = async (
   from: string,
   release: string,
@@ -132,7 +135,7 @@ const install = async (
 ): Promise<{ code: number; said: string }> => {
   const { exitCode, stdout, stderr } = await machine.run(
     `/releases/${from}/install.sh --validator ${validator} --unit ${validator}.service ${release}`,
-    {},
+    withoutAws,
     limitMs,
   );
   return { code: exitCode, said: `${stdout}${stderr}` };
@@ -219,7 +222,7 @@ test('the guard’s sandbox hides the processes of other users, including root',
 test("a unit gets no second guard, and a guard cannot be removed under another's name", async () => {
   const { exitCode, stderr } = await machine.run(
     `/releases/one/install.sh --validator hub-3 --config /releases/hub-3.json --unit ${unit}`,
-    {},
+    withoutAws,
     limitMs,
   );
   expect([exitCode, stderr]).toEqual([
@@ -228,7 +231,7 @@ test("a unit gets no second guard, and a guard cannot be removed under another's
   ]);
   const wrong = await machine.run(
     `/releases/one/install.sh --validator hub-2 --unit ${unit} --uninstall`,
-    {},
+    withoutAws,
     limitMs,
   );
   expect([wrong.exitCode, wrong.stderr]).toEqual([
@@ -430,6 +433,34 @@ test("a new guard inherits the installer's proxy, which only root can read", asy
   await sh(`${command} --uninstall`);
   expect(await sh('ls /etc/baton')).not.toContain('hub-4.proxy');
 });
+
+test('a running validator is left alone until --stop, also by a rollback to a release', async () => {
+  const old = (await import(join(releasedTree('32ff8cbb'), 'infra/build/bundle-guard.ts'))) as {
+    bundleGuard: typeof bundleGuard;
+  };
+  await old.bundleGuard({ outdir: join(dir, 'old') });
+  cpSync(process.execPath, join(dir, 'node'));
+  writeFileSync(join(dir, 'hub-5.json'), buildConfig('hub-5'));
+  await sh(`install /releases/node /usr/bin/node; install /bin/sleep /usr/local/bin/hub-5
+    printf '[Service]\\nExecStart=/usr/local/bin/hub-5 30005\\n' >/etc/systemd/system/hub-5.service
+    systemctl daemon-reload; systemctl start hub-5`);
+  const readState = () =>
+    sh('systemctl show -p MainPID --value hub-5; ls /var/lib/baton/hub-5 | grep -x own-key');
+  const leftAlone = `${await readState()}\nown-key`;
+  const config = '--config /releases/hub-5.json';
+  for (const [from, flags, state] of [
+    ['script', `${config} --keep-running`, leftAlone],
+    ['old', config, leftAlone],
+    ['script', config, leftAlone],
+    ['script', '--rollback', leftAlone],
+    ['old', '--rollback', leftAlone],
+    ['script', `${config} --stop`, '0'],
+    ['script', '--verify', '0'],
+  ] as const) {
+    const { code, said } = await install(from, flags, 'hub-5');
+    expect([code, await readState()], `${from} ${flags}: ${said}`).toEqual([0, state]);
+  }
+}, 400_000);
 
 test("systemd reports a unit's user in the form that the signer reads", async () => {
   const systemctl = new Systemctl({ timeoutMs: 1 });
