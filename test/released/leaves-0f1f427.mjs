@@ -142,14 +142,22 @@ export const storeItems = async (sampling) => {
   return keys;
 };
 
+/** It has none of the stash's keys. From 0.5.0 on, the record names them. */
+const storePolkadotStandby = async (options) => {
+  const { Unnamed, KeyRecord } = await load('chains/polkadot/unnamed.ts');
+  if (Unnamed) return withOldNames(new Unnamed(options)).note(true);
+  const keys = [`gran:0x${'1'.repeat(64)}`];
+  const chain = { session: 7, active: keys, queued: keys, finalizing: keys, next: keys };
+  new KeyRecord({ ...options, stash: `0x${'2'.repeat(64)}` }).onAnswer(chain, new Set(), false);
+};
+
 /** Adds to the guards' folders that leaves.mjs has made in `dir`. */
 export const storeFiles = async ({ dir, clock }) => {
   const { ArbiterMemory } = await load('chains/arbiter-memory.ts');
   const { OwnVote } = await load('chains/cometbft/own-vote.ts');
-  const { Unnamed } = await load('chains/polkadot/unnamed.ts');
   const { StateFile } = await load('chains/watermark-file.ts');
   withOldNames(new ArbiterMemory({ stateDir: join(dir, 'cometbft-gate'), clock })).goesOn('', 12);
-  withOldNames(new Unnamed({ stateDir: join(dir, 'polkadot'), clock })).note(true);
+  await storePolkadotStandby({ stateDir: join(dir, 'polkadot'), clock });
   const stateDir = join(dir, 'cometbft');
   const state = new StateFile(join(stateDir, 'watermark.json'));
   withOldNames(new OwnVote({ stateDir, state })).before({

@@ -79,10 +79,13 @@ const filesIn = (folder) =>
       entry.isDirectory() ? null : textOf(join(folder, entry.name)),
     ]),
   );
-/** What the first release did not store. */
-const later = basename(out) === '37763fa' ? null : await import('./leaves-0f1f427.mjs');
-const fourth = basename(out) === '32ff8cbb' ? await import('./leaves-32ff8cbb.mjs') : null;
-const third = fourth || basename(out) === 'd2b13393' ? await import('./leaves-d2b13393.mjs') : null;
+/** A release stores all that the earlier ones did. */
+const earlierReleases = ['37763fa', '0f1f427', 'd2b13393'];
+const importAfter = (count, script) =>
+  earlierReleases.slice(0, count).includes(basename(out)) ? null : import(script);
+const later = await importAfter(1, './leaves-0f1f427.mjs');
+const third = await importAfter(2, './leaves-d2b13393.mjs');
+const fourth = await importAfter(3, './leaves-32ff8cbb.mjs');
 
 /** A whole failover with two questions to people, and after it a command of each kind. */
 const scenario = scenarios.attested;

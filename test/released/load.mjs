@@ -26,6 +26,20 @@ const movedAgain = {
   'test/support/keystore.ts': 'test/support/chains/keystore.ts',
 };
 
+/** In 0.5.0. */
+const movedLast = {
+  'chains/arbiter-memory.ts': 'chains/shared/signer/arbiter-versions.ts',
+  'chains/base58.ts': 'chains/shared/keys/base58.ts',
+  'chains/last-stop.ts': 'chains/shared/node/last-stop.ts',
+  'chains/own-record.ts': 'chains/shared/node/term-record.ts',
+  'chains/polkadot/unnamed.ts': 'chains/polkadot/node/key-record.ts',
+  'chains/registry.ts': 'chains/registries/chains.ts',
+  'chains/watermark-file.ts': 'chains/shared/signer/watermark-file.ts',
+  'guard/config.ts': 'guard/config/config.ts',
+  'guard/hand-over/marker.ts': 'guard/state/marker.ts',
+  'local/node/facts.ts': 'core/guard/installed-facts.ts',
+};
+
 const movedFolders = [
   [/^aws\//, 'adapters/aws/'],
   [/^runtime\//, 'adapters/os/'],
@@ -37,6 +51,7 @@ const movedFolders = [
   [/^local\/drill\//, 'cli/operations/sandbox/'],
   [/^cli\/commands\/(.*)\.ts$/, 'cli/operations/$1/$1.ts'],
   [/^cli\/commands\/(.*)\.ts$/, 'cli/commands/$1/$1.ts'],
+  [/^chains\/(\w+)\//, 'chains/$1/node/'],
 ];
 
 const renamed = {
@@ -78,10 +93,13 @@ const listLocations = (path) => [
   path,
   movedFiles[path] ?? path,
   ...movedFolders.map(([from, to]) => path.replace(from, to)),
+  movedLast[path] ?? path,
 ];
+
+export const locate = (paths) => paths.flatMap(listLocations).find((path) => existsSync(path));
 
 /** Imports the first of these modules that the release has: files move between releases. */
 export const load = async (...paths) => {
-  const found = paths.flatMap(listLocations).find((path) => existsSync(path));
+  const found = locate(paths);
   return withOldNames({ ...(await import(`../../${found ?? paths[0]}`)) });
 };
