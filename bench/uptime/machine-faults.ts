@@ -71,6 +71,16 @@ const lasting = (
     inject: (stage, machine) => stage.inject(machine, fault, seconds * 1_000),
   }));
 
+/** The daemon keeps running, as it does if the chain's data is on another disk. */
+const fullDisk = (id: string, title: string, isCopyOnWrite: boolean): MachineFault => ({
+  id: `${id}-600s`,
+  title: `${title} for 600 s`,
+  inject: (stage, machine) => {
+    machine.disk.isCopyOnWrite = isCopyOnWrite;
+    stage.inject(machine, 'diskFull', 600_000);
+  },
+});
+
 export const returnsAfterCut =
   'The machine looks lost, and Baton cuts its power shortly before it would have come back. EC2 then takes 20 s to confirm the stop.';
 
@@ -139,7 +149,8 @@ const machineFaults: readonly MachineFault[] = [
   })),
   ...lasting('no-aws', 'it cannot reach AWS', 'cutAws', [30, 600]),
   ...lasting('no-peers', 'it loses its peers', 'cutChain', [10, 600]),
-  ...lasting('disk-full', 'its disk is full', 'diskFull', [600]),
+  fullDisk('disk-full', 'the disk with its sign state is full', false),
+  fullDisk('cow-disk-full', 'the copy-on-write disk with its sign state is full', true),
 ];
 
 const quickIds = ['daemon-crash', 'guard-crash-reporting', 'reset-30s', 'lost', 'no-aws-30s'];

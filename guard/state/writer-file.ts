@@ -12,7 +12,8 @@ import {
   type WriterRecord,
   type WriterRecords,
 } from '../../core/safety/writer-record.ts';
-import { replaceDurably, type ReservingDisk } from '../../adapters/os/durable.ts';
+import { fillReserve } from '../../adapters/os/disk-reserve.ts';
+import { replaceDurably } from '../../adapters/os/durable.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 
 /**
@@ -65,7 +66,7 @@ export class WriterFile implements WriterStore {
   readonly boot: Boot | null;
   readonly statedEnded: string | null;
   readonly #stateDir: string;
-  readonly #disk: Disk & ReservingDisk;
+  readonly #disk: Disk;
   #records: WriterRecords;
 
   constructor(options: {
@@ -80,7 +81,7 @@ export class WriterFile implements WriterStore {
     this.#disk = options.disk ?? realDisk;
     this.#disk.mkdirSync(options.stateDir, { recursive: true, mode: 0o700 });
     // A record that falls behind the reports would make this disk look like an old copy.
-    this.#disk.reserve?.fill(options.stateDir);
+    fillReserve(options.stateDir, this.#disk);
     this.statedEnded = this.#readStatedEnded();
     this.#records = {
       last: this.#read('writer.json', writerRecord),

@@ -12,6 +12,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../../../core/safety/watermark.ts';
+import { fillReserve } from '../../../adapters/os/disk-reserve.ts';
 import { SimDisk } from '../../../test/safety/sim/node/disk.ts';
 import { Prng } from '../../../test/safety/sim/prng.ts';
 import { dir, useFolder } from '../../../test/support/chains/privval.ts';
@@ -228,6 +229,16 @@ describe('a power cut', () => {
       'of a second one',
       5,
       (disk) => {
+        new StateFile(file, disk.asDisk()).save(stateAt(5));
+      },
+    ],
+    [
+      'of one on a full disk',
+      5,
+      (disk) => {
+        fillReserve('/v', disk.asDisk());
+        new StateFile(file, disk.asDisk()).save(stateAt(4));
+        disk.full = true;
         new StateFile(file, disk.asDisk()).save(stateAt(5));
       },
     ],

@@ -1,14 +1,10 @@
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
 import { covers, maxWatermark, watermark, type Watermark } from '../../../core/safety/watermark.ts';
-import {
-  durableDisk,
-  replaceDurably,
-  syncFolder,
-  type DurableDisk,
-} from '../../../adapters/os/durable.ts';
+import type { DurableDisk } from '../../../adapters/os/disk.ts';
+import { durableDisk, replaceDurably, syncFolder } from '../../../adapters/os/durable.ts';
 import { Tag, tagDisk, type TagDisk } from '../../../adapters/os/tag.ts';
 import { highestTagged, parseTag, formatTag } from './watermark-tag.ts';
 
@@ -43,16 +39,12 @@ export interface SignState {
 /** The file system calls, injected so that tests can check their order. */
 export interface Disk extends DurableDisk, TagDisk {
   readonly readFileSync: (file: string, encoding: 'utf8') => string;
-  readonly rmSync: typeof rmSync;
-  readonly mkdirSync: typeof mkdirSync;
 }
 
 export const realDisk: Disk = {
   ...durableDisk,
   ...tagDisk,
   readFileSync: (file, encoding) => readFileSync(file, encoding),
-  rmSync,
-  mkdirSync,
 };
 
 const unreadableError = (file: string, cause: unknown): BatonError =>

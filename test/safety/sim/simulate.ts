@@ -27,6 +27,8 @@ export interface RunOptions extends WorldOptions {
   readonly outage?: PlannedOutage;
   /** The machines are virtual ones, whose guards cannot prove that a crash was a reboot. */
   readonly unidentified?: boolean;
+  /** The guards' reserve does not help on a full disk. Otherwise the seed decides that. */
+  readonly copyOnWrite?: boolean;
 }
 
 export interface Outcome {
@@ -129,6 +131,8 @@ export const simulate = async (options: RunOptions): Promise<Outcome> => {
   };
   const hasViolation = (): boolean => checker.violations.length > 0;
   if (options.unidentified) for (const machine of world.machines.values()) machine.identity = null;
+  if (options.copyOnWrite)
+    for (const { disk } of world.machines.values()) disk.isCopyOnWrite = true;
   begin(world);
   // A start without faults, so that the holder signs before anything happens.
   world.faults.enabled = false;

@@ -3,7 +3,8 @@ import { readSync, statSync, type Stats } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { BatonError } from '../../../../core/errors.ts';
-import { durableDisk, syncFolder, type DurableDisk } from '../../../../adapters/os/durable.ts';
+import type { SyncingDisk } from '../../../../adapters/os/disk.ts';
+import { durableDisk, syncFolder } from '../../../../adapters/os/durable.ts';
 import { logFailure } from '../../../../adapters/os/failure-log.ts';
 import { Tag, tagDisk, type TagDisk } from '../../../../adapters/os/tag.ts';
 import {
@@ -41,7 +42,7 @@ interface Reader {
 }
 
 /** The file system calls, injected so that tests can check their order. */
-export interface StoreDisk extends DurableDisk, TagDisk {
+export interface StoreDisk extends SyncingDisk, TagDisk {
   /** Undefined if there is no such file. */
   readonly statSync: (file: string) => FileStats | undefined;
   readonly readSync: (fd: number, buffer: Buffer) => number;

@@ -68,7 +68,8 @@ export const injectMemberFault = (
   const injectors: Readonly<Record<HostKind, () => void>> = {
     crash: () => down(() => member.crash()),
     kill: () => down(() => member.kill()),
-    tear: () => down(() => void (member.disk.tearAfter = 1 + random.int(8))),
+    tear: () =>
+      down(() => void (member.disk.tearAfter = 1 + random.int(member.disk.full ? 14 : 8))),
     pause: () => member.pause(lengthMs),
     cut: () => cut(true, true),
     cutOut: () => cut(true, false),
@@ -76,7 +77,7 @@ export const injectMemberFault = (
     restore: () => restore(member, after, random),
     copy: () => clone(member, after),
     full: () => {
-      member.disk.full = true;
+      member.disk.fillUp();
       after(() => void (member.disk.full = false));
     },
     leave: () => {

@@ -1,3 +1,5 @@
+import { dirname } from 'node:path';
+import { fillReserve } from '../../../../adapters/os/disk-reserve.ts';
 import { join } from 'node:path';
 import { ArbiterStore } from '../../../../adapters/aws/stores/arbiter.ts';
 import { KmsKey } from '../../../../adapters/aws/kms/kms-key.ts';
@@ -65,6 +67,7 @@ export class Member {
       },
       onDurable: () => undefined,
     });
+    fillReserve(dirname(file), this.disk.asDisk());
   }
 
   #createProcess(): Proc {

@@ -66,13 +66,14 @@ const injectors: Record<HostFault, (machine: Machine, lengthMs: number) => void>
     });
   },
   diskFull: (machine, lengthMs) => {
-    for (const { disk } of machine.host.nodes) disk.full = true;
+    for (const { disk } of machine.host.nodes) disk.fillUp();
     after(machine, lengthMs, () => {
       for (const { disk } of machine.host.nodes) disk.full = false;
     });
   },
   diskTear: (machine) => {
-    machine.disk.tearAfter = 1 + machine.options.random.int(6);
+    // A write through the reserve takes more calls.
+    machine.disk.tearAfter = 1 + machine.options.random.int(machine.disk.full ? 14 : 6);
   },
   putBack: (machine) => {
     machine.disk.restoreFile(watermarkFile);

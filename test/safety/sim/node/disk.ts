@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path';
+import type { EntryStats } from '../../../../adapters/os/disk.ts';
 import type { Disk } from '../../../../chains/shared/signer/watermark-file.ts';
 import type { Prng } from '../prng.ts';
 
@@ -7,39 +8,51 @@ import type { Prng } from '../prng.ts';
  * at random. A folder is an entry that holds its creation time.
  */
 
+/** A file, whatever its names are. */
+interface Inode {
+  text: string;
+  syncedText: string;
+  /** Counts the changes on this disk, in place of a time. */
+  changedAt: number;
+  readonly isFolder: boolean;
+}
+
 /**
- * A change whose folder has not been synced: the new content, or null for a deletion, and the
- * durable name that a rename removes.
+ * A change whose folder has not been synced: the new file, or null for a deletion, and the durable
+ * name that a rename removes.
  */
 interface Pending {
-  readonly text: string | null;
+  readonly inode: Inode | null;
   readonly from: string | null;
 }
 
 /** How many earlier contents of a file a backup may hold. */
 const keptCopies = 20;
 
-interface Handle {
-  readonly file: string;
-  readonly folder: boolean;
-}
+const countBlocks = (text: string): number => Math.ceil(Buffer.byteLength(text) / 4_096);
 
 const errnoError = (code: string): Error => Object.assign(new Error(code), { code });
 
 export class SimDisk {
+  /** No block is free, and one that is freed goes to whatever has filled the disk. */
   full = false;
+  /** If so, even an overwrite needs a free block. The first fault that fills the disk draws it. */
+  isCopyOnWrite: boolean | null = null;
   /** Counts down with each call. The power is lost at 0. */
   tearAfter: number | null = null;
-  readonly #visible = new Map<string, string>();
-  readonly #durable = new Map<string, string>();
+  readonly #visible = new Map<string, Inode>();
+  readonly #durable = new Map<string, Inode>();
   readonly #unsynced = new Map<string, Pending>();
   readonly #copies = new Map<string, string[]>();
-  readonly #handles = new Map<number, Handle>();
+  /** Null for the folder that holds all entries. */
+  readonly #handles = new Map<number, Inode | null>();
   readonly #random: Prng;
   readonly #onTear: () => void;
   readonly #onDurable: (file: string, text: string) => void;
   #next = 3;
   #births = 0;
+  #changes = 0;
+  #tears = 0;
 
   constructor(options: {
     random: Prng;
@@ -52,13 +65,20 @@ export class SimDisk {
   }
 
   read(file: string): string | undefined {
-    return this.#visible.get(file);
+    return this.#visible.get(file)?.text;
   }
 
   /** An operator writes a file. */
   put(file: string, text: string): void {
-    this.#durable.set(file, text);
-    this.#visible.set(file, text);
+    const inode = this.#createInode(text);
+    this.#durable.set(file, inode);
+    this.#visible.set(file, inode);
+  }
+
+  /** Another program takes all free space. */
+  fillUp(): void {
+    this.isCopyOnWrite ??= this.#random.chance(0.5);
+    this.full = true;
   }
 
   /** Becomes a block-level copy of another disk. */
@@ -66,7 +86,13 @@ export class SimDisk {
     this.#visible.clear();
     this.#durable.clear();
     this.#unsynced.clear();
-    for (const [file, text] of other.#durable) this.put(file, text);
+    this.#changes = other.#changes;
+    // The clone keeps two names of one file together.
+    for (const [file, inode] of structuredClone(other.#durable)) {
+      inode.text = inode.syncedText;
+      this.#durable.set(file, inode);
+      this.#visible.set(file, inode);
+    }
   }
 
   /** An operator restores this one file from an earlier backup. */
@@ -82,23 +108,42 @@ export class SimDisk {
     }
     this.#unsynced.clear();
     this.#visible.clear();
-    for (const [file, text] of this.#durable) this.#visible.set(file, text);
+    for (const [file, inode] of this.#durable) {
+      this.#visible.set(file, inode);
+      const { text, syncedText } = inode;
+      if (text === syncedText) continue;
+      const tornAt = this.#random.int(text.length + 1);
+      const torn = text.slice(0, tornAt) + syncedText.slice(tornAt);
+      inode.text = this.#random.pick([syncedText, torn, text]);
+      this.#syncFile(inode);
+    }
     this.#handles.clear();
     this.tearAfter = null;
   }
 
-  #settle(file: string, { text, from }: Pending): void {
+  #createInode(text: string, isFolder = false): Inode {
+    return { text, syncedText: text, changedAt: ++this.#changes, isFolder };
+  }
+
+  #settle(file: string, { inode, from }: Pending): void {
     if (from !== null) this.#durable.delete(from);
-    if (text === null) {
+    if (inode === null) {
       this.#durable.delete(file);
       return;
     }
-    const before = this.#durable.get(file);
+    const before = this.#durable.get(file)?.syncedText;
     if (before !== undefined) {
       this.#copies.set(file, [...(this.#copies.get(file) ?? []), before].slice(-keptCopies));
     }
-    this.#durable.set(file, text);
-    this.#onDurable(file, text);
+    this.#durable.set(file, inode);
+    this.#onDurable(file, inode.syncedText);
+  }
+
+  #syncFile(inode: Inode): void {
+    inode.syncedText = inode.text;
+    this.#durable.forEach((other, file) => {
+      if (other === inode) this.#onDurable(file, inode.text);
+    });
   }
 
   #step(): void {
@@ -106,40 +151,91 @@ export class SimDisk {
     this.tearAfter -= 1;
     if (this.tearAfter > 0) return;
     this.tearAfter = null;
+    this.#tears += 1;
     this.#onTear();
     throw errnoError('EIO');
   }
 
-  #handle(fd: number): Handle {
-    const found = this.#handles.get(fd);
-    if (!found) throw errnoError('EBADF');
-    return found;
+  #find(path: string): Inode {
+    const inode = this.#visible.get(path);
+    if (!inode) throw errnoError('ENOENT');
+    return inode;
   }
 
-  /** Implements the calls that chains/shared/signer/watermark-file.ts makes. */
+  #findOpen(fd: number): Inode {
+    const inode = this.#handles.get(fd);
+    if (!inode) throw errnoError('EBADF');
+    return inode;
+  }
+
+  #addName(path: string, inode: Inode, from: string | null = null): Inode {
+    if (this.#visible.has(path)) throw errnoError('EEXIST');
+    inode.changedAt = ++this.#changes;
+    this.#visible.set(path, inode);
+    this.#unsynced.set(path, { inode, from });
+    return inode;
+  }
+
+  /** @returns the name by which a power loss would bring the entry back, if there is one. */
+  #removeName(path: string): string | null {
+    const pending = this.#unsynced.get(path);
+    this.#visible.delete(path);
+    this.#unsynced.delete(path);
+    return pending?.from ?? (this.#durable.has(path) ? path : null);
+  }
+
+  #openFile(path: string, flags: string): Inode {
+    if (flags === 'r+') return this.#find(path);
+    const inode = this.#visible.get(path);
+    if (!inode || flags === 'wx') return this.#addName(path, this.#createInode(''));
+    inode.text = '';
+    return inode;
+  }
+
+  #stat(path: string): EntryStats | undefined {
+    const inode = this.#visible.get(path);
+    if (!inode) return undefined;
+    return {
+      isFile: () => !inode.isFolder,
+      nlink: [...this.#visible.values()].filter((other) => other === inode).length,
+      size: Buffer.byteLength(inode.text),
+      ctimeMs: inode.changedAt,
+    };
+  }
+
+  /** The calls of one process. It writes each file with one call, from the start. */
   asDisk(): Disk {
+    const tears = this.#tears;
+    const step = (): void => {
+      // A process that catches the error of a power loss has ended all the same.
+      if (tears !== this.#tears) throw errnoError('EIO');
+      this.#step();
+    };
     const disk: Record<keyof Disk, unknown> = {
-      openSync: (file: string, flags: string): number => {
-        this.#step();
-        if (flags === 'w') {
-          if (this.full) throw errnoError('ENOSPC');
-          this.#visible.set(file, '');
-        }
+      openSync: (path: string, flags: string): number => {
+        step();
         this.#next += 1;
-        this.#handles.set(this.#next, { file, folder: flags === 'r' });
+        this.#handles.set(this.#next, flags === 'r' ? null : this.#openFile(path, flags));
         return this.#next;
       },
       writeSync: (fd: number, text: string): number => {
-        this.#step();
-        if (this.full) throw errnoError('ENOSPC');
-        this.#visible.set(this.#handle(fd).file, text);
+        step();
+        const inode = this.#findOpen(fd);
+        if (this.full && (this.isCopyOnWrite || countBlocks(text) > countBlocks(inode.text))) {
+          throw errnoError('ENOSPC');
+        }
+        inode.text = text + inode.text.slice(text.length);
         return Buffer.byteLength(text);
       },
+      ftruncateSync: (fd: number, bytes: number): void => {
+        step();
+        const inode = this.#findOpen(fd);
+        inode.text = Buffer.from(inode.text).toString('utf8', 0, bytes);
+      },
       fsyncSync: (fd: number): void => {
-        this.#step();
-        const { file, folder } = this.#handle(fd);
-        if (!folder) {
-          this.#unsynced.set(file, { text: this.#visible.get(file) ?? '', from: null });
+        step();
+        if (this.#handles.get(fd) !== null) {
+          this.#syncFile(this.#findOpen(fd));
           return;
         }
         for (const [name, pending] of this.#unsynced) this.#settle(name, pending);
@@ -149,45 +245,33 @@ export class SimDisk {
         this.#handles.delete(fd);
       },
       renameSync: (from: string, to: string): void => {
-        this.#step();
-        const text = this.#visible.get(from);
-        if (text === undefined) throw errnoError('ENOENT');
-        this.#visible.set(to, text);
-        this.#visible.delete(from);
-        const pending = this.#unsynced.get(from);
-        this.#unsynced.delete(from);
-        if (pending !== undefined) this.#unsynced.set(to, pending);
-        else if (this.#durable.has(from)) this.#unsynced.set(to, { text, from });
+        step();
+        const inode = this.#find(from);
+        this.#visible.delete(to);
+        this.#addName(to, inode, this.#removeName(from));
       },
-      readFileSync: (file: string): string => {
-        const found = this.#visible.get(file);
-        if (found === undefined) throw errnoError('ENOENT');
-        return found;
+      linkSync: (file: string, name: string): void => {
+        step();
+        this.#addName(name, this.#find(file));
       },
-      rmSync: (file: string): void => {
-        this.#visible.delete(file);
-        const from = this.#unsynced.get(file)?.from ?? null;
-        this.#unsynced.delete(file);
-        if (from !== null || this.#durable.has(file)) {
-          this.#unsynced.set(file, { text: null, from });
-        }
+      lstatSync: (path: string) => this.#stat(path),
+      readFileSync: (file: string): string => this.#find(file).text,
+      rmSync: (path: string): void => {
+        const from = this.#removeName(path);
+        if (from !== null) this.#unsynced.set(path, { inode: null, from });
       },
       mkdirSync: (folder: string, options?: { recursive?: boolean }): undefined => {
         if (options?.recursive === true) return;
-        this.#step();
+        step();
         if (this.full) throw errnoError('ENOSPC');
-        if (this.#visible.has(folder)) throw errnoError('EEXIST');
         this.#births += 1;
-        const text = `made ${this.#births}`;
-        this.#visible.set(folder, text);
-        this.#unsynced.set(folder, { text, from: null });
+        this.#addName(folder, this.#createInode(`made ${this.#births}`, true));
       },
       listFolder: (folder: string): string[] =>
         [...this.#visible.keys()]
           .filter((name) => dirname(name) === folder)
           .map((name) => basename(name)),
-      getBirthTime: (folder: string): string =>
-        (this.#visible.get(folder) ?? '').replace('made ', ''),
+      getBirthTime: (folder: string): string => (this.read(folder) ?? '').replace('made ', ''),
     };
     return disk as Disk;
   }

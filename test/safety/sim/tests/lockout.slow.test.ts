@@ -145,8 +145,9 @@ test.each<Case>([
   },
   { name: 'an abandoned move', fault: abandonMove },
   {
-    name: 'a full disk',
+    name: 'a full copy-on-write disk',
     fault: (world) => {
+      world.machine(amber).disk.isCopyOnWrite = true;
       world.machine(amber).disk.full = true;
     },
   },
@@ -206,4 +207,19 @@ test.each<[string, (world: World) => void]>([
   world.scheduler.end();
   expect(world.signatures.isSigning(world.scheduler.nowMs)).toBe(true);
   expect(world.published).toEqual([]);
+});
+
+test('a holder whose full disk is enlarged during a reboot resumes its term', async () => {
+  const world = await start(watchOnly);
+  const machine = world.machine(amber);
+  machine.disk.full = true;
+  await advance(world, 2 * minuteMs);
+  machine.shutDown(() => {
+    machine.disk.full = false;
+    world.scheduler.after(30_000, 'boot', () => machine.boot());
+  });
+  await advance(world, minuteMs);
+  world.scheduler.end();
+  expect(world.signatures.isSigning(world.scheduler.nowMs)).toBe(true);
+  expect([world.lease().term, world.violations]).toEqual([1, []]);
 });

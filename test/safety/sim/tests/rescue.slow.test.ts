@@ -97,6 +97,7 @@ test.each([
   async (mode, state, fault) => {
     const world = await start(mode);
     world.startByOperator('switchover', 0);
+    world.machine(birch).disk.isCopyOnWrite = true;
     world.beforeState(state, () => world.injectFault(birch, fault, never));
     expect(await recover(world, 2)).toBeLessThan(42);
     expect(world.lease().holder).toBe(amber);

@@ -82,7 +82,8 @@ describe('regressions that the simulator found', () => {
     ['two clocks that are wrong at once are waited out', 1, 'drifting', []],
   ])('%s', async (_, seed, name, faults) => {
     const planned = faults.map(parsePlannedFault);
-    const { violations, struck } = await simulate({ seed, scenario: getScenario(name), planned });
+    const scenario = getScenario(name);
+    const { violations, struck } = await simulate({ seed, scenario, planned, copyOnWrite: true });
     expect({ violations, struck }).toEqual({ violations: [], struck: faults });
   });
   test('a standby whose guard is dead does not count as ready, so nothing is moved', async () => {
