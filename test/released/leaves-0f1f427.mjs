@@ -148,7 +148,7 @@ const storePolkadotStandby = async (options) => {
   if (Unnamed) return withOldNames(new Unnamed(options)).note(true);
   const keys = [`gran:0x${'1'.repeat(64)}`];
   const chain = { session: 7, active: keys, queued: keys, finalizing: keys, next: keys };
-  new KeyRecord({ ...options, stash: `0x${'2'.repeat(64)}` }).onAnswer(chain, new Set(), false);
+  new KeyRecord({ ...options, stash: '0x12' }).onAnswer(chain, new Set(), false);
 };
 
 /** Adds to the guards' folders that leaves.mjs has made in `dir`. */
