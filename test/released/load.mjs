@@ -101,5 +101,5 @@ export const locate = (paths) => paths.flatMap(listLocations).find((path) => exi
 /** Imports the first of these modules that the release has: files move between releases. */
 export const load = async (...paths) => {
   const found = locate(paths);
-  return withOldNames({ ...(await import(`../../${found ?? paths[0]}`)) });
+  return withOldNames({ ...(await import(/* @vite-ignore */ `../../${found ?? paths[0]}`)) });
 };
