@@ -15,7 +15,8 @@ import {
 } from './command.ts';
 import { parseOptions, type ParsedOptions } from './options.ts';
 import type { ContainerLaunch, Runtime, StartedContainers } from './runtime.ts';
-import { parseEnvironmentFile, splitWords } from './unit-files.ts';
+import { parseEnvironmentFile } from './unit-files.ts';
+import { splitWords } from '../../adapters/os/unit-syntax.ts';
 
 /**
  * Reads a Compose project from `compose config`, which merges its files and applies its variables

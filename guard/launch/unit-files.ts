@@ -1,6 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { listClientFolder, readClientFile } from '../../adapters/os/client-files.ts';
+import { parseUnitSettings } from '../../adapters/os/unit-syntax.ts';
 
 /**
  * Finds and parses a unit's files. `systemctl show` drops the quoting of a command, and knows
@@ -34,41 +35,10 @@ export const listUnitFiles = (
 
 const isMask = (file: string): boolean => realpathSync(file) === '/dev/null';
 
-/** The values of each setting in `[Service]`. An empty assignment discards those before it. */
-export const readServiceSettings = (files: readonly string[]): Map<string, string[]> => {
-  const settings = new Map<string, string[]>();
-  for (const file of files) {
-    const lines = `${readClientFile(file) ?? ''}\n`
-      .replaceAll('\r\n', '\n')
-      .replaceAll(/^[ \t]*[#;].*\n/gm, '')
-      .replaceAll('\\\n', ' ')
-      .split('\n')
-      .map((line) => line.trim());
-    let section = '';
-    for (const line of lines) {
-      if (line.startsWith('[')) section = line;
-      const [, name, value = ''] = /^(\w+)\s*=\s*(.*)$/.exec(line) ?? [];
-      if (section !== '[Service]' || name === undefined) continue;
-      settings.set(name, value === '' ? [] : [...(settings.get(name) ?? []), value]);
-    }
-  }
-  return settings;
-};
-
-const escapes: Readonly<Record<string, string>> = { n: '\n', t: '\t', s: ' ' };
-
-const unescape = (text: string): string =>
-  text.replaceAll(/\\(x[0-9a-f]{2}|[nts\\"'; ])/g, (_, code: string) =>
-    code.length > 1 ? String.fromCharCode(Number(`0${code}`)) : (escapes[code] ?? code),
-  );
-
-const wordPart = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\\x..|\\.|[^\s"'\\]/gs;
-const word = new RegExp(`(?:${wordPart.source})+`, 'gs');
-
-/** Splits a value by systemd's rules for quotes and escapes. */
-export const splitWords = (value: string): string[] =>
-  (value.match(word) ?? []).map((text) =>
-    text.replaceAll(wordPart, (part) => unescape(/^["']/.test(part) ? part.slice(1, -1) : part)),
+export const readServiceSettings = (files: readonly string[]): Map<string, string[]> =>
+  parseUnitSettings(
+    files.map((file) => readClientFile(file) ?? ''),
+    ['Service'],
   );
 
 /** Unlike a shell, systemd expands no variable here, and keeps the spaces in an unquoted value. */

@@ -4,7 +4,8 @@ import { listClientFolder, readClientFile } from '../../adapters/os/client-files
 import { parseVariables, toGap, type Command, type Findings, type Mount } from './command.ts';
 import type { LaunchHost } from './host.ts';
 import { matchesPattern } from './shell-words.ts';
-import { parseEnvironmentFile, readServiceSettings, splitWords } from './unit-files.ts';
+import { parseEnvironmentFile, readServiceSettings } from './unit-files.ts';
+import { splitWords } from '../../adapters/os/unit-syntax.ts';
 
 /** Turns a unit's settings into the commands that systemd would run. */
 

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { parseVariables, resolvePath, type Command } from './command.ts';
 import type { LaunchHost } from './host.ts';
 import { parseOptions } from './options.ts';
-import { splitWords } from './unit-files.ts';
+import { splitWords } from '../../adapters/os/unit-syntax.ts';
 
 /** Programs that run the rest of their command line. */
 
