@@ -28,6 +28,7 @@ const listAssets = (): string[] => [
   'template.yaml',
   'statemachines',
   'infra/documents',
+  'guard/systemd',
   'docs/runbooks',
   ...globSync('{cli,functions,local}/**', {
     cwd: root,

@@ -17,22 +17,13 @@ import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { programFile } from '../../adapters/os/installation.ts';
 import type { LocalMachine, ScriptResult } from '../machines.ts';
 import { Link } from './link.ts';
+import { overrideFolder, sendSignal, unitFolder } from './process-host.ts';
+import type { SystemctlResult } from '../systemd/systemctl.ts';
+import { formatUnit, type UnitSpec } from './units.ts';
 
 /**
- * One node: a folder with its own processes under a fake systemd, and its own links to the cloud.
+ * One node: a folder with its own processes under the model of systemd, and its own links to the cloud.
  */
-
-export interface UnitSpec {
-  readonly argv: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
-  readonly restart?: 'no' | 'always';
-  readonly bindsTo?: string;
-  /** Like `ConditionPathExists=!FILE`. */
-  readonly skippedIfExists?: string;
-  readonly stopMs?: number;
-  /** As in systemd's `Nice=`. */
-  readonly nice?: number | undefined;
-}
 
 export interface SandboxOptions {
   readonly root: string;
@@ -47,32 +38,31 @@ const here = import.meta.dirname;
 const readyMs = durationMs(30_000);
 const maxOutput = 100_000;
 
+const callSupervisor = `exec "${process.execPath}" "${join(here, 'systemctl.mjs')}"`;
+
 /**
  * Guards poll their units twice a second, and starting Node for that would take a core for every
- * dozen of them. So the shell answers `show` if the supervisor has published all its properties.
+ * dozen of them. So the shell answers `show` and `status` from what the supervisor publishes.
  */
 const systemctlScript = `#!/bin/sh
-show_published() {
-  . "$BATON_ROOT/run/units/$2"
-  if [ -e "$BATON_ROOT/etc/systemd/$2.masked" ]; then LoadState=masked
-  elif [ -e "$BATON_ROOT/etc/systemd/$2.json" ]; then LoadState=loaded
-  else LoadState=not-found; fi
-  IFS=, lines=
-  for name in $1; do
-    case $name in
-      ActiveState | SubState | NRestarts | LoadState) eval "value=\\$$name" ;;
-      InvocationID | Condition* | InactiveExitTimestampMonotonic) eval "value=\\$$name" ;;
-      Job | Result | ExecMain* | ActiveExitTimestampMonotonic | RemainAfterExit) value= ;;
-      *) return 1 ;;
-    esac
-    lines="$lines$name=$value,"
-  done
-  printf '%s\\n' $lines
+property() {
+  case ,$names, in *,"\${1%%=*}",*) printf '%s\\n' "\${1#$hidden}" ;; esac
 }
-if [ "$# $1 $2" = '4 show -p' ] && [ -f "$BATON_ROOT/run/units/$4" ] && show_published "$3" "$4"; then
-  exit 0
-fi
-exec "${process.execPath}" "${join(here, 'systemctl.mjs')}" "$@"
+status() {
+  [ -n "$names" ] || { printf %s "$1"; exit "$2"; }
+}
+names= unit= hidden=
+case "$# $*" in
+  '4 show -p '*) names=$3 unit=$4 ;;
+  "5 show -p $3 --value $5") names=$3 unit=$5 hidden='*=' ;;
+  "5 status --full --no-pager --lines=0 $5") unit=$5 ;;
+esac
+[ -f "$BATON_ROOT/run/units/$unit" ] || ${callSupervisor} "$@"
+. "$BATON_ROOT/run/units/$unit"
+`;
+
+const notifyScript = `#!/bin/sh
+case " $* " in *' READY=1 '* | *' --ready '*) ${callSupervisor} notify-ready "$NOTIFY_SOCKET" ;; esac
 `;
 
 export class NodeSandbox implements LocalMachine {
@@ -110,12 +100,19 @@ export class NodeSandbox implements LocalMachine {
   async prepare(): Promise<void> {
     if (this.#isPrepared) return;
     this.#isPrepared = true;
-    for (const folder of ['bin', 'etc/baton', 'etc/systemd', 'run/baton', 'var/lib/baton', 'log']) {
+    for (const folder of [
+      'bin',
+      'etc/baton',
+      unitFolder,
+      overrideFolder,
+      'run/baton',
+      'var/lib/baton',
+      'log',
+    ]) {
       mkdirSync(join(this.root, folder), { recursive: true, mode: 0o755 });
     }
-    const shim = join(this.root, 'bin', 'systemctl');
-    writeFileSync(shim, systemctlScript);
-    chmodSync(shim, 0o755);
+    this.write('bin/systemctl', systemctlScript, 0o755);
+    this.write('bin/systemd-notify', notifyScript, 0o755);
     for (const [name, target] of Object.entries(this.#options.endpoints)) {
       const link = new Link(target);
       await link.start();
@@ -131,7 +128,13 @@ export class NodeSandbox implements LocalMachine {
   }
 
   unit(name: string, spec: UnitSpec): void {
-    this.write(`etc/systemd/${name}.json`, JSON.stringify(spec));
+    this.write(join(unitFolder, name), formatUnit(spec));
+  }
+
+  dropIn(unit: string, text: string): void {
+    const folder = join(overrideFolder, `${unit}.d`);
+    mkdirSync(join(this.root, folder), { recursive: true });
+    this.write(join(folder, 'baton.conf'), text);
   }
 
   async powerOn(): Promise<void> {
@@ -171,27 +174,25 @@ export class NodeSandbox implements LocalMachine {
 
   systemctl(verb: 'start' | 'stop' | 'mask' | 'unmask', unit: string): Promise<void> {
     if (verb === 'start') this.#enabled.add(unit);
-    return this.#request(verb, unit, '');
+    return this.#request(verb, unit);
   }
 
-  #request(verb: string, unit: string, signal: string): Promise<void> {
+  #request(...args: readonly string[]): Promise<void> {
     return new Promise((resolve, reject) => {
       const socket = createConnection(join(this.root, 'run', 's'));
       socket.once('error', reject);
-      socket.once('connect', () =>
-        socket.write(`${JSON.stringify({ verb, unit, properties: [], signal })}\n`),
-      );
+      socket.once('connect', () => socket.write(`${JSON.stringify(args)}\n`));
       socket.once('data', (data: Buffer) => {
-        const { code, out } = JSON.parse(data.toString('utf8')) as { code: number; out: string };
-        if (code === 0) resolve();
-        else reject(new Error(`systemctl ${verb} ${unit}: exit ${code} ${out}`));
+        const { exitCode, stderr } = JSON.parse(data.toString('utf8')) as SystemctlResult;
+        if (exitCode === 0) resolve();
+        else reject(new Error(`systemctl ${args.join(' ')}: exit ${exitCode} ${stderr.trim()}`));
       });
     });
   }
 
   /** Sends SIGKILL to all processes of one unit, like a crash. */
   killUnit(unit: string): Promise<void> {
-    return this.#request('kill', unit, 'SIGKILL');
+    return this.#request('kill', '--signal=SIGKILL', unit);
   }
 
   #groups(): number[] {
@@ -202,13 +203,7 @@ export class NodeSandbox implements LocalMachine {
   #signalAll(signal: NodeJS.Signals): void {
     // Signal the supervisor first, or it would restart what is killed.
     this.#supervisor?.kill(signal);
-    for (const group of this.#groups()) {
-      try {
-        process.kill(-group, signal);
-      } catch {
-        // The group has already exited.
-      }
-    }
+    for (const group of this.#groups()) sendSignal(-group, signal);
   }
 
   freeze(): void {

@@ -135,13 +135,11 @@ export const joinTestnet = (
       stateFiles.set(node.name, stateFile(node));
       const home = net.homes[homeIndex];
       return {
-        // CometBFT leaves its socket behind when it is killed, and does not start while that file
-        // exists.
         unit: {
           argv: [
             'sh',
             '-c',
-            `rm -f ${home?.socket ?? ''}; test ! -e ${brokenFile(node)} && exec "$@"`,
+            `test ! -e ${brokenFile(node)} && exec "$@"`,
             'cometbft',
             ...net.getArgv(homeIndex),
           ],

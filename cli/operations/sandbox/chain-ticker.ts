@@ -134,7 +134,6 @@ export const createTickerChain = async (clock: Clock, unitName?: string): Promis
         unit: {
           argv: [process.execPath, programFile('local/ticker/tickd.ts')],
           env,
-          restart: 'always',
           stopMs: 1_000,
         },
         guardChain: {

@@ -1,7 +1,8 @@
 import type { ChainConfig } from '../../../core/config/config.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Signature, Witness } from '../../../local/fault-run.ts';
-import type { NodeSandbox, UnitSpec } from '../../../local/node/sandbox.ts';
+import type { NodeSandbox } from '../../../local/node/sandbox.ts';
+import type { UnitSpec } from '../../../local/node/units.ts';
 
 /**
  * The interface of a chain that a drill runs on: the validator's identity, how its nodes are set
@@ -51,12 +52,14 @@ export interface ChainView {
   close(): Promise<void>;
 }
 
+type GuardChain = Record<string, unknown> & { readonly kind: string; readonly socket?: string };
+
 export interface DrillChain extends ChainView {
   /** With `withKey`, the node signs on its own without a guard, for the negative control. */
   setUp(
     node: DrillNode,
     options: { withKey: boolean },
-  ): Promise<{ unit: UnitSpec; guardChain: Record<string, unknown>; alwaysRuns: boolean }>;
+  ): Promise<{ unit: UnitSpec; guardChain: GuardChain; alwaysRuns: boolean }>;
   /** Kills a node's validator process, and keeps it from starting again. */
   breakProcess(node: DrillNode): Promise<void>;
   repair(node: DrillNode): void;

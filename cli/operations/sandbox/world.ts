@@ -1,7 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { getStartLock } from '../../../adapters/os/start-lock.ts';
 import { cloudContext } from './context.ts';
 import type { Context } from '../context.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
@@ -14,6 +13,7 @@ import { nodePrincipal, operatorArns, startCloud, type Cloud } from '../../../lo
 import type { Deployment } from '../../../local/deployment.ts';
 import { formatFacts } from '../../../local/node/facts.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
+import { renderSandboxUnits } from '../../../local/node/units.ts';
 import type { DrillChain, DrillNode } from './chain.ts';
 import { createCometbftChain } from './chain-cometbft.ts';
 import { createTickerChain } from './chain-ticker.ts';
@@ -101,14 +101,7 @@ export const setUpNode = async (
   await sandbox.prepare();
   const { unit, guardChain, alwaysRuns } = await chain.setUp(node, { withKey: !guarded });
   const stateDir = `/var/lib/baton/${validator}`;
-  const skippedIfExists = getStartLock(join(sandbox.root, stateDir));
-  // A unit that also runs on standbys outlives its guard. That is safe, because the guard is its
-  // signer.
-  sandbox.unit(chain.unitName, {
-    ...unit,
-    nice,
-    ...(guarded && !alwaysRuns ? { bindsTo: guardUnit, skippedIfExists } : {}),
-  });
+  sandbox.unit(chain.unitName, { ...unit, nice });
   if (sandbox.state() !== 'running') await sandbox.powerOn();
   if (!guarded) return [];
   const keyDir = `/run/baton/${validator}`;
@@ -136,12 +129,16 @@ export const setUpNode = async (
     `etc/baton/${validator}.env`,
     formatFacts({ validator, unit: chain.unitName, standbyRuns: alwaysRuns }),
   );
-  sandbox.unit(guardUnit, {
-    argv: [process.execPath, main, '--config', config],
-    restart: 'always',
-    stopMs: 4_000,
-    nice,
+  const installed = renderSandboxUnits(sandbox.root, {
+    validator,
+    unit: chain.unitName,
+    kind: guardChain.kind,
+    socket: guardChain.socket?.replace('unix://', '') ?? '',
   });
+  const argv = [process.execPath, main, '--config', config];
+  sandbox.unit(guardUnit, { base: installed.guard, argv, nice });
+  sandbox.dropIn(guardUnit, installed.guardDropIn);
+  sandbox.dropIn(chain.unitName, installed.validatorDropIn);
   // The guard starts first, because a CometBFT node that gets no public key from its signer gives
   // up after three seconds.
   const units = alwaysRuns ? [guardUnit, chain.unitName] : [guardUnit];

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
@@ -9,6 +9,10 @@ import { Link } from '../../../local/node/link.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
+import { parseProperties, Systemctl } from '../../../adapters/os/commands.ts';
+import { renderSandboxUnits } from '../../../local/node/units.ts';
+import { systemdCases } from '../../support/systemd/cases.ts';
+import { openShellMachine, runCase } from '../../support/systemd/run-case.ts';
 
 /**
  * The sandbox node must behave like systemd on a real machine, or a drill on it would prove
@@ -17,18 +21,6 @@ import { tempDirForTest } from '../../support/temp-dir.ts';
 
 let root = '';
 let node: NodeSandbox;
-const show = async (unit: string): Promise<string> =>
-  (
-    await node.run(
-      `systemctl show -p ActiveState,LoadState,TasksCurrent --value ${unit}`,
-      {},
-      5_000,
-    )
-  ).stdout
-    .trim()
-    .replaceAll('\n', ' ');
-const code = async (command: string): Promise<number> =>
-  (await node.run(command, {}, 5_000)).exitCode;
 /** A zombie process counts as dead. */
 const isAlive = (pid: number): boolean => {
   try {
@@ -52,11 +44,6 @@ beforeEach(async () => {
   node = new NodeSandbox({ root, clock: systemClock, endpoints: {}, env: {} });
   await node.prepare();
   node.unit('a.service', { argv: ['sleep', '1000'], restart: 'always', stopMs: 300 });
-  node.unit('b.service', {
-    argv: ['sh', '-c', 'trap "" TERM; while :; do sleep 1; done'],
-    bindsTo: 'a.service',
-    stopMs: 200,
-  });
   await node.powerOn();
 });
 afterEach(async () => {
@@ -72,45 +59,49 @@ test.each(['SIGINT', 'SIGHUP', 'SIGTERM'])('%s to the supervisor ends its units'
   expect(isAlive(unit)).toBe(false);
 });
 
-describe('units', () => {
-  test('start, stop, and are shown as systemd shows them', async () => {
-    expect(await show('a.service')).toBe('inactive loaded 0');
-    expect(await code('systemctl start a.service')).toBe(0);
-    expect(await show('a.service')).toBe('active loaded 1');
-    expect(await code('systemctl is-active a.service')).toBe(0);
-    expect(await code('systemctl stop a.service')).toBe(0);
-    expect(await show('a.service')).toBe('inactive loaded 0');
-    expect(await code('systemctl is-active a.service')).toBe(3);
+test.each(systemdCases)('$title', (systemdCase) =>
+  runCase(systemdCase, openShellMachine(node, root)),
+);
+
+test('every poll of a known unit is answered without the supervisor', async () => {
+  node.unit('b.service', { argv: ['sh', '-c', `sleep 1000 # it's "$HOME", *`] });
+  await node.systemctl('start', 'b.service');
+  const show = async (options: string): Promise<string> =>
+    (await node.run(`systemctl show ${options} b.service`, {}, 5_000)).stdout;
+  const all = await show('');
+  expect(all).toContain(`it's "$HOME", *`);
+  node.freeze();
+  expect(await show(`-p ${[...parseProperties(all).keys()].join(',')},Unknown`)).toBe(all);
+  expect(await show('-p ActiveState --value')).toBe('active\n');
+  const systemctl = new Systemctl({
+    timeoutMs: 5_000,
+    run: (argv, { timeoutMs }) => node.run(argv.join(' '), {}, timeoutMs),
   });
-  test('a start is skipped while a file exists, and succeeds', async () => {
-    node.unit('c.service', { argv: ['sleep', '1000'], skippedIfExists: join(root, 'lock') });
-    await node.systemctl('start', 'c.service');
-    expect(await code('touch "$BATON_ROOT/lock" && systemctl try-restart c.service')).toBe(0);
-    expect(await show('c.service')).toBe('inactive loaded 0');
-    expect(await code('systemctl show -p ConditionResult c.service | grep -q =no')).toBe(0);
+  expect(await systemctl.commandLines('b.service')).toEqual([expect.stringContaining('sleep')]);
+});
+
+test("a drill's validator is not restarted by systemd, and stops when its guard dies", async () => {
+  const guard = 'baton-guard@hub-1.service';
+  const units = renderSandboxUnits(root, {
+    validator: 'hub-1',
+    unit: 'a.service',
+    kind: 'systemd',
   });
-  test('a masked unit does not start until it is unmasked', async () => {
-    expect(await code('systemctl mask a.service')).toBe(0);
-    expect(await code('systemctl start a.service')).toBe(1);
-    expect(await show('a.service')).toBe('inactive masked 0');
-    expect(await code('systemctl unmask a.service')).toBe(0);
-    expect(await code('systemctl start a.service')).toBe(0);
-  });
-  test('a killed unit with Restart=always comes back', async () => {
+  mkdirSync(join(root, 'var/lib/baton/hub-1'));
+  node.unit(guard, { base: units.guard, argv: ['sleep', '1000'] });
+  node.dropIn(guard, units.guardDropIn);
+  node.dropIn('a.service', units.validatorDropIn);
+  const is = async (state: string): Promise<boolean> =>
+    (await node.run('systemctl show -p SubState a.service', {}, 5_000)).stdout.includes(state);
+  for (const [killed, state] of [
+    ['a.service', 'failed'],
+    [guard, 'dead'],
+  ] as const) {
     await node.systemctl('start', 'a.service');
-    const [first = 0] = pids();
-    await node.killUnit('a.service');
-    await until(async () => pids().some((pid) => pid !== first && isAlive(pid)) && !isAlive(first));
-  });
-  test('a bound unit stops with the unit it is bound to, even if it ignores SIGTERM', async () => {
-    await node.systemctl('start', 'b.service');
-    expect(await show('a.service')).toBe('active loaded 1');
-    await node.systemctl('stop', 'a.service');
-    await until(async () => (await show('b.service')) === 'inactive loaded 0');
-  });
-  test('an unknown unit does not start', async () => {
-    expect(await code('systemctl start nothing.service')).toBe(1);
-  });
+    expect(await is('running')).toBe(true);
+    await node.killUnit(killed);
+    await until(() => is(state));
+  }
 });
 
 describe('the machine', () => {

@@ -12,12 +12,19 @@ import type { Proc } from '../node/proc.ts';
 import { AfterGuard } from '../operator/after-guard.ts';
 import { createExec, openValidatorUnit } from '../operator/guard-host.ts';
 import { currentMachine } from '../operator/sandbox.ts';
-import { printed, Systemd, unitName, type After } from '../operator/systemd.ts';
-import { parseUnit, readShippedUnit, type UnitSettings } from '../operator/unit-settings.ts';
+import {
+  defineValidator,
+  guardDefinition,
+  printed,
+  MachineSystemd,
+  unitName,
+} from '../operator/systemd.ts';
 import { ClientProcess } from './client-process.ts';
 import { clientUser, currentSockets, type Handler } from './loopback.ts';
 import type { Request, Sockets } from './loopback.ts';
 import { beaconUrl, clientUrl, publicUrl, type Network } from './network.ts';
+import type { After } from '../../../../local/systemd/host.ts';
+import type { UnitDefinition } from '../../../../local/systemd/definition.ts';
 
 /** A machine on which systemd runs a chain's fake client, and a guard with the real driver. */
 
@@ -30,8 +37,7 @@ export interface ClientOptions {
   readonly onUnknownProgram: (commandLine: string) => void;
 }
 
-const ownUnit = 'Restart=always\nRestartSec=1\n';
-const guardUnit = parseUnit(readShippedUnit('baton-guard@.service'));
+const ownUnit = `User=${clientUser.name}\nRestart=always\nRestartSec=1`;
 /** How long infra/scripts/fence.sh waits for each unit to stop. */
 const fenceStopMs = { guard: 10_000, client: 2_000 };
 const pollMs = 50;
@@ -42,10 +48,12 @@ export class ClientMachine extends Machine implements Daemon {
   readonly createDriver: CreateDriver | undefined;
   /** Loading takes minutes. A run checks at its end that somebody signs. */
   override readonly maxSilentMs = Infinity;
-  systemd: Systemd;
+  systemd: MachineSystemd;
   isBeaconDown = false;
   readonly #client: ClientOptions;
-  readonly #settings: UnitSettings;
+  readonly #definition: UnitDefinition;
+  /** It starts after the guard is ready, and stops before the guard if both are to stop. */
+  readonly #isAfterGuard: boolean;
   readonly #keyDir: string;
   /** systemd starts the client at boot, and so does a rejoin. */
   readonly #isEnabled: boolean;
@@ -64,9 +72,6 @@ export class ClientMachine extends Machine implements Daemon {
     for (const folder of [home, stateDir]) mkdirSync(folder);
     this.#client = client;
     this.#keyDir = keyDir;
-    const dropIn =
-      options.config.chain.kind === 'cometbft' ? 'validator-signer' : 'validator-bound';
-    this.#settings = parseUnit(ownUnit + (hasOwnKey ? '' : readShippedUnit(`${dropIn}.conf`)));
     this.#isEnabled = hasOwnKey || getChain(options.config).standbyRuns === true;
     this.guardMasked = hasOwnKey;
     this.process = new ClientProcess({
@@ -79,6 +84,11 @@ export class ClientMachine extends Machine implements Daemon {
           onSigned: (isCurrent) => client.onSigned(this, isCurrent),
         }),
     });
+    const kind = hasOwnKey ? null : options.config.chain.kind;
+    this.#definition = defineValidator(this.process, kind, ownUnit);
+    this.#isAfterGuard = this.#definition
+      .list('After')
+      .some((unit) => unit.startsWith('baton-guard@'));
     const { guardChain: chain, driverOptions } = this.process.client;
     const { createDriver } = client;
     this.createDriver = createDriver && ((real) => createDriver({ ...real, ...driverOptions }));
@@ -97,17 +107,16 @@ export class ClientMachine extends Machine implements Daemon {
     else this.#after(pollMs, () => this.#waitFor(isDone, limitMs - pollMs, then));
   }
 
-  #newSystemd(): Systemd {
-    return new Systemd({
+  #newSystemd(): MachineSystemd {
+    return new MachineSystemd({
       main: this.process,
-      settings: this.#settings,
+      definition: this.#definition,
       after: this.#after,
       nowMs: () => this.options.scheduler.nowMs,
       boot: this.host.boots,
-      user: clientUser,
+      uid: clientUser.uid,
       isMasked: () => this.nodeMasked,
-      isStartDelayed: () =>
-        this.#isShuttingDown || (this.#settings.isAfterGuard && !this.#isGuardReady),
+      isStartDelayed: () => this.#isShuttingDown || (this.#isAfterGuard && !this.#isGuardReady),
     });
   }
 
@@ -195,7 +204,7 @@ export class ClientMachine extends Machine implements Daemon {
   onGuardReady(): void {
     this.#isGuardReady = true;
     this.#afterGuard.onGuardReady();
-    this.systemd.runJob();
+    this.systemd.runJobs();
   }
 
   onGuardExit(): void {
@@ -211,25 +220,24 @@ export class ClientMachine extends Machine implements Daemon {
   /** Between two ordered units, a stop job runs before a start job. */
   override startGuard(): void {
     if (this.#isShuttingDown) return;
-    const mayStart = (): boolean => !this.#settings.isAfterGuard || !this.systemd.hasStopJob;
+    const mayStart = (): boolean => !this.#isAfterGuard || !this.systemd.hasStopJob;
     this.#waitFor(mayStart, Infinity, () => super.startGuard());
   }
 
   /** `systemctl stop` for the guard's unit. */
   #stopGuardUnit(then: () => void, { isRestart = false } = {}): void {
     const { guard, systemd } = this;
-    const { isAfterGuard } = this.#settings;
     this.#isGuardReady = false;
     this.#afterGuard.isRestarting = isRestart;
     const terminate = (): void => {
       guard?.stop();
       const hasExited = (): boolean => guard === null || this.guard !== guard;
-      this.#waitFor(hasExited, guardUnit.stopTimeoutMs, () => {
+      this.#waitFor(hasExited, guardDefinition.getTimeoutMs('Stop'), () => {
         if (!hasExited()) this.killGuard();
         then();
       });
     };
-    this.#waitFor(() => !isAfterGuard || !systemd.hasStopJob, Infinity, terminate);
+    this.#waitFor(() => !this.#isAfterGuard || !systemd.hasStopJob, Infinity, terminate);
   }
 
   restartGuard(): void {

@@ -1,5 +1,6 @@
-import type { After, ExitStatus, MainProcess, Signal } from '../operator/systemd.ts';
+import type { MainProcess } from '../operator/systemd.ts';
 import type { Client } from './network.ts';
+import type { After, ExitStatus, Signal } from '../../../../local/systemd/host.ts';
 
 /** The life of any client's process: a start in stages, slow calls, a slow stop, and a crash. */
 
@@ -69,14 +70,17 @@ export class ClientProcess implements MainProcess {
     this.client.onStage(stage);
   }
 
-  start(onExit: (status: ExitStatus) => void): void {
+  start(onExit: (status: ExitStatus) => void, onReady: () => void): void {
     const { loadMs, replayMs } = this.pace;
     this.#onExit = onExit;
     this.starts += 1;
     this.pid += 1;
     this.#hangs = 0;
     this.#enter('loading');
-    this.#later(loadMs, () => this.#enter('replaying'));
+    this.#later(loadMs, () => {
+      this.#enter('replaying');
+      onReady();
+    });
     this.#later(loadMs + replayMs, () => this.#enter('running'));
   }
 

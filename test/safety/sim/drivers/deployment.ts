@@ -13,7 +13,7 @@ import { homeVantage } from '../../../../core/watch/shard.ts';
 import { yaml } from '../../../support/core.ts';
 import type { Caller } from '../cloud/network.ts';
 import type { CreateDriver } from '../node/guard-run.ts';
-import type { Systemd } from '../operator/systemd.ts';
+import type { MachineSystemd } from '../operator/systemd.ts';
 import { getScenario } from '../scenarios.ts';
 import type { ApproverKind } from '../setup.ts';
 import { World } from '../world.ts';
@@ -62,7 +62,7 @@ export class Deployment {
   /** The machines whose client has been down while they ran and were the holder. */
   readonly failedHolders = new Set<ClientMachine>();
   /** No operator starts these clients, because one has just attested their stop. */
-  readonly keptDown = new Set<Systemd>();
+  readonly keptDown = new Set<MachineSystemd>();
   /** When an operator's last `systemctl start` or `restart` returned. */
   startedByHandMs = -Infinity;
   #lastDutyMs = -Infinity;

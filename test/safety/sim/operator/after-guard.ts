@@ -1,13 +1,14 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import type { InheritedClient } from '../../../../chains/interface/node/driver.ts';
 import type { Succession } from '../../../../guard/machine/succession.ts';
-import type { After, Systemd } from './systemd.ts';
+import type { MachineSystemd } from './systemd.ts';
+import type { After } from '../../../../local/systemd/host.ts';
 
 const maxWaitMs = 30_000;
 const killMs = 1_500;
 
 interface AfterGuardOptions {
-  readonly systemd: Systemd;
+  readonly systemd: MachineSystemd;
   readonly after: After;
   readonly keyDir: string;
 }

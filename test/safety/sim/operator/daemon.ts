@@ -18,9 +18,9 @@ import { Docker } from './docker.ts';
 import { createExec, openValidatorUnit } from './guard-host.ts';
 import { currentMachine } from './sandbox.ts';
 import { Signer } from './signer.ts';
-import { failure, printed, Systemd, unitName, type After } from './systemd.ts';
+import { defineValidator, failure, printed, MachineSystemd, unitName } from './systemd.ts';
 import { AfterGuard } from './after-guard.ts';
-import { parseUnit, readShippedUnit } from './unit-settings.ts';
+import type { After } from '../../../../local/systemd/host.ts';
 
 /** A machine's validator of kind `systemd`: the machine's side, with a fake systemd and Docker. */
 
@@ -31,7 +31,6 @@ export interface DaemonOptions {
   readonly onUnknownProgram: (commandLine: string) => void;
 }
 
-const settings = parseUnit(readShippedUnit('validator-bound.conf'));
 const createDriver = await getNodeCode({ kind: 'systemd' }).driver();
 
 export class SystemdDaemon implements Daemon {
@@ -43,7 +42,7 @@ export class SystemdDaemon implements Daemon {
   readonly #options: DaemonOptions;
   readonly #keyDir: string;
   readonly #signer: Signer;
-  #systemd: Systemd;
+  #systemd: MachineSystemd;
   #afterGuard!: AfterGuard;
   #kernel: Proc | null = null;
 
@@ -86,10 +85,11 @@ export class SystemdDaemon implements Daemon {
     });
   };
 
-  #newSystemd(): Systemd {
-    return new Systemd({
-      main: this.docker ?? this.#signer,
-      settings,
+  #newSystemd(): MachineSystemd {
+    const main = this.docker ?? this.#signer;
+    return new MachineSystemd({
+      main,
+      definition: defineValidator(main, 'systemd'),
       after: this.#after,
       nowMs: () => this.#machine.options.scheduler.nowMs,
       boot: this.#machine.host.boots,

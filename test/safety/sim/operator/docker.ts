@@ -1,7 +1,8 @@
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import type { Prng } from '../prng.ts';
 import type { Signer } from './signer.ts';
-import { failure, printed, type After, type MainProcess } from './systemd.ts';
+import { failure, printed, type MainProcess } from './systemd.ts';
+import type { After } from '../../../../local/systemd/host.ts';
 
 /**
  * Docker with one container, and the client that the unit runs. The container is a child of the

@@ -6,7 +6,7 @@ import type { SimDisk } from '../node/disk.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Proc } from '../node/proc.ts';
 import type { Exec } from './sandbox.ts';
-import type { After } from './systemd.ts';
+import type { After } from '../../../../local/systemd/host.ts';
 
 /** How a guard reaches the programs and the validator's unit of its simulated machine. */
 

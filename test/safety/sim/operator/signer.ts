@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { derivePublicKey } from '../node/guard-run.ts';
-import type { After, MainProcess } from './systemd.ts';
+import type { MainProcess } from './systemd.ts';
+import type { After } from '../../../../local/systemd/host.ts';
 
 /**
  * A validator of kind `systemd`. It reads key and watermark once at its start, so wiping the key
