@@ -14,6 +14,7 @@ import { startDynamo } from '../local/dynamo.ts';
 import { amber, v } from '../test/support/core.ts';
 import { guardFiles, makeGuardFile } from '../test/support/guard/guard-files.ts';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
+import { writeStoppedSystemctl } from '../test/support/systemd/stopped-unit.ts';
 
 /** The bundled guard reports that it cannot sign, before it has been given any key. */
 
@@ -40,9 +41,7 @@ const readFirstReport = async (
   const { endpoint } = dynamo;
   const file = join(root, 'guard.json');
   writeFileSync(file, await makeGuardFile(item, { root, url: endpoint }), { mode: 0o600 });
-  const down =
-    'LoadState=loaded\\nActiveState=inactive\\nSubState=dead\\nJob=0\\nTasksCurrent=0\\n';
-  writeFileSync(join(root, 'systemctl'), `#!/bin/sh\nprintf '${down}'\n`, { mode: 0o755 });
+  writeStoppedSystemctl(root);
   mkdirSync(join(root, 'var/lib/baton', v), { recursive: true });
   if (hasOwnKey) writeFileSync(join(root, 'var/lib/baton', v, 'own-key'), 'found\n');
   const guard = spawn(process.execPath, [join(builds, build, 'guard.mjs'), '--config', file], {

@@ -6,6 +6,7 @@ import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
 import { makeGuardFile, guardFiles } from '../test/support/guard/guard-files.ts';
+import { writeStoppedSystemctl } from '../test/support/systemd/stopped-unit.ts';
 
 /**
  * A guard starts from the file that `baton init` writes, for each chain and custody. None of its
@@ -38,9 +39,7 @@ const run = (file: string): Promise<{ reads: number; output: string }> =>
   new Promise((resolve) => {
     const bin = join(root, 'bin');
     mkdirSync(bin);
-    const down =
-      'LoadState=loaded\\nActiveState=inactive\\nSubState=dead\\nJob=0\\nTasksCurrent=0\\n';
-    writeFileSync(join(bin, 'systemctl'), `#!/bin/sh\nprintf '${down}'\n`, { mode: 0o755 });
+    writeStoppedSystemctl(bin);
     const guard = spawn(
       process.execPath,
       [join(import.meta.dirname, 'main.ts'), '--config', file],

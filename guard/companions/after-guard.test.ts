@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { FakeSystemd, type FakeUnit } from '../../test/support/guard/fake-companions.ts';
+import { CompanionMachine, type FakeCompanion } from '../../test/support/guard/fake-companions.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { stopAfterGuard } from './after-guard.ts';
@@ -8,15 +8,15 @@ import { CompanionUnits } from './units.ts';
 
 interface Case {
   /** Runs once the guard's stop is queued. */
-  readonly arrange?: (guard: FakeUnit, feeder: FakeUnit) => void;
+  readonly arrange?: (guard: FakeCompanion, feeder: FakeCompanion) => void;
   /** Runs five seconds later. */
-  readonly later?: (guard: FakeUnit) => void;
+  readonly later?: (guard: FakeCompanion) => void;
   readonly hasOwnKey?: boolean;
   readonly stops: boolean;
   readonly seconds: number;
 }
 
-const mask = (guard: FakeUnit): void => {
+const mask = (guard: FakeCompanion): void => {
   guard.properties = { LoadState: 'masked' };
 };
 
@@ -24,7 +24,7 @@ test.each<[string, Case]>([
   ['stays away', { stops: true, seconds: 20 }],
   ['is fenced', { arrange: mask, stops: true, seconds: 0 }],
   ['dies, and is then fenced', { later: mask, stops: true, seconds: 5 }],
-  ['comes back', { later: (guard) => guard.enter('active', 0), stops: false, seconds: 5 }],
+  ['comes back', { later: (guard) => guard.launch(), stops: false, seconds: 5 }],
   [
     'is still active while its validator stops',
     {
@@ -47,7 +47,7 @@ test.each<[string, Case]>([
   ],
   [
     'had no companion running',
-    { arrange: (_, feeder) => feeder.enter('inactive', 0), stops: false, seconds: 0 },
+    { arrange: (_, feeder) => feeder.service.kill('SIGKILL'), stops: false, seconds: 0 },
   ],
   [
     "is fenced, and a companion's stop would delay the validator's",
@@ -62,11 +62,11 @@ test.each<[string, Case]>([
   ],
 ])('a guard that %s', async (_, { arrange, later, hasOwnKey = false, stops, seconds }) => {
   const clock = new VirtualClock();
-  const systemd = new FakeSystemd(clock);
+  const systemd = new CompanionMachine(clock);
   systemd.hasPermit = true;
   const guard = systemd.unit('baton-guard@hub-1.service');
   const feeder = systemd.unit('feeder.service');
-  feeder.enter('active', 0);
+  feeder.launch();
   feeder.stopMs = Infinity;
   arrange?.(guard, feeder);
   void clock.sleep(durationMs(5_000)).then(() => later?.(guard));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FakeSystemd } from '../../test/support/guard/fake-companions.ts';
+import { CompanionMachine } from '../../test/support/guard/fake-companions.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { SkippingClock } from '../../test/support/skipping-clock.ts';
 import { wording } from '../../test/support/message-matchers.ts';
@@ -25,7 +25,7 @@ test.each([
 
 const check = (properties: Record<string, string>): Promise<string[]> => {
   const config = makeGuardConfig({ companions: ['feeder@hub-1.service'] });
-  const systemd = new FakeSystemd(new SkippingClock());
+  const systemd = new CompanionMachine(new SkippingClock());
   systemd.unit('feeder@hub-1.service').properties = { DropInPaths: '', ...properties };
   return checkCompanionUnits(config, new CompanionUnits(config, systemd.systemctl));
 };

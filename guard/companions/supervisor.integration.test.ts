@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { CompanionState } from '../../core/guard/companions.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { birch, fencing, makeLease } from '../../test/support/core.ts';
-import { FakeSystemd } from '../../test/support/guard/fake-companions.ts';
+import { CompanionMachine } from '../../test/support/guard/fake-companions.ts';
 import { makeGuardConfig, withGuard } from '../../test/support/guard/guard-harness.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { CompanionSupervisor, type GateState } from './supervisor.ts';
@@ -12,7 +12,7 @@ const feeder = 'feeder.service';
 const oracle = 'oracle.service';
 
 const createNode = (clock: VirtualClock, gate: GateState) => {
-  const systemd = new FakeSystemd(clock);
+  const systemd = new CompanionMachine(clock);
   const stop = new AbortController();
   const node = {
     systemd,
@@ -81,7 +81,7 @@ test('companions start when the gate opens, and stop when it closes', () =>
 test('a companion that runs on a standby is stopped, each time', () =>
   withNode('closed', async ({ systemd, during }) => {
     for (let round = 0; round < 2; round += 1) {
-      systemd.unit(feeder).enter('active', 0);
+      systemd.unit(feeder).launch();
       await during(6_000);
       expect(systemd.unit(feeder).state).toBe('inactive');
     }
@@ -112,7 +112,7 @@ describe('a start that the closing gate overtakes', () => {
 describe('a new guard', () => {
   test('that continues its term leaves the companions running', () =>
     withNode('pending', async ({ systemd, setGate, during }) => {
-      for (const name of [feeder, oracle]) systemd.unit(name).enter('active', 0);
+      for (const name of [feeder, oracle]) systemd.unit(name).launch();
       await during(50_000);
       setGate('open');
       await during(20_000);
@@ -121,7 +121,7 @@ describe('a new guard', () => {
 
   test('whose gate does not open stops them after a minute', () =>
     withNode('pending', async ({ systemd, during }) => {
-      systemd.unit(feeder).enter('active', 0);
+      systemd.unit(feeder).launch();
       await during(61_000);
       expect(systemd.requests).toEqual([`stop ${feeder}`]);
     }));
@@ -138,7 +138,7 @@ test('a guard that exits leaves the companions to the next one, and allows no fu
 
 test('the companions of a validator with its own key are left alone, running or not', () =>
   withNode('own-key', async ({ systemd, during, reports }) => {
-    systemd.unit(feeder).enter('active', 0);
+    systemd.unit(feeder).launch();
     await during(70_000);
     expect(systemd.requests).toEqual([]);
     expect(reports).toMatchObject([
@@ -153,7 +153,7 @@ describe('a problem is reported, and ends with its cause', () => {
   test('but one crash is only repaired', () =>
     withNode('open', async ({ systemd, during, reports }) => {
       await during(6_000);
-      systemd.unit(feeder).enter('failed', 0);
+      systemd.unit(feeder).service.kill('SIGKILL');
       await during(40_000);
       expect(systemd.unit(feeder)).toMatchObject({ state: 'active', invocations: 2 });
       expect(reports.flat().filter(({ problem }) => problem !== null)).toEqual([]);
@@ -176,7 +176,8 @@ describe('a problem is reported, and ends with its cause', () => {
 
   test('a companion that systemd keeps restarting', () =>
     withNode('open', async ({ systemd, during, getProblem }) => {
-      Object.assign(systemd.unit(feeder), { crashMs: 8_000, restarts: true });
+      systemd.unit(feeder).configure('Restart=always');
+      systemd.unit(feeder).crashMs = 8_000;
       await during(37_000);
       expect(getProblem()).toBe('crashing');
       systemd.unit(feeder).crashMs = Infinity;
@@ -186,7 +187,7 @@ describe('a problem is reported, and ends with its cause', () => {
 
   test('a companion that does not stop', () =>
     withNode('closed', async ({ systemd, during, getProblem }) => {
-      systemd.unit(feeder).enter('active', 0);
+      systemd.unit(feeder).launch();
       systemd.unit(feeder).stopMs = 45_000;
       await during(37_000);
       expect(getProblem()).toBe('not-stopping');
@@ -231,7 +232,7 @@ describe('a problem is reported, and ends with its cause', () => {
 
 test("a unit whose stop would stop the standby's node is not stopped", () =>
   withNode('closed', async ({ systemd, during }) => {
-    systemd.unit(feeder).enter('active', 0);
+    systemd.unit(feeder).launch();
     systemd.unit(feeder).properties = { RequiredBy: 'x.service' };
     await during(10_000);
     expect(systemd.requests).toEqual([]);

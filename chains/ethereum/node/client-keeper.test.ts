@@ -4,25 +4,10 @@ import { runDuring } from '../../../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { ClientKeeper } from './client-keeper.ts';
-
-class ClientUnit {
-  state = 'active';
-  loadState = 'loaded';
-  /** Type=simple: the start succeeds, and the process then exits. */
-  isBroken = false;
-  starts = 0;
-  async properties(): Promise<Map<string, string>> {
-    return new Map(Object.entries({ ActiveState: this.state, LoadState: this.loadState }));
-  }
-  async start(): Promise<boolean> {
-    this.starts += 1;
-    this.state = this.isBroken ? 'failed' : 'active';
-    return true;
-  }
-}
+import { IdleClient, type NodeUnits } from '../../../test/system/chains/fakes/units.ts';
 
 const runKeeper = async (
-  systemctl: ClientUnit,
+  systemctl: NodeUnits,
   lengthMs: number,
   stateDir = tempDirForTest('keeper-'),
 ): Promise<ClientKeeper> => {
@@ -31,8 +16,15 @@ const runKeeper = async (
   await runDuring(clock, keeper, () => clock.sleep(durationMs(lengthMs)));
   return keeper;
 };
-const createUnit = (fields: Partial<ClientUnit>): ClientUnit =>
-  Object.assign(new ClientUnit(), fields);
+
+const createUnit = ({ state = 'active', loadState = 'loaded', isBroken = false }): NodeUnits => {
+  const client = new IdleClient('c.service');
+  client.isBroken = isBroken;
+  if (state === 'failed') client.crash();
+  if (state === 'inactive') client.up = false;
+  if (loadState === 'masked') client.units.mask();
+  return client.units;
+};
 
 test.each([
   ['restarts a crashed client', { state: 'failed' }, 1],

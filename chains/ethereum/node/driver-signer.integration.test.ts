@@ -21,6 +21,7 @@ import { wording } from '../../../test/support/message-matchers.ts';
 import type { Driver } from '../../interface/node/driver.ts';
 import { getNodeCode } from '../../registries/nodes.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
+import { IdleClient } from '../../../test/system/chains/fakes/units.ts';
 
 /** The guard as the signer, seen by a client on the node: over HTTP, on both holder and standby. */
 
@@ -33,7 +34,7 @@ let stop: AbortController;
 let running: Promise<void>;
 let driver: Driver;
 let maySign: boolean;
-let clientState: string;
+let validatorClient: IdleClient;
 let beaconUrl: string;
 let closeBeacon: () => Promise<void>;
 const world = makeBeaconState();
@@ -56,13 +57,7 @@ const createDriver = async (chain: Record<string, unknown>): Promise<Driver> => 
     },
     state: new StateFile(join(folder, 's', 'watermark.json')),
     clock: systemClock,
-    systemctl: {
-      properties: async () => new Map([['ActiveState', clientState]]),
-      start: async () => {
-        clientState = 'active';
-        return true;
-      },
-    } as never,
+    systemctl: validatorClient.units as never,
     maySign: () => maySign,
   });
 };
@@ -79,7 +74,7 @@ beforeEach(async () => {
   Object.assign(world, makeBeaconState());
   port = await freePort();
   maySign = true;
-  clientState = 'active';
+  validatorClient = new IdleClient('client.service');
   await start();
 });
 afterEach(async () => {
@@ -224,7 +219,7 @@ describe('the configuration', () => {
 });
 
 test('a standby reports a validator client that is down', async () => {
-  clientState = 'inactive';
+  await validatorClient.units.stop('client.service');
   await vi.waitFor(async () => {
     expect((await driver.health(false, never)).distress?.message).toEqual(
       wording('client.service', 'inactive'),
@@ -233,6 +228,6 @@ test('a standby reports a validator client that is down', async () => {
 });
 
 test('a crashed validator client is restarted', async () => {
-  clientState = 'failed';
-  await vi.waitFor(() => expect(clientState).toBe('active'), { timeout: 10_000 });
+  validatorClient.crash();
+  await vi.waitFor(() => expect(validatorClient.up).toBe(true), { timeout: 10_000 });
 }, 15_000);

@@ -8,6 +8,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { NearDriver } from './driver.ts';
+import { IdleClient } from '../../../test/system/chains/fakes/units.ts';
 
 /**
  * A neard that takes minutes to start, and is unresponsive until then. For a responsive one, see
@@ -34,27 +35,7 @@ afterEach(() => {
 
 const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[] } => {
   const clock = new VirtualClock();
-  const did: string[] = [];
-  let up = true;
-  const units = {
-    start: async () => {
-      did.push('start');
-      up = true;
-      return true;
-    },
-    stop: async () => {
-      did.push('stop');
-      up = false;
-    },
-    kill: async () => undefined,
-    isDown: async () => !up,
-    property: async () => '',
-    properties: async () =>
-      new Map([
-        ['ActiveState', up ? 'active' : 'inactive'],
-        ['InvocationID', 'a'],
-      ]),
-  };
+  const { units, log: did } = new IdleClient('neard.service');
   const driver = new NearDriver({
     ...{
       unit: 'neard.service',

@@ -173,7 +173,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
         state('x.service.stubborn');
         state('x.service.unkillable');
       },
-      'the validator still runs: active, tasks 0 (systemctl kill: systemctl: Failed to kill unit x.service: Connection timed out)',
+      'the validator still runs: deactivating, tasks 1 (systemctl kill: Failed to kill unit x.service: Connection timed out)',
     ],
     [
       'tasks left in the unit',
@@ -310,7 +310,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       code: 0,
       last: { baton: 'rejoin', term: 2, guardActive: 'active', ok: true },
     });
-    expect(readFileSync(join(root, 'state', 'x.service.active'), 'utf8').trim()).not.toBe('active');
+    expect(run('inspect').last).toMatchObject({ unitActive: 'inactive' });
   });
   test('rejoin refuses a node that still has a key', () => {
     run('fence');

@@ -1,7 +1,9 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import { once } from 'node:events';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { Worker } from 'node:worker_threads';
 import { getScript } from '../../../local/aws/ssm.ts';
 import { formatFacts } from '../../../local/node/facts.ts';
 import { loadSsmDocument, makeEnvironment, toScriptResult, type ScriptResult } from './document.ts';
@@ -13,66 +15,19 @@ import { loadSsmDocument, makeEnvironment, toScriptResult, type ScriptResult } f
 export const systemdVersions = [239, 247, 252, 259] as const;
 export type SystemdVersion = (typeof systemdVersions)[number];
 
-/**
- * A fake systemctl of the given version. Unit state is kept in files, and failures can be injected.
- * Like the real program, it refuses options that its version lacks, and accepts unambiguous
- * prefixes.
- */
-const buildSystemctl = (version: SystemdVersion): string => `#!/bin/sh
-state="$BATON_ROOT/state"
-refuse() { echo "systemctl: $1" >&2; exit 1; }
-since() { [ ${version} -ge "$1" ] || refuse "unrecognized option '$2'"; }
-verb='' unit='' property='' value=no
-while [ $# -gt 0 ]; do
-  case "$1" in
-    -p) property=$2; shift ;;
-    --property=*) property=\${1#*=} ;;
-    -P) since 246 "$1"; property=$2; value=yes; shift ;;
-    --value) value=yes ;;
-    -s) shift ;;
-    --signal=* | --kill-who=* | --no-pager | --no-legend | --no-block | --now | --force | --quiet | -q | --runtime | --full | --lines=*) ;;
-    --kill-whom=*) since 252 "$1" ;;
-    --what=*) since 243 "$1" ;;
-    --legend=*) since 247 "$1" ;;
-    --timestamp=*) since 247 "$1" ;;
-    --no-warn) since 252 "$1" ;;
-    --kill-value=*) since 254 "$1" ;;
-    -*) refuse "unrecognized option '$1'" ;;
-    *) if [ -z "$verb" ]; then verb=$1; else unit=$1; fi ;;
-  esac
-  shift
-done
-print_properties() {
-  while read -r line || [ -n "$line" ]; do
-    if [ "$value" = yes ]; then printf '%s\\n' "$line"; else printf '%s=%s\\n' "$1" "$line"; fi
-  done
-}
-case "$verb" in
-  stop) echo "stop $unit" >> "$state/log"; [ ! -e "$state/$unit.stubborn" ] || exit 1; echo inactive > "$state/$unit.active" ;;
-  start) echo active > "$state/$unit.active" ;;
-  mask) [ -e "$state/$unit.nomask" ] || [ -e "$BATON_ROOT/etc/systemd/system/$unit" ] || touch "$state/$unit.masked" ;;
-  unmask) rm -f "$state/$unit.masked" ;;
-  kill)
-    echo "kill $unit" >> "$state/log"
-    [ ! -e "$state/$unit.unkillable" ] || refuse "Failed to kill unit $unit: Connection timed out"
-    [ -e "$state/$unit.immortal" ] || echo failed > "$state/$unit.active" ;;
-  is-active) [ "$(cat "$state/$unit.active")" = active ] ;;
-  daemon-reload) ;;
-  status) cat "$state/$unit.status" ;;
-  show) for one in $(echo "$property" | tr ',' ' '); do case "$one" in
-      ActiveState) cat "$state/$unit.active" ;;
-      TasksCurrent) cat "$state/$unit.tasks" 2>/dev/null || echo '${version < 240 ? '18446744073709551615' : '[not set]'}' ;;
-      SubState) cat "$state/$unit.sub" 2>/dev/null || sed 's/^inactive$/dead/' "$state/$unit.active" ;;
-      ExecStart) [ -e "$state/$unit.masked" ] || cat "$state/$unit.exec" 2>/dev/null ;;
-      LoadState) if [ -e "$state/$unit.masked" ]; then echo masked; else echo loaded; fi ;;
-      Transient) if [ -e "$state/$unit.transient" ]; then echo yes; else echo no; fi ;;
-      MainPID) cat "$state/$unit.pid" 2>/dev/null || echo 0 ;;
-      Job | ControlGroup | Slice) echo ;;
-      *) [ -e "$state/$unit.masked" ] || [ ! -e "$state/$unit.properties" ] ||
-        while IFS='=' read -r name text; do [ "$name" != "$one" ] || echo "$text"; done < "$state/$unit.properties" ;;
-    esac > "$state/shown.$$"; print_properties "$one" < "$state/shown.$$"; done ;;
-  *) refuse "Unknown operation $verb." ;;
-esac
+const worker = new Worker(join(import.meta.dirname, 'systemd-worker.ts'), { execArgv: [] });
+const [port] = (await once(worker, 'message')) as [number];
+worker.unref();
+
+/** A script calls it dozens of times, and bash opens a socket much sooner than Node starts. */
+const buildSystemctl = (root: string, version: SystemdVersion): string => `#!/bin/bash
+exec 3<>/dev/tcp/127.0.0.1/${port} || exit 1
+IFS=$'\\t'
+printf '%s\\t%s\\t%s\\n' '${root}' ${version} "$*" >&3
+for part in stdout stderr code; do IFS= read -r -d '' "$part" <&3 || exit 1; done
+printf %s "$stdout"
+printf %s "$stderr" >&2
+exit "$code"
 `;
 
 export interface FakeProcess {
@@ -116,33 +71,25 @@ export class FakeNode {
     writeFileSync(join(root, 'proc/self/mountinfo'), hostMounts.join('\n'));
     // Shorten the scripts' sleeps, to keep the tests fast.
     writeFileSync(join(root, 'bin', 'sleep'), '#!/bin/sh\nexec /bin/sleep 0.01\n', { mode: 0o755 });
-    writeFileSync(join(root, 'bin', 'systemctl'), buildSystemctl(version));
+    writeFileSync(join(root, 'bin', 'systemctl'), buildSystemctl(root, version));
     chmodSync(join(root, 'bin', 'systemctl'), 0o755);
     writeFileSync(
       join(root, 'etc/baton/hub-1.env'),
       formatFacts({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
     );
     writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret', { mode: 0o400 });
-    this.state(
-      'x.service.exec',
-      '{ path=/bin/sleep ; argv[]=/bin/sleep 60 ; ignore_errors=no ; pid=7 }',
-    );
-    this.state('x.service.active', 'active');
-    this.state('baton-guard@hub-1.service.active', 'active');
+    this.defineUnit('x.service', 'ExecStart=/bin/sleep 60');
+    this.defineUnit('baton-guard@hub-1.service', 'ExecStart=/opt/baton/hub-1/current/run');
   }
 
+  /** systemd-worker.ts lists the names that concern a unit. */
   state(name: string, content = ''): void {
     writeFileSync(join(this.root, 'state', name), content);
   }
 
   /** @param service the lines of its `[Service]`, which `systemctl show` then reports. */
   defineUnit(unit: string, service: string): void {
-    const shown = service.replaceAll(
-      /^(Exec\w+)=((\S+).*)$/gm,
-      '$1={ path=$3 ; argv[]=$2 ; ignore_errors=no ; pid=0 }',
-    );
-    this.state(`${unit}.exec`, /^ExecStart=(.*)$/m.exec(shown)?.[1]);
-    this.state(`${unit}.properties`, `${shown}\n`);
+    this.state(`${unit}.unit`, `[Service]\n${service}`);
   }
 
   /** Sets the processes in a cgroup, as the kernel would list them. */

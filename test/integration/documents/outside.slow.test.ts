@@ -24,8 +24,6 @@ const refused = (reason: string): object => ({ code: 1, last: { ok: false, reaso
 const sleep = realpathSync('/bin/sleep');
 const sh = realpathSync('/bin/sh');
 const shell = sh.split('/').at(-1);
-const formatExecStart = (command: string): string =>
-  `{ path=${command.split(' ')[0]} ; argv[]=${command} ; ignore_errors=no ; pid=7 }`;
 const declaresProcesses = (): void => {
   writeFileSync(join(node.root, 'etc/baton/hub-1.json'), '{"launches": "processes"}');
 };
@@ -56,12 +54,12 @@ describe('a second process of the validator’s program', () => {
     expect(node.run('fence')).toMatchObject(outside);
   });
   test("started through the agent, or in a user's systemd session, prevents proof", () => {
-    node.state('amazon-ssm-agent.service.exec', formatExecStart('/usr/bin/amazon-ssm-agent'));
+    node.defineUnit('amazon-ssm-agent.service', 'ExecStart=/usr/bin/amazon-ssm-agent');
     node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/amazon-ssm-agent.service\n' });
     expect(node.run('fence')).toMatchObject(outside);
   });
   test('for another validator, in its own unit, is left alone', () => {
-    node.state('y.service.exec', formatExecStart('/bin/sleep 61'));
+    node.defineUnit('y.service', 'ExecStart=/bin/sleep 61');
     node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/y.service\n' });
     expect(node.run('fence')).toMatchObject(proven);
   });
@@ -73,7 +71,7 @@ describe('a second process of the validator’s program', () => {
     expect(node.run('fence')).toMatchObject(proven);
   });
   test('in a transient unit (systemd-run) prevents proof', () => {
-    node.state('run-u7.service.exec', formatExecStart('/bin/sleep 60'));
+    node.defineUnit('run-u7.service', 'ExecStart=/bin/sleep 60');
     node.state('run-u7.service.transient');
     node.state('run-u7.service.pid', '4711');
     node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/run-u7.service\n' });
@@ -98,7 +96,7 @@ describe('a second process of the validator’s program', () => {
   });
   test('is identified by what a start script ran in the unit, even when the document is sent again', () => {
     declaresProcesses();
-    node.state('x.service.exec', formatExecStart('/opt/x/start.sh'));
+    node.defineUnit('x.service', 'ExecStart=/opt/x/start.sh');
     node.inProc('4710', { exe: '/opt/x/signer', cgroup: '0::/system.slice/x.service\n' });
     node.inCgroup('system.slice/x.service', '4710\n');
     node.state('x.service.tasks', '0');
@@ -111,7 +109,7 @@ describe('a second process of the validator’s program', () => {
   });
   test('is left alone if it only shares the interpreter that a start script ran', () => {
     declaresProcesses();
-    node.state('x.service.exec', formatExecStart('/opt/x/start.sh'));
+    node.defineUnit('x.service', 'ExecStart=/opt/x/start.sh');
     node.inProc('4710', { exe: '/opt/java/bin/java', cgroup: '0::/system.slice/x.service\n' });
     node.inCgroup('system.slice/x.service', '4710\n');
     node.state('x.service.tasks', '0');

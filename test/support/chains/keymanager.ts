@@ -12,6 +12,7 @@ import { openKeystore } from '../../../chains/ethereum/keys/keystore.ts';
 import { loadBls } from '../../../chains/ethereum/keys/bls.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
+import { NodeUnits } from '../../system/chains/fakes/units.ts';
 
 /**
  * A fake validator client with the API of ethereum/keymanager-APIs. It validates requests strictly,
@@ -132,7 +133,6 @@ export class TestClient {
   readonly #messages = new Map<string, Messages>();
   /** The records by which this process decides, of each key that it has ever loaded. */
   readonly #loadedRecords = new Map<string, Messages>();
-  #runs = 0;
   /** Keys that get no more duties. */
   readonly banned = new Set<string>();
   /** Fee recipient, gas limit and graffiti, by `KEY/ROUTE`. */
@@ -145,7 +145,6 @@ export class TestClient {
   /** Requests that it rejected as invalid. */
   readonly wrongUses: string[] = [];
   up = false;
-  #hasCrashed = false;
   url = '';
   readonly #server = createServer((request, response) => {
     this.#answer(request, response).catch((error: unknown) => {
@@ -251,39 +250,24 @@ export class TestClient {
     this.#keep(key, JSON.stringify({ version: 4, pubkey: key.slice(2), crypto: {} }));
   }
 
-  unit = {
-    start: async (): Promise<boolean> => {
-      this.log.push('start');
-      if (this.faults.doesNotStart) return false;
-      if (!this.up) {
-        this.#runs += 1;
-        for (const key of this.#kept()) this.#load(key);
-      }
-      this.up = true;
-      this.#hasCrashed = false;
-      return true;
-    },
-    stop: async (): Promise<void> => {
-      this.log.push('stop');
-      this.#down();
-    },
-    kill: async (): Promise<void> => {
-      this.log.push('kill');
-      this.#down();
-    },
-    isDown: async (): Promise<boolean> => !this.up,
-    properties: async () => {
-      const downState = this.#hasCrashed ? 'failed' : 'inactive';
-      return new Map([
-        ['ActiveState', this.up ? 'active' : downState],
-        ['InvocationID', String(this.#runs)],
-      ]);
-    },
-  };
+  readonly #units: NodeUnits = new NodeUnits('client.service', this);
+  readonly unit = this.#units.bind();
+
+  async start(): Promise<void> {
+    this.log.push('start');
+    if (this.faults.doesNotStart) throw new Error('the client does not start');
+    if (!this.up) for (const key of this.#kept()) this.#load(key);
+    this.up = true;
+  }
+
+  async stop(signal: NodeJS.Signals): Promise<void> {
+    this.log.push(signal === 'SIGKILL' ? 'kill' : 'stop');
+    this.#down();
+  }
 
   crash(): void {
     this.#down();
-    this.#hasCrashed = true;
+    this.#units.hasCrashed = true;
   }
 
   #down(): void {

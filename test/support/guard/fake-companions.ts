@@ -1,98 +1,115 @@
-import type { RunSystemctl } from '../../../guard/companions/units.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import type { RunSystemctl } from '../../../guard/companions/units.ts';
+import type { SpawnedProcess, SpawnRequest } from '../../../local/systemd/host.ts';
+import { renderInstalledUnits } from '../../../local/systemd/installed.ts';
+import type { Service } from '../../../local/systemd/service.ts';
+import { MemoryHost } from '../systemd/memory-host.ts';
 
-/**
- * systemd as companion services meet it, in virtual time. Starts and stops take time, a stop replaces
- * a start, and a start without the permit succeeds and does nothing. test/system/rig checks the same
- * on a real systemd.
- */
+/** Companion services on the model of systemd, with the installer's drop-in. */
 
-export class FakeUnit {
-  state: 'inactive' | 'activating' | 'active' | 'deactivating' | 'failed' = 'inactive';
+const permit = '/run/baton-companions/hub-1/open';
+const { 'companion.conf': dropIn = '' } = renderInstalledUnits({
+  validator: 'hub-1',
+  unit: 'x.service',
+  kind: 'systemd',
+  hasCompanions: true,
+});
+
+export class FakeCompanion {
   /** Overrides what `systemctl show` prints. */
   properties: Record<string, string> = {};
   startMs = 200;
   stopMs = 200;
-  /** It exits this long after each start. */
+  /** It exits this long after it is ready. */
   crashMs = Infinity;
-  /** `Restart=always`. */
-  restarts = false;
-  invocations = 0;
-  #changedMs = 0;
+  readonly service: Service;
+  readonly #host: MemoryHost;
+  #onReady = (): void => undefined;
 
-  enter(state: FakeUnit['state'], atMs: number): void {
-    if (state === 'activating') this.invocations += 1;
-    this.state = state;
-    this.#changedMs = atMs;
+  constructor(name: string, host: MemoryHost) {
+    this.#host = host;
+    this.service = host.systemd.getService(name);
+    this.configure('');
   }
 
-  advance(nowMs: number): void {
-    const transitions = {
-      activating: [this.startMs, 'active'],
-      active: [this.crashMs, this.restarts ? 'activating' : 'failed'],
-      deactivating: [this.stopMs, 'inactive'],
-      inactive: [Infinity, 'inactive'],
-      failed: [Infinity, 'failed'],
-    } as const;
-    for (;;) {
-      const [lengthMs, next] = transitions[this.state];
-      if (this.#changedMs + lengthMs > nowMs) return;
-      this.enter(next, this.#changedMs + lengthMs);
-    }
+  get state(): string {
+    return this.service.activeState;
+  }
+
+  get invocations(): number {
+    return this.service.invocations;
+  }
+
+  configure(settings: string): void {
+    const text = `[Service]\nType=notify\nTimeoutStartSec=40\nExecStart=/bin/companion\n${settings}`;
+    this.#host.define(this.service.name, text, { 'baton-companion.conf': dropIn });
+  }
+
+  /** It runs at once, as if it had been started under an earlier permit. */
+  launch(): void {
+    const { files, systemd } = this.#host;
+    const hadPermit = files.has(permit);
+    files.add(permit);
+    systemd.enqueue('start', this.service.name);
+    this.#onReady();
+    if (!hadPermit) files.delete(permit);
+  }
+
+  spawn({ onReady, onExit }: SpawnRequest): SpawnedProcess {
+    const { after } = this.#host;
+    this.#onReady = onReady;
+    after(this.startMs, onReady);
+    after(this.startMs + this.crashMs, () => onExit(1));
+    return {
+      pid: 7,
+      signal: (name) => (name === 'SIGKILL' ? onExit(name) : after(this.stopMs, () => onExit(0))),
+    };
   }
 }
 
-export class FakeSystemd {
-  readonly #clock: Clock;
-  readonly #units = new Map<string, FakeUnit>();
-  hasPermit = false;
+export class CompanionMachine {
   /** How long each verb takes to reach systemd. After five seconds the call is killed. */
   readonly delayMs: Record<string, number> = {};
   /** Every start and stop that was requested, as `VERB UNIT`. */
   readonly requests: string[] = [];
+  readonly #clock: Clock;
+  readonly #host: MemoryHost;
+  readonly #units = new Map<string, FakeCompanion>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#host = new MemoryHost((request) => this.unit(request.unit).spawn(request), clock);
   }
 
-  unit(name: string): FakeUnit {
-    const unit = this.#units.get(name) ?? new FakeUnit();
+  get hasPermit(): boolean {
+    return this.#host.exists(permit);
+  }
+
+  set hasPermit(isGranted: boolean) {
+    if (isGranted) this.#host.files.add(permit);
+    else this.#host.files.delete(permit);
+  }
+
+  unit(name: string): FakeCompanion {
+    const unit = this.#units.get(name) ?? new FakeCompanion(name, this.#host);
     this.#units.set(name, unit);
-    unit.advance(this.#clock.monotonicMs());
     return unit;
   }
 
   readonly systemctl: RunSystemctl = async (args) => {
-    const [verb = '', option, names = ''] = args;
+    const [verb = '', option] = args;
     const name = args.at(-1) ?? '';
     const delayMs = this.delayMs[verb] ?? 10;
     await this.#clock.sleep(durationMs(Math.min(delayMs, 5_000)));
     if (delayMs >= 5_000) return { exitCode: 127, stdout: '' };
-    const unit = this.unit(name);
-    const properties: Record<string, string> = {
-      Id: name,
-      LoadState: 'loaded',
-      ActiveState: unit.state,
-      Job: unit.state.endsWith('activating') ? '7' : '',
-      InvocationID: String(unit.invocations),
-      DropInPaths: `/etc/systemd/system/${name}.d/baton-companion.conf`,
-      After: 'basic.target system.slice',
-      ...unit.properties,
-    };
-    if (verb === 'show') {
-      const lines = names.split(',').map((key) => `${key}=${properties[key] ?? ''}\n`);
-      return { exitCode: 0, stdout: lines.join('') };
+    const { properties } = this.unit(name);
+    this.#host.overrides.set(name, properties);
+    // A unit that is not loaded cannot start, whatever the reason.
+    this.#host.setMask(name, 'LoadState' in properties);
+    if (verb !== 'show') {
+      if (option !== '--no-block') throw new Error(`systemctl ${verb} would wait for ${name}`);
+      this.requests.push(`${verb} ${name}`);
     }
-    if (option !== '--no-block') throw new Error(`systemctl ${verb} would wait for ${name}`);
-    this.requests.push(`${verb} ${name}`);
-    const nowMs = this.#clock.monotonicMs();
-    if (verb === 'stop') {
-      if (unit.state === 'active' || unit.state === 'activating') unit.enter('deactivating', nowMs);
-      return { exitCode: 0, stdout: '' };
-    }
-    if (properties['LoadState'] !== 'loaded') return { exitCode: 5, stdout: '' };
-    const isStopped = unit.state === 'inactive' || unit.state === 'failed';
-    if (this.hasPermit && isStopped) unit.enter('activating', nowMs);
-    return { exitCode: 0, stdout: '' };
+    return this.#host.systemctl(...args);
   };
 }

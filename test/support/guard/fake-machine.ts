@@ -1,4 +1,5 @@
 import {
+  existsSync,
   lstatSync,
   mkdirSync,
   readdirSync,
@@ -10,7 +11,7 @@ import { dirname, join } from 'node:path';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import type { Invocation } from '../../../chains/interface/node/launch.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
-import type { GuardConfig } from '../../../guard/config/config.ts';
+import { getGuardUnit, type GuardConfig } from '../../../guard/config/config.ts';
 import type { NodeMachine } from '../../../guard/hand-over/machine.ts';
 import { readMarker, writeMarker } from '../../../guard/state/marker.ts';
 import { makeReport } from '../core.ts';
@@ -18,8 +19,12 @@ import { makeGuardConfig } from './guard-harness.ts';
 import { makeInvocation, makeLaunch } from './launch.ts';
 import { tempDirForTest } from '../temp-dir.ts';
 import { VirtualClock } from '../virtual-clock.ts';
+import { renderInstalledUnits } from '../../../local/systemd/installed.ts';
+import { MemoryHost } from '../systemd/memory-host.ts';
 
-/** A node whose files are in a folder, with a fake systemd. The rig runs the same on a real one. */
+const ownUnit = '[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=/bin/daemon\nRestart=always';
+
+/** A node whose files are in a folder, with the model of systemd. The rig runs the same on a real one. */
 export const openFakeMachine = (config: GuardConfig, dir: string) => {
   const write = (name: string, text: string): void => {
     mkdirSync(dirname(join(dir, name)), { recursive: true });
@@ -32,7 +37,9 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
   const state = {
     lease: undefined as Lease | undefined,
     running: null as Invocation | null,
-    isEnabled: true,
+    get isEnabled(): boolean {
+      return client.isEnabled;
+    },
     runs: 0,
     startedUs: 'unknown',
     guards: 0,
@@ -45,39 +52,58 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
     state.stepsLeft -= 1;
     if (state.stepsLeft < 0) throw new Error('killed');
   };
-  const startClient = (): void => {
-    state.running = readCommand();
-    state.runs += 1;
-    state.onClientStart();
-  };
-  const guard = `baton-guard@${config.validator}.service`;
-  const readProperties = (unit: string): Record<string, string> => ({
-    LoadState: 'loaded',
-    ActiveState: unit === guard || state.running ? 'active' : 'inactive',
-    UnitFileState: state.isEnabled ? 'enabled' : 'disabled',
-    ExecMainStartTimestampMonotonic: state.startedUs,
-    InvocationID: String(state.runs),
-    ...{ KillMode: 'mixed', SendSIGKILL: 'yes', Restart: 'no' },
-    ...{ Wants: guard, After: guard },
+  const guard = getGuardUnit(config);
+  const host: MemoryHost = new MemoryHost(({ unit, isMain, onExit }) => {
+    if (!isMain) onExit(0);
+    else if (unit === guard) {
+      state.guards += 1;
+      state.onGuardStart();
+    } else {
+      state.running = readCommand();
+      state.runs += 1;
+      state.onClientStart();
+    }
+    const signal = (): void => {
+      if (unit !== guard) state.running = null;
+      onExit(0);
+    };
+    return { pid: 7, signal };
   });
+  const reload = (): void => {
+    const dropIn = `${unitFile}.d/baton.conf`;
+    host.define(
+      config.unit,
+      ownUnit,
+      existsSync(join(dir, dropIn)) ? { 'baton.conf': read(dropIn) } : {},
+    );
+  };
+  const client = host.systemd.getService(config.unit);
+  client.isEnabled = true;
+  reload();
+  host.define(guard, ownUnit);
+  host.systemd.enqueue('start', guard);
+  host.files.add(`/run/baton-guard/${config.validator}/ready`);
+  const startClient = (): void => host.systemd.enqueue('restart', config.unit);
   const clock = new VirtualClock();
   const machine: NodeMachine = {
     config,
     clock,
     print: step,
     run: runCommand,
-    systemctl: async (verb, ...units) => {
+    systemctl: async (...args) => {
       step();
-      if (verb === 'enable' || verb === 'disable') state.isEnabled = verb === 'enable';
-      if (verb !== 'start') return;
-      if (units.includes(config.unit)) return startClient();
-      state.guards += 1;
-      state.onGuardStart();
+      if (args[0] === 'daemon-reload') reload();
+      const { exitCode, stderr } = await host.systemctl(...args);
+      if (exitCode !== 0) throw new Error(stderr);
     },
-    property: async (unit, name) => readProperties(unit)[name] ?? '',
+    property: async (unit, name) => {
+      // It is compared with the real times of files.
+      if (name === 'ExecMainStartTimestampMonotonic') return state.startedUs;
+      return (await host.systemctl('show', '-p', name, '--value', unit)).stdout.trim();
+    },
     stopValidator: async () => {
       step();
-      state.running = null;
+      await host.systemctl('stop', config.unit);
     },
     launch: async () =>
       makeLaunch({
@@ -95,7 +121,8 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
     unitFolder: join(dir, 'units'),
     readDropIn: () => {
       step();
-      return '[Unit]\n';
+      const { validator, unit, chain } = config;
+      return renderInstalledUnits({ validator, unit, kind: chain.kind })['validator.conf'];
     },
   };
   /** Everything outside the guard's own folders, with owners and modes. */

@@ -1,21 +1,20 @@
 import type { ChildProcess } from 'node:child_process';
+import { NodeUnits } from '../../system/chains/fakes/units.ts';
 import { stopSupervised } from './supervised-process.ts';
 
-/** Manages a local process the way systemd manages a client on a node. */
+/** A local process as a unit of the model of systemd. */
 export const createProcessUnit = (start: () => ChildProcess, stopSignal: 'KILL' | 'TERM') => {
   let child: ChildProcess | null = null;
-  const end = async (signal: 'KILL' | 'TERM'): Promise<void> => {
-    if (child !== null) await stopSupervised(child, signal);
-    child = null;
-  };
-  return {
-    start: async () => {
-      child ??= start();
-      return true;
+  return new NodeUnits('client.service', {
+    get up() {
+      return child !== null;
     },
-    stop: () => end(stopSignal),
-    kill: () => end('KILL'),
-    isDown: async () => child === null,
-    properties: async () => new Map([['ActiveState', child === null ? 'inactive' : 'active']]),
-  };
+    start: async () => {
+      child = start();
+    },
+    stop: async (signal) => {
+      if (child !== null) await stopSupervised(child, signal === 'SIGKILL' ? 'KILL' : stopSignal);
+      child = null;
+    },
+  }).bind();
 };

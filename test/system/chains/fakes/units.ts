@@ -1,68 +1,134 @@
-import type { Units } from '../../../../chains/shared/node/node.ts';
+import { Systemctl, type CommandResult } from '../../../../adapters/os/commands.ts';
+import type {
+  ExitStatus,
+  Signal,
+  SpawnedProcess,
+  SpawnRequest,
+} from '../../../../local/systemd/host.ts';
+import { MemoryHost } from '../../../support/systemd/memory-host.ts';
 
-/** systemd for one fake node. It has one unit, and reports it down only if the node is. */
-
+/** A test may also start or end it directly, as an operator would. */
 export interface UnitProcess {
   readonly up: boolean;
   start(): Promise<void>;
-  stop(): Promise<void>;
+  stop(signal: Signal): Promise<void>;
 }
 
-export class NodeUnits implements Units {
-  readonly #unit: string;
-  readonly #machine: UnitProcess;
-  /** `stop` does nothing, as with a daemon that hangs; `kill` still works. */
+const timedOut: CommandResult = { exitCode: 127, stdout: '' };
+/** Time stands still here, so the start limit would never pass. */
+const unitFile = '[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=notify\nExecStart=/bin/client';
+
+/** The real `Systemctl` on the model of systemd, whose one unit runs a test's client. */
+export class NodeUnits extends Systemctl {
+  /** The client ignores SIGTERM. */
   hangs = false;
   /** systemd does not respond. */
   silent = false;
-  /** The properties in its unit file. */
+  /** Further properties of the unit. */
   readonly settings: Record<string, string> = {};
-  /** If the node is down, it has ended by itself. */
+  /** If the test has ended the client, that was a crash and not `systemctl stop`. */
   hasCrashed = false;
+  /** The calls of `start` and `kill`. */
   starts = 0;
   kills = 0;
+  readonly #host = new MemoryHost((request) => this.#spawn(request));
+  readonly #unit: string;
+  readonly #client: UnitProcess;
+  #onExit: (status: ExitStatus) => void = () => undefined;
+  #ending: Promise<void> | undefined;
 
-  constructor(unit: string, machine: UnitProcess) {
+  constructor(unit: string, client: UnitProcess) {
+    super({ timeoutMs: 0, cgroupsEmpty: () => !client.up, run: (argv) => this.#run(argv) });
     this.#unit = unit;
-    this.#machine = machine;
+    this.#client = client;
+    this.#host.define(unit, unitFile);
+    this.#host.overrides.set(unit, this.settings);
+    this.#followTest();
   }
 
-  #known(unit: string): boolean {
-    return unit === this.#unit && !this.silent;
+  mask(): void {
+    this.#host.setMask(this.#unit, true);
   }
 
-  async start(unit: string): Promise<boolean> {
-    if (!this.#known(unit)) return false;
-    this.starts += 1;
-    this.hasCrashed = false;
-    await this.#machine.start();
-    return true;
-  }
-
-  async stop(unit: string): Promise<void> {
-    if (this.#known(unit) && !this.hangs) await this.#machine.stop();
-  }
-
-  async kill(unit: string): Promise<void> {
-    this.kills += 1;
-    if (this.#known(unit)) await this.#machine.stop();
-  }
-
-  async isDown(unit: string): Promise<boolean> {
-    return this.#known(unit) && !this.#machine.up;
-  }
-
-  async property(unit: string, name: string): Promise<string> {
-    return (await this.properties(unit)).get(name) ?? 'unknown';
-  }
-
-  async properties(unit: string): Promise<Map<string, string>> {
-    if (!this.#known(unit)) return new Map();
-    const down = this.hasCrashed ? 'failed' : 'inactive';
-    const state = {
-      ActiveState: this.#machine.up ? 'active' : down,
-      InvocationID: `run-${this.starts}`,
+  /** The same calls, for callers that need not name the unit. */
+  bind() {
+    const unit = this.#unit;
+    return {
+      start: () => this.start(unit),
+      stop: () => this.stop(unit),
+      kill: () => this.kill(unit),
+      isDown: () => this.isDown(unit),
+      properties: (_: string, names: readonly string[]) => this.properties(unit, names),
     };
-    return new Map(Object.entries({ LoadState: 'loaded', ...state, ...this.settings }));
+  }
+
+  #spawn({ onExit, onReady }: SpawnRequest): SpawnedProcess {
+    const client = this.#client;
+    const onStarted = (): void => {
+      onReady();
+      if (!client.up) onExit(1);
+    };
+    this.#onExit = onExit;
+    this.hasCrashed = false;
+    if (client.up) onReady();
+    else client.start().then(onStarted, () => onExit(1));
+    const signal = (name: Signal): void => {
+      if (!client.up) onExit(name);
+      else if (name === 'SIGKILL' || !this.hangs) {
+        this.#ending = client.stop(name).then(() => onExit(name));
+      }
+    };
+    return { pid: 7, signal };
+  }
+
+  /** Tells the model what the test has done to the client since the last call. */
+  #followTest(): void {
+    const { systemd } = this.#host;
+    const { isStopped, activeState } = systemd.getService(this.#unit);
+    if (this.#client.up) {
+      if (isStopped) systemd.enqueue('start', this.#unit);
+    } else if (activeState === 'active') {
+      if (this.hasCrashed) this.#onExit(1);
+      else systemd.enqueue('stop', this.#unit);
+    }
+  }
+
+  async #run([, ...args]: readonly string[]): Promise<CommandResult> {
+    const [verb] = args;
+    if (this.silent) return timedOut;
+    if (verb === 'start') this.starts += 1;
+    if (verb === 'kill') this.kills += 1;
+    this.#followTest();
+    const result = this.#host.systemctl(...args);
+    if (verb === 'kill') await this.#ending;
+    return verb === 'stop' && this.hangs ? timedOut : result;
+  }
+}
+
+/** A client that only runs, and records its starts and stops. */
+export class IdleClient implements UnitProcess {
+  up = true;
+  /** It exits as soon as it is started. */
+  isBroken = false;
+  readonly log: string[] = [];
+  readonly units: NodeUnits;
+
+  constructor(unit: string) {
+    this.units = new NodeUnits(unit, this);
+  }
+
+  async start(): Promise<void> {
+    this.log.push('start');
+    this.up = !this.isBroken;
+  }
+
+  async stop(): Promise<void> {
+    this.log.push('stop');
+    this.up = false;
+  }
+
+  crash(): void {
+    this.up = false;
+    this.units.hasCrashed = true;
   }
 }

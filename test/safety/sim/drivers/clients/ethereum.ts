@@ -47,7 +47,7 @@ const createKeymanagerClient = ({ home, process, hasOwnKey }: Site): Attester =>
   return {
     guardChain: { keymanager: { url: clientUrl, tokenFile, restartProves: true, keystoreDirs } },
     hasKey: () => fake.signsWith.length > 0,
-    onStage: () => void fake.unit.start(),
+    onStage: () => void fake.start(),
     onExit: () => fake.crash(),
     serve: (request) => process.admin(() => handler?.(request) ?? null),
     attest: async (duty) => {
