@@ -29,6 +29,12 @@ import { stopUnguarded } from './unit/unit-host.ts';
 import { setStartLock } from '../adapters/os/start-lock.ts';
 import { openSuccession, type Succession } from './machine/succession.ts';
 import { createSharedParts, log, openUnit, type Lifecycle, type Runnable } from './shared-parts.ts';
+import { durationMs } from '../core/safety/time.ts';
+
+/** A large local cloud runs dozens of guards on one computer. No real node takes this pace. */
+const slowPace = { deadlineTickMs: durationMs(500), healthPollMs: durationMs(5_000) };
+const isSlowDrill = (config: GuardConfig): boolean =>
+  process.env['BATON_DRILL_PACE'] === 'slow' && isDrill(config, process.env['BATON_ROOT']);
 
 const createLeaseGuard = (
   config: GuardConfig,
@@ -56,6 +62,7 @@ const createLeaseGuard = (
     log,
     unit: signingUnit,
     client: unit,
+    ...(isSlowDrill(config) && slowPace),
     setStartLock: (isLocked) => {
       setStartLock(process.env['BATON_SUCCESSION'] ?? config.paths.stateDir, isLocked);
     },

@@ -14,7 +14,7 @@ import { WakeSchedule, getWakeReason } from './reporting/wake-schedule.ts';
 /** The guard's loop that checks its node's health, reports when that is due, and wakes Watch. */
 
 const healthTimeoutMs = durationMs(2_000);
-const healthPollMs = 500;
+const defaultHealthPollMs = 500;
 
 interface ReportedGuard {
   readonly options: GuardOptions;
@@ -55,7 +55,7 @@ const publishLastDuty = async ({ options, driver }: ReportedGuard): Promise<void
 
 export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): Promise<void> => {
   const { options, pacer } = guard;
-  const { clock, reporter } = options;
+  const { clock, reporter, healthPollMs = defaultHealthPollMs } = options;
   const wakeSchedule = new WakeSchedule();
   let lastMs = clock.monotonicMs();
   let lastState = '';

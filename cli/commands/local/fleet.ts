@@ -92,6 +92,7 @@ const largeFleetTiming = {
 };
 /** Every guard and function waits for this process's table, so it must win the CPU over them. */
 const largeFleetNice = 8;
+const largeFleetBlockMs = 2_000;
 const maxSmallFleetNodes = 12;
 const readyMs = 120_000;
 /** Guards that all start at once slow each other past their timeouts. */
@@ -174,6 +175,7 @@ export const startFleet = async (
 ): Promise<RunningFleet> => {
   const { dir, clock, progress, addCleanup } = options;
   const isSmall = fleet.flatMap(({ nodes }) => nodes).length <= maxSmallFleetNodes;
+  const isSlow = !isSmall && options.timing === undefined;
   const nice = isSmall ? undefined : largeFleetNice;
   const slack = await startDrillSlack(clock);
   addCleanup(() => slack.server.close());
@@ -217,7 +219,7 @@ export const startFleet = async (
     const chain =
       testnet && spec.chain === 'cometbft'
         ? joinTestnet(testnet, { clock, index: onCometbft.indexOf(spec), unitName })
-        : await createTickerChain(clock, unitName);
+        : await createTickerChain(clock, unitName, isSlow ? largeFleetBlockMs : undefined);
     addCleanup(() => chain.close());
     await chain.start();
     const nodes = listNodes(spec).map((node) => {
@@ -243,6 +245,7 @@ export const startFleet = async (
           deployment: cloud.deployment,
           main,
           nice,
+          isSlow,
           guard: { timing, custody: spec.custody },
         });
         [...machines.values()].find(({ id }) => id === node.id)?.add({ node, chain, units });

@@ -53,9 +53,10 @@ export interface TickerView {
 export const createTickerView = async (
   clock: Clock,
   unitName = 'tickd.service',
+  blockMs?: number,
 ): Promise<TickerView> => {
   const ledger = new Ledger({ clock });
-  const urls = await ledger.start(3);
+  const urls = await ledger.start(3, blockMs);
   const seed = createHash('sha256').update(randomHex(32)).digest();
   const view: ChainView = {
     config: {
@@ -107,8 +108,12 @@ const followChain = (ledger: Ledger, file: string): void => {
 };
 
 /** @param unitName must differ between validators that share a machine. */
-export const createTickerChain = async (clock: Clock, unitName?: string): Promise<DrillChain> => {
-  const { view, ledger, seed, url } = await createTickerView(clock, unitName);
+export const createTickerChain = async (
+  clock: Clock,
+  unitName?: string,
+  blockMs?: number,
+): Promise<DrillChain> => {
+  const { view, ledger, seed, url } = await createTickerView(clock, unitName, blockMs);
   const getDataDir = (node: DrillNode): string =>
     join(node.sandbox.root, 'var', 'tick', node.validator);
   const getDataFile = (node: DrillNode, name: string): string => join(getDataDir(node), name);

@@ -86,6 +86,8 @@ interface NodeSetup {
   readonly main?: string | undefined;
   /** Lowers the CPU priority of the node's units. */
   readonly nice?: number | undefined;
+  /** The guard checks its client less often, to save CPU time. */
+  readonly isSlow?: boolean;
   /** Extra fields for the guard's configuration. */
   readonly guard?: Readonly<Record<string, unknown>>;
 }
@@ -94,7 +96,7 @@ interface NodeSetup {
 export const setUpNode = async (
   chain: DrillChain,
   node: DrillNode,
-  { guarded, deployment, main = guardMain, guard, nice }: NodeSetup,
+  { guarded, deployment, main = guardMain, guard, nice, isSlow }: NodeSetup,
 ): Promise<string[]> => {
   const { sandbox, validator } = node;
   const guardUnit = guardUnitName(validator);
@@ -136,7 +138,8 @@ export const setUpNode = async (
     socket: guardChain.socket?.replace('unix://', '') ?? '',
   });
   const argv = [process.execPath, main, '--config', config];
-  sandbox.unit(guardUnit, { base: installed.guard, argv, nice });
+  const env = { BATON_DRILL_PACE: isSlow ? 'slow' : '' };
+  sandbox.unit(guardUnit, { base: installed.guard, argv, env, nice });
   sandbox.dropIn(guardUnit, installed.guardDropIn);
   sandbox.dropIn(chain.unitName, installed.validatorDropIn);
   // The guard starts first, because a CometBFT node that gets no public key from its signer gives
