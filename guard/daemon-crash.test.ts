@@ -12,44 +12,25 @@ import {
 } from '../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { wording } from '../test/support/message-matchers.ts';
+import { IdleClient } from '../test/system/chains/fakes/units.ts';
 
 /** The guard and the driver of kind `systemd`, with a daemon that crashes under `Restart=no`. */
 
-class Daemon {
-  state = 'inactive';
-  isMasked = false;
-  /** It exits as soon as it is started. */
-  isBroken = false;
+const unit = 'x.service';
+
+class Daemon extends IdleClient {
+  override up = false;
   passesStateCheck = true;
   height = 90;
-  starts = 0;
   readonly keyDir = tempDirForTest('crash-');
 
-  readonly systemctl = {
-    start: async (): Promise<boolean> => {
-      this.starts += 1;
-      if (!this.isMasked) this.state = this.isBroken ? 'failed' : 'active';
-      return !this.isMasked;
-    },
-    stop: async (): Promise<void> => {
-      this.state = 'inactive';
-    },
-    kill: async (): Promise<void> => {
-      if (this.state === 'active') this.state = 'failed';
-    },
-    isDown: async (): Promise<boolean> => this.state !== 'active',
-    properties: async (): Promise<Map<string, string>> =>
-      new Map([
-        ['ActiveState', this.state],
-        ['InvocationID', String(this.starts)],
-        ['LoadState', this.isMasked ? 'masked' : 'loaded'],
-      ]),
-  };
+  readState(): Promise<string> {
+    return this.units.property(unit, 'ActiveState');
+  }
 
   readonly run = async ([program]: readonly string[]) => {
     const fails =
-      (program === 'ready' && this.state !== 'active') ||
-      (program === 'check' && !this.passesStateCheck);
+      (program === 'ready' && !this.up) || (program === 'check' && !this.passesStateCheck);
     const stdout = JSON.stringify({ synced: true, height: this.height });
     return { exitCode: fails ? 1 : 0, stdout };
   };
@@ -63,7 +44,7 @@ const withHolder = async (
   { restMs = 0, onControlPlaneLoss = 'stop' },
   act: (harness: GuardHarness, daemon: Daemon) => Promise<void>,
 ): Promise<void> => {
-  const daemon = new Daemon();
+  const daemon = new Daemon(unit);
   const chain = node.parse({
     kind: 'systemd',
     healthCommand: ['health'],
@@ -84,13 +65,16 @@ const withHolder = async (
           config: { ...makeGuardConfig(), chain, paths: { keyDir: daemon.keyDir, stateDir } },
           state: new StateFile(join(stateDir, 'watermark.json')),
           clock,
-          systemctl: daemon.systemctl as never,
+          systemctl: daemon.units as never,
           run: daemon.run,
         }),
     },
     async (harness) => {
       await harness.during(5_000);
-      expect([daemon.state, daemon.watermark]).toEqual(['active', { kind: 'slot', slot: 7 }]);
+      expect([await daemon.readState(), daemon.watermark]).toEqual([
+        'active',
+        { kind: 'slot', slot: 7 },
+      ]);
       await act(harness, daemon);
     },
   );
@@ -98,31 +82,37 @@ const withHolder = async (
 
 test('a crashed daemon is restarted in the same term, above all that it may have signed', async () => {
   await withHolder({}, async (harness, daemon) => {
-    daemon.state = 'failed';
+    daemon.crash();
     await harness.during(2_000);
-    expect([daemon.state, daemon.watermark]).toEqual(['active', { kind: 'slot', slot: 90 }]);
+    expect([await daemon.readState(), daemon.watermark]).toEqual([
+      'active',
+      { kind: 'slot', slot: 90 },
+    ]);
     expect(harness.stored).toMatchObject({ armedTerm: 1, signing: true, distress: null });
   });
 });
 
 test('a run that gets past the start lock is stopped, and returns like a crashed one', async () => {
   await withHolder({ restMs: 4_000 }, async (harness, daemon) => {
-    await daemon.systemctl.start();
+    await daemon.units.restart(unit);
     await harness.during(3_000);
-    expect([daemon.state, readdirSync(daemon.keyDir)]).toEqual(['inactive', []]);
+    expect([await daemon.readState(), readdirSync(daemon.keyDir)]).toEqual(['inactive', []]);
     await harness.during(5_000);
-    expect([daemon.state, daemon.watermark]).toEqual(['active', { kind: 'slot', slot: 90 }]);
+    expect([await daemon.readState(), daemon.watermark]).toEqual([
+      'active',
+      { kind: 'slot', slot: 90 },
+    ]);
   });
 });
 
 test('restMs counts from the crash', async () => {
   await withHolder({ restMs: 4_000 }, async (harness, daemon) => {
-    daemon.state = 'failed';
+    daemon.crash();
     await harness.during(3_900);
-    expect(daemon.starts).toBe(1);
+    expect(daemon.units.starts).toBe(1);
     expect(harness.stored?.distress).toEqual(wording('ValidatorDown', 'x.service'));
     await harness.during(2_000);
-    expect(daemon.state).toBe('active');
+    expect(await daemon.readState()).toBe('active');
   });
 });
 
@@ -133,45 +123,62 @@ test.each([
   await withHolder({ onControlPlaneLoss }, async (harness, daemon) => {
     harness.reachable = false;
     await harness.during(1_000);
-    daemon.state = 'failed';
+    daemon.crash();
     await harness.during(6_000);
-    expect(daemon.state).toBe(state);
+    expect(await daemon.readState()).toBe(state);
   });
 });
 
-test.each<[string, Partial<Daemon>, string]>([
-  ['an operator has stopped it', { state: 'inactive' }, wording('x.service', 'inactive')],
-  ['a fence has masked it', { state: 'failed', isMasked: true }, wording('x.service', 'failed')],
-  ['the state check fails', { state: 'failed', passesStateCheck: false }, wording()],
+test.each<[string, (daemon: Daemon) => unknown, string]>([
+  ['an operator has stopped it', ({ units }) => units.stop(unit), wording('x.service', 'inactive')],
+  [
+    'a fence has masked it',
+    (daemon) => {
+      daemon.units.mask();
+      daemon.crash();
+    },
+    wording('x.service', 'failed'),
+  ],
+  [
+    'the state check fails',
+    (daemon) => {
+      daemon.passesStateCheck = false;
+      daemon.crash();
+    },
+    wording(),
+  ],
 ])('it stays down and is reported if %s', async (_, fault, message) => {
   await withHolder({}, async (harness, daemon) => {
-    Object.assign(daemon, fault);
+    await fault(daemon);
     await harness.during(15_000);
-    expect(daemon.starts).toBe(1);
+    expect(daemon.units.starts).toBe(1);
     expect(harness.stored?.distress).toEqual(message);
   });
 });
 
 test('it stays down if a fence masks it between two attempts', async () => {
   await withHolder({}, async (harness, daemon) => {
-    Object.assign(daemon, { state: 'failed', passesStateCheck: false });
+    daemon.passesStateCheck = false;
+    daemon.crash();
     await harness.during(2_000);
-    Object.assign(daemon, { isMasked: true, passesStateCheck: true });
+    daemon.units.mask();
+    daemon.passesStateCheck = true;
     await harness.during(10_000);
-    expect(daemon.starts).toBe(1);
+    expect(daemon.units.starts).toBe(1);
     expect(harness.stored?.distress).toEqual(wording('x.service'));
   });
 });
 
 test('a daemon that cannot start is retried with back-off until the key moves', async () => {
   await withHolder({}, async (harness, daemon) => {
-    Object.assign(daemon, { state: 'failed', isBroken: true });
+    daemon.isBroken = true;
+    daemon.crash();
     for (let second = 0; second < 40; second += 1) {
       await harness.during(1_000);
       expect(harness.stored?.signing).toBe(false);
       expect(harness.stored?.distress).toMatch(/^ValidatorDown: /);
     }
-    const { starts } = daemon;
+    const { starts } = daemon.units;
     expect(starts).toBeGreaterThanOrEqual(6);
     expect(starts).toBeLessThanOrEqual(9);
     expect(harness.opens).toBe(starts);
@@ -181,14 +188,14 @@ test('a daemon that cannot start is retried with back-off until the key moves', 
     expect(harness.stored?.relinquished?.term).toBe(2);
     harness.lease = makeLease({ term: t(2), holder: birch });
     await harness.during(15_000);
-    expect([daemon.state, harness.stored?.distress]).toEqual(['failed', null]);
+    expect([await daemon.readState(), harness.stored?.distress]).toEqual(['failed', null]);
   });
 });
 
 test('a crash loop is reported until the daemon has run for a minute', async () => {
   await withHolder({}, async (harness, daemon) => {
     for (let crash = 0; crash < 2; crash += 1) {
-      daemon.state = 'failed';
+      daemon.crash();
       await harness.during(10_000);
     }
     expect(harness.stored).toMatchObject({

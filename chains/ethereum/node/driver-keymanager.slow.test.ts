@@ -556,7 +556,7 @@ describe('health', () => {
   test('reports a holder whose client is down', async () => {
     const driver = await activatedDriver();
     expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(wording());
-    await client.unit.kill();
+    await client.unit.stop();
     expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(
       wording('ValidatorDown', 'client.service', 'inactive'),
     );

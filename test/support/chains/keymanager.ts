@@ -256,7 +256,9 @@ export class TestClient {
   async start(): Promise<void> {
     this.log.push('start');
     if (this.faults.doesNotStart) throw new Error('the client does not start');
-    if (!this.up) for (const key of this.#kept()) this.#load(key);
+    if (this.up) return;
+    this.#down();
+    for (const key of this.#kept()) this.#load(key);
     this.up = true;
   }
 
