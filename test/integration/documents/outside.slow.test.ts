@@ -81,10 +81,7 @@ describe('a second process of the validator’s program', () => {
   });
   test('is identified by its whole command line if the program is an interpreter', () => {
     declaresProcesses();
-    node.state(
-      'x.service.exec',
-      '{ path=/bin/sh ; argv[]=/bin/sh -c "sign me" ; ignore_errors=no ; pid=7 }',
-    );
+    node.defineUnit('x.service', 'ExecStart=/bin/sh -c "sign me"');
     node.inProc('4712', { exe: sh, cmdline: '/bin/sh\0-c\0other\0' });
     expect(node.run('fence')).toMatchObject(proven);
     node.inProc('4711', { exe: sh, cmdline: '/bin/sh\0-c\0sign me\0' });
@@ -128,7 +125,7 @@ describe('a second process of the validator’s program', () => {
     expect(node.run('fence')).toMatchObject(outside);
   });
   test('a unit with an unknown command gives no proof', () => {
-    rmSync(join(node.root, 'state', 'x.service.exec'));
+    node.state('x.service.masked');
     expect(node.run('fence')).toMatchObject(refused('systemd does not tell what the unit runs'));
   });
 });
