@@ -20,7 +20,7 @@ import type { Deployment } from '../../local/deployment.ts';
 import { drillTiming, createSilentOutput } from '../../cli/operations/sandbox/enrol.ts';
 import { startDynamo } from '../../local/dynamo.ts';
 import { bundleGuard } from '../../infra/build/bundle-guard.ts';
-import { formatFacts } from '../../local/node/facts.ts';
+import { formatFacts } from '../../core/guard/installed-facts.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { Testnet } from '../../local/testnet/testnet.ts';

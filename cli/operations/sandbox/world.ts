@@ -11,7 +11,7 @@ import { buildArtifacts, loadSamBuild } from '../../../infra/build/artifacts.ts'
 import type { OnCall } from '../../../local/aws/server.ts';
 import { nodePrincipal, operatorArns, startCloud, type Cloud } from '../../../local/cloud.ts';
 import type { Deployment } from '../../../local/deployment.ts';
-import { formatFacts } from '../../../local/node/facts.ts';
+import { formatFacts } from '../../../core/guard/installed-facts.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { renderSandboxUnits } from '../../../local/node/units.ts';
 import type { DrillChain, DrillNode } from './chain.ts';

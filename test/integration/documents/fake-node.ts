@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { getScript } from '../../../local/aws/ssm.ts';
-import { formatFacts } from '../../../local/node/facts.ts';
+import { formatFacts } from '../../../core/guard/installed-facts.ts';
 import { loadSsmDocument, makeEnvironment, toScriptResult, type ScriptResult } from './document.ts';
 
 /**

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { formatFacts } from '../../../local/node/facts.ts';
+import { formatFacts } from '../../../core/guard/installed-facts.ts';
 import type { ScriptResult } from './document.ts';
 import { FakeNode } from './fake-node.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { fenceOutput } from '../../../core/safety/proofs.ts';
 import { getScript } from '../../../local/aws/ssm.ts';
-import { formatFacts } from '../../../local/node/facts.ts';
+import { formatFacts } from '../../../core/guard/installed-facts.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';

@@ -6,7 +6,7 @@ import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { getScript } from '../../../local/aws/ssm.ts';
-import { formatFacts } from '../../../local/node/facts.ts';
+import { formatFacts } from '../../../core/guard/installed-facts.ts';
 import type { Launches } from '../../../adapters/os/workload.ts';
 import {
   loadSsmDocument,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fenceOutput } from '../../../core/safety/proofs.ts';
 import { getScript } from '../../../local/aws/ssm.ts';
-import { formatFacts } from '../../../local/node/facts.ts';
+import { formatFacts } from '../../../core/guard/installed-facts.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { parseCommandLines } from '../../../adapters/os/commands.ts';
 import {

@@ -1,1 +1,0 @@
-export { formatFacts } from '../../core/guard/installed-facts.ts';
