@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import {
   closeSync,
   constants,
@@ -28,8 +29,16 @@ export const unlessMissing = <T>(action: () => T): T | null => {
   }
 };
 
+const substitutes = new AsyncLocalStorage<ReadonlyMap<string, string>>();
+
+/** Within the action, `readClientFile` returns these texts for the files with these real paths. */
+export const withClientFiles = <T>(texts: ReadonlyMap<string, string>, action: () => T): T =>
+  substitutes.run(texts, action);
+
 /** Opens without blocking, because the client's user may put a pipe in the file's place. */
 export const readClientFile = (file: string): string | null => {
+  const substitute = substitutes.getStore()?.get(resolveLinks(file));
+  if (substitute !== undefined) return substitute;
   const fd = unlessMissing(() => openSync(file, constants.O_RDONLY | constants.O_NONBLOCK));
   if (fd === null) return null;
   try {

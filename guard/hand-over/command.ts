@@ -21,6 +21,7 @@ import { handOver, setUpStandby } from './hand-over.ts';
 import { namedPlacesFile, takeInventory, type Inventory } from './inventory.ts';
 import { describeInventory } from './key-search.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
+import { listPasswordPlaces } from './password-places.ts';
 import { releaseStandby } from './release-standby.ts';
 import { checkStart, checkUpgrade } from './start-check.ts';
 
@@ -101,6 +102,7 @@ const actions: Readonly<
   'check-start': checkStart,
   'check-upgrade': checkUpgrade,
   places: namePlaces,
+  passwords: async (machine) => print(JSON.stringify(await listPasswordPlaces(machine))),
   rehearse: rehearseAdminCall,
 };
 

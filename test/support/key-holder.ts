@@ -4,7 +4,6 @@ import { onTestFinished } from 'vitest';
 import { base58 } from '../../chains/shared/keys/base58.ts';
 import type { ClientName } from '../../chains/ethereum/node/clients/client.ts';
 import { hashKeySet } from '../../chains/ethereum/keys/key-set.ts';
-import { quoteForShell } from '../../cli/io/shell.ts';
 import type { KeyIdentity } from '../../cli/operations/seal/compare-key.ts';
 import type { SshHost } from '../../cli/operations/ssh/host.ts';
 import { maxKeyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
@@ -20,6 +19,8 @@ import {
 import { hubKey } from './core.ts';
 import { openLocalHost } from './ssh.ts';
 import { tempDirForTest } from './temp-dir.ts';
+import { listPasswordPlaces } from '../../guard/hand-over/password-places.ts';
+import { createUnitSite, type UnitLayout } from './guard/unit-layouts.ts';
 
 /** A machine in a temporary folder whose client has its own key, for each chain and client. */
 
@@ -144,7 +145,8 @@ export interface KeyHolder extends ClientKey {
   readonly host: SshHost;
   /** Adds a program to the scripts' PATH. */
   readonly install: (name: string, script: string) => void;
-  readonly setCommand: (args: readonly string[]) => void;
+  /** @returns the unit's file. */
+  readonly setUnit: (layout: UnitLayout) => string;
   /** The guard's report while the client has these files. */
   readonly report: (paths?: readonly string[]) => KeyFiles;
   /** Moves the files as the guard does, and returns its report. */
@@ -165,22 +167,26 @@ export const createKeyHolder = async (writeKey: WriteKey): Promise<KeyHolder> =>
   const key = await writeKey(join(machine, 'client'));
   const install = (name: string, script: string): void =>
     chmodSync(writeFile(join(machine, 'bin', name), `#!/bin/sh\n${script}\n`), 0o700);
-  const setCommand = (args: readonly string[]): void => {
-    const execStart = `{ path=${args[0]} ; argv[]=${args.join(' ')} ; ignore_errors=no }`;
-    install(
-      'systemctl',
-      `case $* in *ExecStart*) echo ${quoteForShell(execStart)} ;; *MainPID*) echo 0 ;; *) echo ;; esac`,
-    );
+  let site = createUnitSite({ unit: `ExecStart=${key.args?.join(' ') ?? 'node'}` });
+  const setUnit = (layout: UnitLayout): string => {
+    site = createUnitSite(layout);
+    return site.expand('/T/lib/node.service');
   };
-  setCommand(key.args ?? ['/usr/bin/node']);
   const env = { PATH: `${machine}/bin:${process.env['PATH']}`, HOME: machine, TMPDIR: machine };
+  const shell = openLocalHost({ env });
+  // The installed guard's command runs in this process.
+  const run: SshHost['run'] = async (script, options) => {
+    if (!script.includes('--hand passwords')) return shell.run(script, options);
+    const config = { chain: { kind: 'ethereum' }, paths: { stateDir } };
+    return Buffer.from(JSON.stringify(await listPasswordPlaces({ config, launch: site.read })));
+  };
   return {
     ...key,
     root: machine,
     keptFolder: join(stateDir, 'hand-over'),
-    host: openLocalHost({ env }),
+    host: { ...shell, run },
     install,
-    setCommand,
+    setUnit,
     report: (paths = key.keyFiles) => toReport('loaded', paths),
     handOver: (more = [], record = {}) => {
       const paths = [...key.keyFiles, ...(key.accessories ?? []), ...more];

@@ -3,6 +3,7 @@ import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { readCarriedWatermark } from './carried-state.ts';
 import { getStartMarker } from './client-keeper.ts';
 import { isSigningClient } from './clients/find-client.ts';
+import { listPasswordPlaces } from './clients/password-places.ts';
 import { parseNode } from '../config.ts';
 import { recordForeignWallets } from './foreign-wallets.ts';
 import { checkBeaconHealth } from './health.ts';
@@ -18,6 +19,7 @@ export const ethereumHandOver: HandOverRules = {
   },
   inspectLayout,
   isClient: isSigningClient,
+  listPasswordPlaces,
   mayChangeFolder: true,
   transfer,
   readCarriedWatermark,

@@ -2,7 +2,7 @@ import type { Clock } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { DriverConfig, Health } from './driver.ts';
 import type { ClientLaunch, Obstacle, Outsider } from './launch.ts';
-import type { ForeignFile, InspectLayout } from './layout.ts';
+import type { ForeignFile, InspectLayout, LayoutContext } from './layout.ts';
 import type { RunProgram } from '../../shared/node/node.ts';
 import type { SignerLink } from './signer-link.ts';
 import type { StateTransfer } from './transfer.ts';
@@ -24,6 +24,8 @@ export interface HandOverRules {
   readonly inspectLayout: InspectLayout;
   /** Whether any process on the machine is a client that loads keys. */
   isClient?(program: Outsider): boolean;
+  /** The files and folders in which the client's settings put the passwords of its keys. */
+  listPasswordPlaces?(context: Pick<LayoutContext, 'launch' | 'home'>): string[];
   /** What, apart from its keys, would keep the client from starting after the hand-over. */
   checkStart?(context: StartContext): Promise<Obstacle[]>;
   /** Without it, the client's unit is bound to the guard, and starts only under it. */

@@ -12,8 +12,6 @@ export const maxRecordBytes = 16_000_000;
 /** The part of guard/hand-over/record.ts that the command line needs. */
 const keptRecord = z.object({
   files: z.array(z.object({ path: z.string(), kept: z.string() })),
-  /** The client's settings before the operator edited them for the hand-over, in base64. */
-  settings: z.array(z.object({ before: z.object({ content: z.string() }).nullable() })).default([]),
 });
 export type KeptRecord = z.infer<typeof keptRecord>;
 

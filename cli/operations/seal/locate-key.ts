@@ -69,7 +69,7 @@ const locateKeystores = async (
   await source.load(recordFiles, { depth: 0, maxBytes: { '*': maxRecordBytes } });
   const record = readKeptRecord(source, keptFolder);
   const keyFiles = record?.files.map(({ path }) => path) ?? keystores;
-  const places = await listPasswordPlaces(host, source, { unit: files.unit, keyFiles, record });
+  const places = await listPasswordPlaces(host, source, { validator: config.id, keyFiles });
   // Teku can have several folders of passwords, and the hand-over keeps them beside the keys.
   const shared = isKept ? keptFolder : findCommonPath(places);
   for (const passwordFile of new Set([...places, ...(shared === undefined ? [] : [shared])])) {

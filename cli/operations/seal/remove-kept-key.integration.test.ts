@@ -132,17 +132,19 @@ test('removes more files than the report lists', async () => {
 describe("Prysm's wallet, once the unit no longer names its password", () => {
   test('opens with the settings that the hand-over saved', async () => {
     const holder = await createKeyHolder(clientKeys.Prysm);
-    const content = Buffer.from(`ExecStart=${holder.args?.join(' \\\n  ')}\n`).toString('base64');
+    const content = Buffer.from(`[Service]\nExecStart=${holder.args?.join(' \\\n  ')}\n`).toString(
+      'base64',
+    );
     const before = { uid: 0, gid: 0, mode: 0o644, isLink: false, content };
-    holder.setCommand(['validator']);
-    await remove(holder, holder.handOver([], { settings: [{ path: '/u', before, after: null }] }));
+    const path = holder.setUnit({ unit: 'ExecStart=validator' });
+    await remove(holder, holder.handOver([], { settings: [{ path, before, after: null }] }));
     expect(listKept(holder)).toEqual([]);
   });
 
   test('stays until the password is given', async () => {
     const holder = await createKeyHolder(clientKeys.Prysm);
     const files = holder.handOver();
-    holder.setCommand(['validator']);
+    holder.setUnit({ unit: 'ExecStart=validator' });
     expect(listLeft(await remove(holder, files))).toEqual([files.files[0]?.path]);
     await remove(holder, files, { password });
     expect(listKept(holder)).toEqual([]);

@@ -39,7 +39,6 @@ interface Job extends RemovalOptions {
   readonly host: SshHost;
   readonly source: FileSource;
   readonly config: ValidatorConfig;
-  readonly unit: string;
   readonly folder: string;
 }
 
@@ -50,11 +49,11 @@ const reasons = {
 } as const;
 
 const listWalletPasswords = async (job: Job, record: KeptRecord): Promise<string[]> => {
-  const { host, unit, password } = job;
+  const { host, config, password } = job;
   const keyFiles = record.files.map(({ path }) => path);
   // Unlike a kept file, a password is only read, so its links are followed.
   const found = await withRemoteFiles(host, async (source) => {
-    const places = await listPasswordPlaces(host, source, { unit, keyFiles, record });
+    const places = await listPasswordPlaces(host, source, { validator: config.id, keyFiles });
     return places
       .filter((place) => hasType(source, place, 'file'))
       .filter((file) => (source.stat(file)?.size ?? 0) <= maxPasswordBytes)
@@ -148,7 +147,7 @@ export const removeKeptKey = async (
   if (files.handOver === 'pending') {
     return { removed: [], left: [{ path: folder, reason: reasons.pending }] };
   }
-  const job = { ...options, host, config, unit: files.unit, folder };
+  const job = { ...options, host, config, folder };
   return withRemoteFiles(host, (source) => clearFolder({ ...job, source }), {
     followsLinks: false,
   });

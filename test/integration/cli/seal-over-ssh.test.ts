@@ -1,5 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { inspect } from 'node:util';
@@ -26,6 +25,7 @@ import {
   type KeyHolder,
 } from '../../support/key-holder.ts';
 import { openLocalHost } from '../../support/ssh.ts';
+import { readableLayouts, type UnitLayout } from '../../support/guard/unit-layouts.ts';
 
 useCli();
 
@@ -145,35 +145,33 @@ describe('locateKey', () => {
     await expectLocatedAndSealed(holder, holder.report([holder.keyFiles[0] ?? '', other, cache]));
   });
 
-  test.each<[string, (holder: KeyHolder, file: string) => unknown]>([
+  const option = '--wallet-password-file /T/unlock';
+  test.each<[string, UnitLayout]>([
+    ...Object.entries(readableLayouts).map(([name, toLayout]): [string, UnitLayout] => [
+      name,
+      toLayout('v', option),
+    ]),
     [
-      'a flag with a space',
-      (holder, file) => holder.setCommand(['v', '--wallet-password-file', file]),
-    ],
-    [
-      'the configuration file',
-      (holder, file) => {
-        const config = writeFile(
-          join(holder.root, 'prysm.yaml'),
-          `wallet-password-file: "${file}"\n`,
-        );
-        holder.setCommand(['v', `--config-file=${config}`]);
+      'a configuration file',
+      {
+        unit: 'ExecStart=v --config-file=/T/prysm.yaml',
+        files: { 'prysm.yaml': 'wallet-password-file: "/T/unlock"' },
       },
     ],
+    ['a launcher whose client runs', { unit: 'ExecStart=start.py', running: `v ${option}` }],
     [
-      'the process that a script has started',
-      async (holder, file) => {
-        const child = spawn('sh', ['-c', 'read line', 'v', `--wallet-password-file=${file}`]);
-        onTestFinished(() => void child.stdin.end());
-        await once(child, 'spawn');
-        holder.install('systemctl', `case $* in *MainPID*) echo ${child.pid} ;; esac`);
-      },
+      'a mount',
+      { unit: 'ExecStart=docker run -v /T:/keys img v --wallet-password-file=/keys/unlock' },
     ],
-  ])("finds Prysm's password file in %s", async (_, name) => {
+  ])("finds Prysm's password file with %s", async (_, layout) => {
     const holder = await createKeyHolder(clientKeys.Prysm);
-    const passwordFile = join(holder.root, 'client/password.txt');
-    await name(holder, passwordFile);
+    const passwordFile = writeFile(join(holder.setUnit(layout), '../../unlock'), password);
     expect(await locate(holder)).toEqual({ keyFile: holder.keyFiles[0], passwordFile });
+  });
+
+  test('finds the default places if the guard cannot name any', async () => {
+    const holder = await createKeyHolder(clientKeys.Nimbus);
+    expect(await locate({ ...holder, host: openLocalHost() })).toHaveProperty('passwordFile');
   });
 
   test('names no password file that does not open the wallet', async () => {
@@ -206,7 +204,10 @@ describe('locateKey', () => {
 
   test('fails, instead of finding nothing, if the machine does not respond', async () => {
     const holder = await createKeyHolder(clientKeys.Prysm);
-    holder.install('systemctl', 'exit 1');
-    await expect(locate(holder)).rejects.toMatchObject({ code: 'SetupFailed' });
+    const run: SshHost['run'] = (script, options) =>
+      holder.host.run(script.includes('--hand passwords') ? 'exit 255' : script, options);
+    await expect(locate({ ...holder, host: { ...holder.host, run } })).rejects.toMatchObject({
+      code: 'SetupFailed',
+    });
   });
 });

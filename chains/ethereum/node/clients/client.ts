@@ -30,6 +30,8 @@ export interface KeySources {
   /** Folders of keystores, each with the folder that holds one password for each of them. */
   readonly passwordFolders?: readonly { readonly keys: string; readonly passwords: string }[];
   readonly walletPasswordFiles?: readonly string[];
+  /** The one password of all keystores that the client imports at its start. */
+  readonly importPasswordFile?: string | undefined;
   /** A file, apart from the configuration file, that says which keys are loaded. */
   readonly keyList?: string;
   readonly signers: readonly RemoteSigner[];

@@ -11,7 +11,7 @@ import { walletFile } from './prysm.ts';
 /** Which keys the clients' files hold, and which other files belong to them. */
 
 /** Where Rocket Pool, eth-docker and Prysm itself keep a wallet's password. */
-const usualPasswords = ['secret', '../../password.txt', '../../walletpassword.txt'];
+export const usualPasswords = ['secret', '../../password.txt', '../../walletpassword.txt'];
 
 /** Null for a key file that neither names its keys nor opens with a wallet's password. */
 export const readPublicKeys = async (

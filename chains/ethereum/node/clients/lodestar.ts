@@ -41,6 +41,7 @@ export const lodestar: ClientRules = {
         join(findFolder('cache'), `${kind}_keystores.cache`),
       ),
       passwordFolders: [{ keys: keystores, passwords: findFolder('secrets') }],
+      importPasswordFile: settings.get('importKeystoresPassword'),
       signers: isRemote
         ? remoteSigners
         : readRemoteKeys(view, listFiles(view, findFolder('remoteKeys'))),
