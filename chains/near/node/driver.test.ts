@@ -70,6 +70,18 @@ test('a standby reports that neard would look for the key elsewhere', async () =
   expect((await driver.health(false, signal)).distress?.message).toContain('validator_key_file');
 });
 
+test('once it responds, a health check costs one request', async () => {
+  const status = { chain_id: 'testnet', sync_info: { latest_block_height: 7, syncing: false } };
+  let requests = 0;
+  rpc.removeAllListeners('request').on('request', (_, response) => {
+    requests += 1;
+    response.end(JSON.stringify(status));
+  });
+  const health = await createDriver().driver.health(false, signal);
+  expect(health).toMatchObject({ synced: true, height: 7, client: { phase: 'ready' } });
+  expect(requests).toBe(1);
+});
+
 test('a neard started without its key is not restarted by the next demotion', async () => {
   const { driver, clock, did } = createDriver();
   await clock.run(driver.demote(signal));
