@@ -296,7 +296,7 @@ describe('distinct keys', () => {
   test('a standby that signs waits for finality after a restart, and needs no term', async () => {
     await chooseBirch();
     expect((await birch.check()).client?.mayHaveKey).toBe(false);
-    await birch.units.start(unit);
+    await birch.units.restart(unit);
     expect((await birch.check()).client?.mayHaveKey).toBe(true);
     await birch.demote();
     const start = async (): Promise<void> => birch.driver.start?.(never);

@@ -116,7 +116,6 @@ describe('a node that voted in this term before a power cut', () => {
   test('with insert-key, votes once finality has passed the head at its restart', async () => {
     const { driver, stand } = boot('insert-key');
     await driver.demote(harness.never);
-    await stand.start();
     const after = boot('insert-key', { stand });
     await after.units.start('polkadot.service');
     const head = harness.chain.height;
