@@ -5,6 +5,7 @@ import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
 import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { ensureStopped } from '../../chains/shared/node/node.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -80,9 +81,27 @@ const resolvePaths = ({ keyFiles, home, state }: HandOptions): HandOptions => ({
   state: state === undefined ? undefined : resolve(state),
 });
 
+export interface FirstInventory {
+  /** `distinct` keys are the node's own, and no other node has them. */
+  readonly keys: Inventory['state'] | 'distinct';
+  readonly text: string;
+}
+
 /** The inventory of a unit that has no guard yet. */
-export const takeFirstInventory = (config: GuardConfig, options: HandOptions): Promise<Inventory> =>
-  takeInventory(createMachine(config), { ...resolvePaths(options), stage: 'unbound' });
+export const takeFirstInventory = async (
+  config: GuardConfig,
+  options: HandOptions,
+): Promise<FirstInventory> => {
+  const machine = createMachine(config);
+  const inventory = await takeInventory(machine, { ...resolvePaths(options), stage: 'unbound' });
+  const keys = getHandOverRules(config.chain).keepsOwnKeys?.(config) ? 'distinct' : inventory.state;
+  return { keys, text: describeInventory(config, inventory) };
+};
+
+const printInventory = async ({ config }: NodeMachine, options: HandOptions): Promise<void> => {
+  const { keys, text } = await takeFirstInventory(config, options);
+  print(`keys=${keys}\nkeysText=${text}`);
+};
 
 /** Stores where the operator says that the client's key would be. */
 const namePlaces = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
@@ -99,6 +118,7 @@ const actions: Readonly<
   back: handBack,
   standby: setUpStandby,
   release: releaseStandby,
+  inventory: printInventory,
   'check-start': checkStart,
   'check-upgrade': checkUpgrade,
   places: namePlaces,

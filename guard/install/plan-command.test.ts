@@ -5,7 +5,7 @@ import { parseProperties } from '../../adapters/os/commands.ts';
 import { formatFacts } from '../../core/guard/installed-facts.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import type { Inventory } from '../hand-over/inventory.ts';
+import type { FirstInventory } from '../hand-over/command.ts';
 import { toCompanionDropIn, type Conflict } from './conflicts.ts';
 import { describePlan } from './plan-command.ts';
 
@@ -32,18 +32,18 @@ interface Node {
   /** The validator runs and its guard does not, unless this says otherwise. */
   readonly activeStates?: Record<string, string>;
   readonly loadState?: string;
-  readonly inventory?: Partial<Inventory> | Error;
+  readonly inventory?: Partial<FirstInventory> | Error;
 }
 
 const plan = async (node: Node): Promise<Record<string, string>> => {
-  const { chain = daemon, files = {}, loadState = 'loaded', inventory = { state: 'own' } } = node;
+  const { chain = daemon, files = {}, loadState = 'loaded', inventory } = node;
   const root = tempDirForTest('plan-');
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     if (typeof content === 'string') writeFileSync(join(root, path), content);
     else symlinkSync(content.link, join(root, path));
   }
-  const states = { [unit]: 'active', ...node.activeStates };
+  const states: Record<string, string> = { [unit]: 'active', ...node.activeStates };
   const paths = { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' };
   const output = await describePlan(
     {
@@ -53,7 +53,7 @@ const plan = async (node: Node): Promise<Record<string, string>> => {
         property === 'LoadState' ? loadState : (states[name] ?? 'inactive'),
       takeInventory: async () => {
         if (inventory instanceof Error) throw inventory;
-        return inventory as Inventory;
+        return { keys: 'own', text: 'described', ...inventory };
       },
     },
     { stop: false, keepRunning: true },
@@ -121,7 +121,7 @@ const upgrade = (file = '/unrelated'): Node => ({
   files: { '/opt/baton/hub-1/current': { link: 'release' }, [file]: '' },
 });
 const keyless = (state: string): Node => ({
-  inventory: { state: 'none' },
+  inventory: { keys: 'none' },
   activeStates: { [unit]: state },
 });
 const unknown = { client: 'leave-alone', warning: expect.stringContaining('EIO') as string };
@@ -130,7 +130,7 @@ test.each<[string, Node, Record<string, string>]>([
   ['its own key', {}, { client: 'leave-alone', newMarker: 'found', warning: '' }],
   ['a failed client', keyless('failed'), { client: 'guard', newMarker: '', disablesUnit: 'true' }],
   ['a client that starts', keyless('activating'), { client: 'leave-alone' }],
-  ['a gap', { inventory: { state: 'unknown', unknown: { cause: 'EIO', fix: '' } } }, unknown],
+  ['a gap', { inventory: { keys: 'unknown', text: 'EIO' } }, unknown],
   ['a failed inventory', { inventory: new Error('EIO\nclient=bind') }, unknown],
   ['a release', upgrade(), { client: 'guard', checksUpgrade: 'true' }],
   ['a keyless client', upgrade('/run/baton-guard/hub-1/keyless'), { checksUpgrade: 'false' }],

@@ -1,11 +1,9 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { registry } from '../../chains/registries/chains.ts';
-import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getGuardUnit, type GuardConfig } from '../config/config.ts';
-import type { Inventory } from '../hand-over/inventory.ts';
-import { describeInventory } from '../hand-over/key-search.ts';
+import type { FirstInventory } from '../hand-over/command.ts';
 import { readMarker } from '../state/marker.ts';
 import {
   findConflict,
@@ -23,7 +21,7 @@ export interface InstallHost {
   /** The root of the file system. */
   readonly root: string;
   readonly property: (unit: string, name: string) => Promise<string>;
-  readonly takeInventory: () => Promise<Inventory>;
+  readonly takeInventory: () => Promise<FirstInventory>;
 }
 
 const unitFolders = ['/etc', '/run', '/usr/local/lib', '/usr/lib'].map(
@@ -71,12 +69,9 @@ const isUp = async ({ property }: InstallHost, unit: string): Promise<boolean> =
 };
 
 const findKeys = async (host: InstallHost): Promise<{ keys: Keys; warning?: string }> => {
-  const { config } = host;
   try {
-    const inventory = await host.takeInventory();
-    if (getHandOverRules(config.chain).keepsOwnKeys?.(config)) return { keys: 'distinct' };
-    if (inventory.state !== 'unknown') return { keys: inventory.state };
-    return { keys: 'unknown', warning: describeInventory(config, inventory) };
+    const { keys, text } = await host.takeInventory();
+    return keys === 'unknown' ? { keys, warning: text } : { keys };
   } catch (error) {
     const warning = `It is unknown whether this node has its own key: ${(error as Error).message}.`;
     return { keys: 'unknown', warning };

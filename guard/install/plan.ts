@@ -1,10 +1,10 @@
 import { isBoundToGuard } from '../../core/guard/installed-units.ts';
+import type { FirstInventory } from '../hand-over/command.ts';
 import type { Marker } from '../state/marker.ts';
 
 /** What an installation does to the validator: leave it alone, or bind it to its guard. */
 
-/** `distinct` keys are the node's own, and no other node has them. */
-export type Keys = 'own' | 'none' | 'unknown' | 'distinct';
+export type Keys = FirstInventory['keys'];
 
 export interface InstallFlags {
   readonly stop: boolean;
