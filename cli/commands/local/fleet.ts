@@ -79,6 +79,7 @@ const smallFleetTiming = {
 /** Dozens of guards that poll as fast as in a drill would keep two cores busy. */
 const largeFleetTiming = {
   ...smallFleetTiming,
+  probeMs: 5_000,
   pollMs: 3_000,
   movingPollMs: 1_000,
   readTimeoutMs: 5_000,
