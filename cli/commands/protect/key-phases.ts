@@ -169,15 +169,15 @@ export const handOverPhase: Phase = {
   },
 };
 
-const isKeyRemoved = async (setup: Setup): Promise<boolean> => {
-  const files = await readKeyFiles(setup, getFirstHolder(await readConfig(setup)));
+const isKeyRemoved = async (setup: Setup, config: ValidatorConfig): Promise<boolean> => {
+  const files = await readKeyFiles(setup, getFirstHolder(config));
   return files?.handOver === 'none' && listPaths(files, 'kept').length === 0;
 };
 
 export const removeKeyPhase: Phase = {
   title: 'Remove the plain key',
   change: 'Opens the recovery copy again, asks, and shreds the key file that the hand-over kept.',
-  isDone: isKeyRemoved,
+  isDone: async (setup) => isKeyRemoved(setup, await readConfig(setup)),
   run: async (setup) => {
     const { context, validator } = setup;
     const config = await readConfig(setup);
@@ -208,7 +208,7 @@ export const removeKeyPhase: Phase = {
       );
     }
     context.output.progress('Waiting for the guard to confirm that.');
-    if (await pollUntil(context, searchMs, () => isKeyRemoved(setup), Boolean)) return;
+    if (await pollUntil(context, searchMs, () => isKeyRemoved(setup, config), Boolean)) return;
     const message = `The guard on ${config.holder} still reports the plain key.`;
     throw new Pause(message, `baton doctor ${validator}`);
   },
