@@ -48,6 +48,13 @@ export const formatPosition = (file: string, text: string, offset: number): stri
   return `${file}:${lines.length}:${String(lines.at(-1)).length + 1}`;
 };
 
+export const atPosition = (
+  { file, text }: { readonly file: string; readonly text: string },
+  offset: number,
+  { code, message, fix, reason, field }: FieldError,
+): BatonError =>
+  new BatonError(code, `${formatPosition(file, text, offset)}: ${message}`, { fix, reason, field });
+
 /**
  * Starts the message of a FieldError with its position in the file.
  * @param findOffset the offset of a field, or of its closest parent that the text has.
@@ -61,9 +68,7 @@ export const withPositions = <T>(
     return validate();
   } catch (error) {
     if (!(error instanceof FieldError)) throw error;
-    const position = formatPosition(source.file, source.text, findOffset(error.path));
-    const { code, message, fix, reason, field } = error;
-    throw new BatonError(code, `${position}: ${message}`, { fix, reason, field });
+    throw atPosition(source, findOffset(error.path), error);
   }
 };
 

@@ -1,5 +1,12 @@
 import { BatonError, type ErrorCode } from '../errors.ts';
-import { formatPosition, maxNesting, withPositions, type FieldPath } from './field-error.ts';
+import {
+  atPosition,
+  formatPosition,
+  maxNesting,
+  withPositions,
+  type FieldError,
+  type FieldPath,
+} from './field-error.ts';
 
 /**
  * Reads a JSON file that a user wrote. JSON.parse decides what is valid. Its errors often have no
@@ -159,6 +166,10 @@ const findOffset = (source: JsonSource, wanted: FieldPath): number => {
   });
   return found;
 };
+
+/** Starts the message with the file, line and column of the field, or of its closest parent. */
+export const placeInJson = (source: JsonSource, error: FieldError): BatonError =>
+  atPosition(source, findOffset(source, error.path), error);
 
 const parseJson = (source: JsonSource): unknown => {
   try {
