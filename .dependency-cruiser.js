@@ -41,6 +41,7 @@ const subfolders = {
     'unit',
     'machine',
     'launch',
+    'discovery',
     'companions',
     'reporting',
     'peers',

@@ -18,6 +18,7 @@ import {
 } from '../adapters/os/failure-log.ts';
 import { setUpNetwork } from '../adapters/os/network.ts';
 import { runHandCommand } from './hand-over/command.ts';
+import { runDiscovery } from './discovery/discover.ts';
 import { runListener } from './reporting/listener.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine/machine-facts.ts';
@@ -52,6 +53,7 @@ const main = async (): Promise<void> => {
     'key-file': { type: 'string', multiple: true },
     'held-here': { type: 'string' },
     restart: { type: 'string' },
+    discover: { type: 'string' },
     'check-unit': { type: 'string' },
     'stop-unit': { type: 'string' },
     'stop-companions': { type: 'string' },
@@ -73,6 +75,10 @@ const main = async (): Promise<void> => {
   );
   if (output !== null) {
     process.stdout.write(output);
+    return;
+  }
+  if (values.discover !== undefined) {
+    process.exitCode = await runDiscovery(values.discover);
     return;
   }
   const configFile = resolve(values.config ?? '/etc/baton/validator.json');

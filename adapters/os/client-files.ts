@@ -6,6 +6,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  readSync,
   realpathSync,
   statSync,
 } from 'node:fs';
@@ -51,6 +52,21 @@ export const readClientFile = (file: string): string | null => {
     return text;
   } finally {
     closeSync(fd);
+  }
+};
+
+/** Null if the file cannot be read, for whatever reason. It also opens without blocking. */
+export const readFileStart = (file: string, maxBytes: number): string | null => {
+  try {
+    const fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
+    try {
+      const start = Buffer.alloc(maxBytes);
+      return start.toString('utf8', 0, readSync(fd, start));
+    } finally {
+      closeSync(fd);
+    }
+  } catch {
+    return null;
   }
 };
 

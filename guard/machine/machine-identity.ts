@@ -8,14 +8,14 @@ import { findMount, type Machine } from './machine-facts.ts';
  * hypervisors keep a guest's UUID when they restore it or restart it on a second host.
  */
 
-type MachineFiles = Pick<Machine, 'read'>;
+export type MachineFiles = Pick<Machine, 'read'>;
 
 const bootIdFile = '/proc/sys/kernel/random/boot_id';
 const uuidPattern = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** Values that vendors leave in the firmware of many boards. */
 const placeholderUuid = /^(?:[0f-]+|.*-0006-000700080009|12345678-.*)$/;
 
-const readDmi = ({ read }: MachineFiles, name: string): string =>
+export const readDmi = ({ read }: MachineFiles, name: string): string =>
   read(`/sys/class/dmi/id/${name}`)?.trim() ?? '';
 
 /** The Nitro system puts the instance id there. Instances on Xen have none. */

@@ -1,5 +1,6 @@
-import { closeSync, constants, existsSync, openSync, readFileSync, readSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readFileStart } from '../../adapters/os/client-files.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
 import type { RunOnHost } from '../../adapters/os/containers.ts';
@@ -18,23 +19,8 @@ import { createStopSentinel } from './stop-sentinel.ts';
 
 const timeoutMs = 5_000;
 
-/**
- * Null if the sandbox hides the file, or it is missing. Opens without blocking, because another
- * user may put a pipe in the file's place.
- */
-export const readHead = (file: string): string | null => {
-  try {
-    const fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
-    try {
-      const head = Buffer.alloc(maxScriptBytes);
-      return head.toString('utf8', 0, readSync(fd, head));
-    } finally {
-      closeSync(fd);
-    }
-  } catch {
-    return null;
-  }
-};
+/** Null if the sandbox hides the file, or it is missing. */
+export const readHead = (file: string): string | null => readFileStart(file, maxScriptBytes);
 
 const hasProcess = (pid: number): boolean => {
   try {

@@ -52,7 +52,7 @@ export const buildStack = async (folder: string, plugins: Plugin[] = []): Promis
   ]) {
     cpSync(join(root, path), join(folder, path), { recursive: true });
   }
-  for (const path of ['documents', 'templates', 'build/node-sums.txt']) {
+  for (const path of ['documents', 'templates', 'build/node-sums.txt', 'scripts/discover.sh']) {
     cpSync(join(root, 'infra', path), join(folder, basename(path)), { recursive: true });
   }
   await bundleGuard({ outdir: join(folder, 'guard'), plugins });

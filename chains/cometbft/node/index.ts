@@ -14,6 +14,7 @@ export const cometbftNodeCode: NodeCode = {
       });
   },
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  discovery: async () => (await import('./discovery.ts')).discoverClient,
   handOver: cometbftHandOver,
   trySignature: tryEd25519,
 };

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
 import { listClientFolder, readClientFile } from '../../../adapters/os/client-files.ts';
 import { listFlagValues, toPlainInvocation, type Invocation } from '../../interface/node/launch.ts';
+import { findLocalUrl } from '../../shared/node/local-url.ts';
 
 /** Finds a CometBFT node's home folder, and reads and edits its config.toml. */
 
@@ -20,6 +21,8 @@ export interface NodeHome {
   readonly signerAddress: string;
   /** A flag or variable sets `signerAddress`, so config.toml has no effect on it. */
   readonly isOverridden: boolean;
+  /** Where its RPC listens, as the node sees it. */
+  readonly rpcAddress: string | undefined;
   /** The URL of the node's RPC. Null if it has none, or if a container may publish another port. */
   readonly rpc: string | null;
 }
@@ -65,18 +68,18 @@ export const withSignerAddress = (text: string, address: string): string => {
 const toConfigFile = (home: string): string => join(home, 'config', 'config.toml');
 
 /** `gaiad` reads GAIAD_HOME, and keeps its files in ~/.gaia or ~/.gaiad. */
-const getProgramName = ({ args: [program = ''], environment }: Invocation): string =>
+export const getDaemonName = ({ args: [program = ''], environment }: Invocation): string =>
   environment['DAEMON_NAME'] ?? basename(program);
 
 /** The folders in the user's home that are named after the program. */
-export const listUsualHomes = (command: Invocation): string[] => {
-  const program = getProgramName(command);
+const listUsualHomes = (command: Invocation): string[] => {
+  const program = getDaemonName(command);
   return [`.${program}`, `.${program.replace(/d$/, '')}`];
 };
 
 /** The home that a flag or one of the node's own variables names. */
 export const findNamedHome = (command: Invocation): string | undefined => {
-  const variables = [`${getProgramName(command).toUpperCase()}_HOME`, 'CMTHOME', 'TMHOME'];
+  const variables = [`${getDaemonName(command).toUpperCase()}_HOME`, 'CMTHOME', 'TMHOME'];
   return (
     listFlagValues(command, ['--home']).at(-1) ??
     variables.map((name) => command.environment[name]).find(Boolean)
@@ -131,19 +134,9 @@ export const findOverride = (command: Invocation, setting: string): string | und
     name.endsWith(`_${setting.toUpperCase().replace('.', '_')}`),
   )?.[1];
 
-/** Takes a port, a URL, or a listen address such as `tcp://0.0.0.0:14957`. */
-export const toRpcUrl = (text: string): string => {
-  const [, host = '', port] = /^(?:tcp:\/\/)?(?:([^/,]*):)?(\d+)(?:,.*)?$/.exec(text) ?? [];
-  if (port === undefined) return text;
-  return `http://${['', '0.0.0.0', '[::]'].includes(host) ? '127.0.0.1' : host}:${port}`;
-};
-
-const findRpc = (command: Invocation, text: string): string | null => {
+const findRpcAddress = (command: Invocation, text: string): string | undefined => {
   const [, table = ''] = text.split(/^[ \t]*\[rpc\][^\n]*\n/m);
-  const address =
-    findOverride(command, 'rpc.laddr') ?? readSetting(splitAtFirstTable(table)[0], 'laddr');
-  const url = toRpcUrl(address ?? '');
-  return command.image === null && /^http:[^$]+$/.test(url) ? url : null;
+  return findOverride(command, 'rpc.laddr') ?? readSetting(splitAtFirstTable(table)[0], 'laddr');
 };
 
 const readHome = (command: Invocation, given: string | undefined): NodeHome | null => {
@@ -158,6 +151,7 @@ const readHome = (command: Invocation, given: string | undefined): NodeHome | nu
     if (located === null) throw new Error(`${name} is ${path}, which is not on this machine`);
     return located;
   };
+  const rpcAddress = findRpcAddress(command, text);
   const override = findOverride(command, signerSetting);
   return {
     ...found,
@@ -167,7 +161,8 @@ const readHome = (command: Invocation, given: string | undefined): NodeHome | nu
     stateFile: readPath('priv_validator_state_file', 'data/priv_validator_state.json'),
     signerAddress: override ?? readSetting(text, signerSetting) ?? '',
     isOverridden: override !== undefined,
-    rpc: findRpc(command, text),
+    rpcAddress,
+    rpc: command.image === null ? findLocalUrl(command, rpcAddress) : null,
   };
 };
 

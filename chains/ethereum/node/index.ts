@@ -45,6 +45,7 @@ export const ethereumNodeCode: NodeCode = {
       });
   },
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  discovery: async () => (await import('./discovery.ts')).discoverClient,
   handOver: ethereumHandOver,
   trySignature: tryBls,
 };

@@ -1,4 +1,5 @@
 import type { ClientCheck } from './client-check.ts';
+import type { DiscoverClient } from './discovery.ts';
 import type { Driver, DriverOptions } from './driver.ts';
 import type { HandOverRules } from './hand-over.ts';
 import type { MemberDriver, MemberDriverOptions } from './member-driver.ts';
@@ -16,6 +17,8 @@ export interface NodeCode {
   readonly memberDriver?: () => Promise<(options: MemberDriverOptions) => MemberDriver>;
   /** Reports the node's client version and settings to `baton doctor`. */
   readonly clientCheck?: () => Promise<ClientCheck>;
+  /** Recognizes the client for `baton protect`, which otherwise asks for its unit and settings. */
+  readonly discovery?: () => Promise<DiscoverClient>;
   readonly handOver: HandOverRules;
   /**
    * Whether a throwaway key gives a right signature, through the code that signs with a real key or

@@ -5,6 +5,7 @@ import { nearHandOver } from './hand-over.ts';
 export const nearNodeCode: NodeCode = {
   driver: async () => (await import('./driver.ts')).createDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  discovery: async () => (await import('./discovery.ts')).discoverClient,
   handOver: nearHandOver,
   trySignature: tryEd25519,
 };

@@ -46,21 +46,23 @@ const readKeySetting = (configFile: string): string => {
   }
 };
 
-const readHome = (folder: string, locate: (path: string) => string[]): Home => {
+export const readHome = (folder: string, locate: (path: string) => string[]): Home => {
   const configFile = join(folder, 'config.json');
   const setting = readKeySetting(configFile);
   const keyFiles = isAbsolute(setting) ? locate(setting) : [join(folder, setting)];
   return { folder, configFile, setting, keyFiles };
 };
 
+/** As the client sees it. */
+export const findHomePath = (client: Invocation): string =>
+  listFlagValues(client, ['--home']).at(-1) ??
+  client.environment['NEAR_HOME'] ??
+  join(client.userHome ?? '$HOME', '.near');
+
 /** Where the launch does not show the home, the operator has named it. */
 const listHomes = (clients: readonly Invocation[], search: ClientSearch, named: string): Home[] =>
   clients.map((client) => {
-    const path =
-      listFlagValues(client, ['--home']).at(-1) ??
-      client.environment['NEAR_HOME'] ??
-      join(client.userHome ?? '$HOME', '.near');
-    const [folder = named] = search.locate(client, [path]);
+    const [folder = named] = search.locate(client, [findHomePath(client)]);
     return readHome(folder, (file) => search.locate(client, [file]));
   });
 

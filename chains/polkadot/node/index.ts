@@ -4,5 +4,6 @@ import { polkadotHandOver } from './hand-over.ts';
 export const polkadotNodeCode: NodeCode = {
   driver: async () => (await import('./driver.ts')).createDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  discovery: async () => (await import('./discovery.ts')).discoverClient,
   handOver: polkadotHandOver,
 };

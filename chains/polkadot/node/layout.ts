@@ -17,7 +17,7 @@ import { parseNode } from '../config.ts';
 
 /** A Substrate node signs with the files in `--keystore-path`, or else in BASE/chains/ID/keystore. */
 
-export const nodeFlags = ['--validator', '--base-path', '--keystore-path', '--rpc-methods'];
+const nodeFlags = ['--validator', '--base-path', '--keystore-path', '--rpc-methods'];
 const otherCommands =
   /^(key|purge-chain|build-spec|check-block|chain-info|revert|benchmark|(export|import)-[a-z-]+|[a-z]+-worker)$/;
 

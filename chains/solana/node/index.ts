@@ -5,6 +5,7 @@ import { solanaHandOver } from './hand-over.ts';
 export const solanaNodeCode: NodeCode = {
   driver: async () => (await import('./driver.ts')).createDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
+  discovery: async () => (await import('./discovery.ts')).discoverClient,
   handOver: solanaHandOver,
   trySignature: tryEd25519,
 };

@@ -37,7 +37,7 @@ const parseAddress = (text: string): string | null => {
   }
 };
 
-const readAddress = (file: string): string | null => parseAddress(readKeyCandidate(file));
+export const readAddress = (file: string): string | null => parseAddress(readKeyCandidate(file));
 
 const readIdentitySetting = (client: Invocation, kind: SolanaNode['client']): readonly string[] => {
   if (kind === 'agave' || !isFiredancer(client)) return readAgaveSettings(client).identity.values;

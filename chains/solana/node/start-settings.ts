@@ -6,7 +6,7 @@ import type { AdminAccess } from '../../interface/node/client-check.ts';
 import { getProgramName } from '../../shared/node/client-search.ts';
 import { listFlagValues, type Invocation } from '../../interface/node/launch.ts';
 
-/** The settings of agave and Firedancer that concern a key, the tower or the admin commands. */
+/** The settings of agave and Firedancer that concern a key, the tower, the RPC or admin commands. */
 
 export interface Setting {
   /** As the operator finds it: a flag, or a key and its file. */
@@ -20,6 +20,7 @@ export interface StartSettings {
   readonly voters: Setting;
   readonly voteAccount: Setting;
   readonly ledger: Setting;
+  readonly rpcPort: string | undefined;
   /** The settings that are on, but must not be, each with the reason. */
   readonly forbidden: readonly (readonly [name: string, reason: string])[];
 }
@@ -55,6 +56,7 @@ export const readAgaveSettings = (client: Invocation): StartSettings => {
     voters: read('--authorized-voter'),
     voteAccount: read('--vote-account'),
     ledger: { name: '--ledger', values: [read('--ledger', '-l').values.at(-1) ?? 'ledger'] },
+    rpcPort: read('--rpc-port').values.at(-1),
     forbidden: forbiddenFlags.filter(([flag]) => read(flag).values.length > 0),
   };
 };
@@ -75,6 +77,7 @@ const firedancerFile = z.object({
   hugetlbfs: z.object({ mount_path: z.string().default('/mnt/.fd') }).prefault({}),
   log: z.object({ path }).prefault({}),
   ledger: z.object({ path, require_tower: z.boolean().default(false) }).prefault({}),
+  rpc: z.object({ port: z.coerce.string().optional() }).prefault({}),
   consensus: z
     .object({ identity_path: path, vote_account_path: path, authorized_voter_paths: pathList })
     .prefault({}),
@@ -127,6 +130,7 @@ export const readFiredancerSettings = (client: Invocation, file: string): StartS
     user,
     scratch_directory: scratch,
     ledger,
+    rpc,
     consensus,
     paths,
   } = readFiredancerFile(file);
@@ -150,6 +154,7 @@ export const readFiredancerSettings = (client: Invocation, file: string): StartS
       ? toSetting('vote_account', paths.vote_account)
       : toSetting('vote_account_path', consensus.vote_account_path),
     ledger: toSetting('[ledger] path', paths ? '' : ledger.path || `${base}/ledger`),
+    rpcPort: rpc.port,
     forbidden: ledger.require_tower ? [[`require_tower in ${file}`, noTower]] : [],
   };
 };

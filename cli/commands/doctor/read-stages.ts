@@ -7,7 +7,7 @@ import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
-import { isAdded } from '../../operations/nodes/is-added.ts';
+import { listNodesToAdd } from '../../operations/nodes/is-added.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import type { ValidatorReading } from '../../operations/checks/check-validator.ts';
 import { observedValue } from '../../../core/observed.ts';
@@ -36,16 +36,13 @@ const readLocalFile = async (
   }
 };
 
-const listNodesToAdd = async (
+const listAddArguments = async (
   context: Context,
   config: ValidatorConfig,
   local: LocalFile,
 ): Promise<string[]> => {
-  const names: string[] = [];
-  for (const node of config.nodes) {
-    const assumeAdded = logAndReturn(`Reading the report of ${node.name}`, true);
-    if (!(await isAdded(context, config.id, node).catch(assumeAdded))) names.push(node.name);
-  }
+  const assumeAdded = logAndReturn(`Reading a node's report for ${config.id}`, true);
+  const names = await listNodesToAdd(context, config, assumeAdded);
   const isAmbiguous = names.length > 0 && local.validators.length > 1;
   return isAmbiguous ? [...names, '--validator', config.id] : names;
 };
@@ -110,7 +107,7 @@ export const readStages = async (
       config,
       file: options.file ?? defaultFile,
       fileNodes: inFile && {
-        toAdd: await listNodesToAdd(context, inFile, local),
+        toAdd: await listAddArguments(context, inFile, local),
         areStored: canonicalJson(inFile.nodes) === canonicalJson(config?.nodes ?? []),
       },
       isSealed: reading?.isPrepared === true && (await isSealed(context, reading)),

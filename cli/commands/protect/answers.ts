@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
-import type { FieldError } from '../../../core/config/field-error.ts';
-import { readJson } from '../../../core/config/json-text.ts';
+import { placeInJson, readJson } from '../../../core/config/json-text.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';
 import { describeAnswers, type DescribeAnswers } from './describe.ts';
 
@@ -25,9 +24,5 @@ export const readAnswers = (file: string): ProtectAnswers => {
   const answers = readJson(source, (value) =>
     parseFields(protectAnswers, value, { what: file, code: 'InputInvalid' }),
   );
-  const throwAtLine = (error: FieldError): never =>
-    readJson(source, () => {
-      throw error;
-    });
-  return { ...answers, throwAtLine };
+  return { ...answers, placeError: (error) => placeInJson(source, error) };
 };

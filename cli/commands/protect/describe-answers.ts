@@ -4,6 +4,7 @@ import { FieldError, type FieldPath } from '../../../core/config/field-error.ts'
 import { getEndpointId, listVantageWarnings } from '../../../core/config/vantage.ts';
 import { formatList } from '../../../core/format.ts';
 import { BatonError } from '../../../core/errors.ts';
+import type { Discovery } from '../../../core/guard/discovery.ts';
 import { readPath } from '../../../core/parse.ts';
 import type { Context } from '../../operations/context.ts';
 import { toUniqueName, toVantages } from '../../operations/discovery/endpoint.ts';
@@ -18,12 +19,12 @@ import { proposeWitness, type GuardSubject } from '../../operations/init/guard-p
 import type { DraftNode } from '../../operations/init/node-prompts.ts';
 import { minVantages, type Entry } from '../../operations/init/prompts.ts';
 import { sshDestination } from '../../operations/ssh/host.ts';
-import type { NodeFindings } from '../../operations/ssh/inspect.ts';
 import type { DescribeSource } from './describe-source.ts';
 import {
   describeInspection,
   findOnlyUnit,
   inspectHost,
+  listCandidates,
   noFindings,
   toKnownAnswers,
   type OpenHost,
@@ -51,17 +52,17 @@ export const describeAnswers = z.strictObject({
 });
 export type DescribeAnswers = z.infer<typeof describeAnswers> & {
   /** Starts the message with the file, line and column of the answer, or of its closest parent. */
-  readonly throwAtLine: (error: FieldError) => never;
+  readonly placeError: (error: FieldError) => BatonError;
 };
 
 /** Of the errors in the drafted validators.yaml, only those in `nodes` surely come from an answer. */
 export const rethrowAtAnswer = (answers: DescribeAnswers, error: unknown): never => {
   if (!(error instanceof FieldError)) throw error;
   const { code, message, fix, reason, field, path } = error;
-  if (path[0] !== 'validators') return answers.throwAtLine(error);
+  if (path[0] !== 'validators') throw answers.placeError(error);
   if (path[2] !== 'nodes') throw error;
   const parts = { fix, reason, field, path: path.slice(2) };
-  return answers.throwAtLine(new FieldError(code, message, parts));
+  throw answers.placeError(new FieldError(code, message, parts));
 };
 
 const refuse = (path: FieldPath, message: string, fix: string): FieldError =>
@@ -93,7 +94,7 @@ const addVantages = (entry: Entry, urls: readonly string[] = []): Vantage[] => {
   );
 };
 
-const toNode = (answer: NodeAnswer, index: number, found: NodeFindings): DraftNode => {
+const toNode = (answer: NodeAnswer, index: number, found: Discovery): DraftNode => {
   const { name, ssh: _ssh, unit: _unit, id: givenId, power: givenPower, ...given } = answer;
   const id = givenId ?? found.id;
   if (id === undefined) {
@@ -114,14 +115,14 @@ const toNode = (answer: NodeAnswer, index: number, found: NodeFindings): DraftNo
   return { name, ...(id !== null && { id }), ...found.site, ...given, ...(power && { power }) };
 };
 
-const chooseUnit = (node: string, answers: DescribeAnswers, found: NodeFindings): string => {
+const chooseUnit = (node: string, answers: DescribeAnswers, found: Discovery): string => {
   const own = answers.nodes?.find(({ name }) => name === node)?.unit;
   const unit = own ?? answers.unit ?? findOnlyUnit(found);
   if (unit !== undefined) return unit;
-  const candidates = found.units.map((candidate) => candidate.unit);
+  const candidates = listCandidates(found);
   throw refuse(
     ['unit'],
-    candidates.length === 0
+    found.units.length === 0
       ? `Baton could not find out the validator's systemd unit on ${node}`
       : `the validator's systemd unit on ${node} may be any of ${formatList(candidates)}`,
     `Add "unit" to the answers file, for all nodes or in the entry of ${node}.`,
@@ -158,7 +159,7 @@ const toInstall = (
   node: string,
   subject: GuardSubject,
   answers: DescribeAnswers,
-  found: NodeFindings,
+  found: Discovery,
 ): InstallAnswers => {
   const { chain, vantages } = subject;
   const known = toKnownAnswers(subject, found, chooseUnit(node, answers, found));
@@ -199,8 +200,8 @@ export const createAnswersSource = (
   answers: DescribeAnswers,
   openHost: OpenHost,
 ): DescribeSource => {
-  const findings = new Map<string, NodeFindings>();
-  const survey = async (node: string, chain: ChainConfig): Promise<NodeFindings> => {
+  const findings = new Map<string, Discovery>();
+  const survey = async (node: string, chain: ChainConfig): Promise<Discovery> => {
     const result = await inspectHost(context, openHost(node), chain);
     for (const line of describeInspection(node, result)) context.output.progress(line);
     const found = result instanceof BatonError ? noFindings : result;

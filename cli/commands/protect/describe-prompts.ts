@@ -1,5 +1,6 @@
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
+import type { Discovery } from '../../../core/guard/discovery.ts';
 import { prompt, promptYesNo, withBackNavigation, type Terminal } from '../../io/prompt.ts';
 import type { Context } from '../../operations/context.ts';
 import { promptGuards, promptUnit } from '../../operations/init/guard-prompts.ts';
@@ -11,7 +12,6 @@ import {
   type PromptDeps,
 } from '../../operations/init/prompts.ts';
 import { sshDestination } from '../../operations/ssh/host.ts';
-import type { NodeFindings } from '../../operations/ssh/inspect.ts';
 import type { DescribeSource } from './describe-source.ts';
 import {
   describeInspection,
@@ -79,7 +79,7 @@ const promptFindings = async (
   terminal: Terminal,
   node: string,
   inspect: (destination?: string) => Promise<Inspection>,
-): Promise<NodeFindings> => {
+): Promise<Discovery> => {
   let destination: string | undefined;
   do {
     const found = await inspect(destination);
@@ -96,8 +96,8 @@ const promptFindings = async (
 };
 
 const createSource = (terminal: Terminal, deps: PromptDeps, inspect: Inspect): DescribeSource => {
-  const findings = new Map<string, NodeFindings>();
-  const survey = async (node: string, chain: ChainConfig): Promise<NodeFindings> => {
+  const findings = new Map<string, Discovery>();
+  const survey = async (node: string, chain: ChainConfig): Promise<Discovery> => {
     const found = await promptFindings(terminal, node, (given) => inspect(node, chain, given));
     findings.set(node, found);
     return found;

@@ -1,22 +1,27 @@
+import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import type { NamedSite } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { formatList } from '../../../core/format.ts';
+import type { DiscoveredUnit, Discovery } from '../../../core/guard/discovery.ts';
 import type { Context } from '../../operations/context.ts';
 import type { InstallAnswers } from '../../operations/draft/answers.ts';
-import { proposeSocket } from '../../operations/draft/guard-settings.ts';
+import { proposeSocket, type GuardSettings } from '../../operations/draft/guard-settings.ts';
 import type { GuardSubject } from '../../operations/init/guard-prompts.ts';
-import type { SshHost } from '../../operations/ssh/host.ts';
-import { inspectNode, type FoundUnit, type NodeFindings } from '../../operations/ssh/inspect.ts';
 
 /** Turns what the nodes show into answers. */
 
-export type OpenHost = (node: string, destination?: string) => SshHost;
+export interface InspectableHost {
+  /** @throws BatonError SetupFailed. */
+  discover(chain: ChainConfig): Promise<Discovery>;
+}
+
+export type OpenHost = (node: string, destination?: string) => InspectableHost;
 
 /** The findings, or why SSH gave none. */
-export type Inspection = NodeFindings | BatonError;
+export type Inspection = Discovery | BatonError;
 
-export const noFindings: NodeFindings = { id: undefined, site: undefined, units: [] };
+export const noFindings: Discovery = { units: [], unreadUnits: [] };
 
 /** validators.yaml names only what differs from the stack's own account and Region. */
 const omitHome = ({ stackReader }: Context, { account, region }: NamedSite): NamedSite => ({
@@ -26,11 +31,11 @@ const omitHome = ({ stackReader }: Context, { account, region }: NamedSite): Nam
 
 export const inspectHost = async (
   context: Context,
-  host: SshHost,
+  host: InspectableHost,
   chain: ChainConfig,
 ): Promise<Inspection> => {
   try {
-    const found = await inspectNode(host, chain);
+    const found = await host.discover(chain);
     return { ...found, site: found.site && omitHome(context, found.site) };
   } catch (error) {
     if (error instanceof BatonError) return error;
@@ -38,12 +43,28 @@ export const inspectHost = async (
   }
 };
 
-const describeUnit = (found: FoundUnit): string[] => {
-  const { unit, name, user, home, isRunning, feeRecipients } = found;
-  const place = home === undefined ? '' : ` in ${home}`;
+const listUnknown = (settings: GuardSettings): string[] =>
+  Object.entries(settings).flatMap(([field, value]) => {
+    if (isRecord(value)) return listUnknown(value).map((inner) => `${field}.${inner}`);
+    return value === null ? [field] : [];
+  });
+
+const omitUnknown = (settings: GuardSettings): GuardSettings =>
+  Object.fromEntries(
+    Object.entries(settings)
+      .filter(([, value]) => value !== null)
+      .map(([field, value]) => [field, isRecord(value) ? omitUnknown(value) : value]),
+  );
+
+const describeUnit = (found: DiscoveredUnit): string[] => {
+  const { unit, name, user, home, isRunning, isInContainer, guard, feeRecipients } = found;
+  const verb = isRunning ? 'runs' : 'is set up to run';
+  const manner = isInContainer ? 'as a container' : `as ${user ?? 'an unknown user'}`;
+  const unknown = listUnknown({ ...guard, feeRecipients });
   return [
-    `  ${unit} ${isRunning ? 'runs' : 'is set up to run'} ${name} as ${user}${place}.`,
+    `  ${unit} ${verb} ${name ?? 'the client'} ${manner}${home ? ` in ${home}` : ''}.`,
     ...(feeRecipients ? [`  Its fees go to ${formatList(feeRecipients)}.`] : []),
+    ...(unknown.length > 0 ? [`  Baton could not find out ${formatList(unknown)}.`] : []),
   ];
 };
 
@@ -51,19 +72,23 @@ export const describeInspection = (name: string, found: Inspection): string[] =>
   if (found instanceof BatonError) {
     return [`! Baton cannot inspect ${name}: ${found.message}`, `  ${found.fix}`];
   }
-  const { id, units } = found;
+  const { id, units, unreadUnits } = found;
   const machine = id === null ? 'outside EC2, and has no id yet' : (id ?? 'an EC2 instance');
   return [
     `${name} is ${machine}.`,
     ...(units.length === 0
       ? ['  Baton recognizes no unit of the client.']
       : units.flatMap(describeUnit)),
+    ...unreadUnits.map(({ unit }) => `  Baton cannot tell what ${unit} runs.`),
   ];
 };
 
+export const listCandidates = ({ units, unreadUnits }: Discovery): string[] =>
+  [...units, ...unreadUnits.filter(({ isActive }) => isActive)].map(({ unit }) => unit);
+
 /** Of several units, even the only running one may belong to another validator. */
-export const findOnlyUnit = ({ units }: NodeFindings): string | undefined =>
-  units.length === 1 ? units[0]?.unit : undefined;
+export const findOnlyUnit = (found: Discovery): string | undefined =>
+  listCandidates(found).length === 1 ? found.units[0]?.unit : undefined;
 
 /** The fields of a guard's `chain` that belong to the validator, and not to one of its nodes. */
 const listSharedFields = ({ kind, mode }: ChainConfig): string[] => {
@@ -75,7 +100,7 @@ const listSharedFields = ({ kind, mode }: ChainConfig): string[] => {
 /** The answers that follow from a node's unit, and from the guard's file of another node. */
 export const toKnownAnswers = (
   { chain, sibling }: GuardSubject,
-  { units }: NodeFindings,
+  { units }: Discovery,
   unit: string,
 ): InstallAnswers => {
   const found = units.find((candidate) => candidate.unit === unit);
@@ -84,9 +109,9 @@ export const toKnownAnswers = (
   );
   return {
     unit,
-    // A client that was not found may run in a container, which sees only some folders.
-    socket: found && proposeSocket(unit),
-    feeRecipients: found?.feeRecipients,
-    guard: { ...found?.guard, ...Object.fromEntries(shared) },
+    // A container sees only some folders, and a client that was not found may run in one.
+    socket: found?.isInContainer === false ? proposeSocket(unit) : undefined,
+    feeRecipients: found?.feeRecipients ?? undefined,
+    guard: { ...omitUnknown(found?.guard ?? {}), ...Object.fromEntries(shared) },
   };
 };

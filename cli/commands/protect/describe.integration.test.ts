@@ -5,11 +5,12 @@ import { stringify } from 'yaml';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { hasId } from '../../../core/config/draft.ts';
 import type { NamedSite } from '../../../core/config/site.ts';
+import { BatonError } from '../../../core/errors.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import {
   cometbftFiles,
+  discoverFakeNode,
   ec2Files,
-  installFakeNodes,
   type FakeNode,
 } from '../../../test/support/cli/fake-nodes.ts';
 import { fakeLookup, hubChain, scriptedTerminal } from '../../../test/support/cli/init.ts';
@@ -18,9 +19,10 @@ import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
 import { guardFilePath } from '../../operations/draft/next-steps.ts';
 import { readGuardFile } from '../../operations/nodes/guard-file.ts';
-import { openSshHost, type SshHost } from '../../operations/ssh/host.ts';
+import { openSshHost } from '../../operations/ssh/host.ts';
 import { readAnswers } from './answers.ts';
 import { describeNodes, isDescribed } from './describe.ts';
+import type { InspectableHost } from './describe-survey.ts';
 import { Hosts } from './hosts.ts';
 
 const validator = validatorId.parse('hub-1');
@@ -51,6 +53,11 @@ const birch = {
 const server = { units: { 'gaiad.service': gaiad }, files: gaiaFiles(26657) ?? {} };
 const twoUnits = { ...birch, units: { ...birch.units, 'old.service': gaiad } };
 const both = { nodes: [{ name: 'amber' }, { name: 'birch' }] };
+
+let reachable: Readonly<Record<string, FakeNode>> = {};
+const installFakeNodes = (nodes: typeof reachable): void => {
+  reachable = nodes;
+};
 
 let file = '';
 const watch = (entry: object = {}): void => {
@@ -110,20 +117,21 @@ const run = async (
     name,
     ssh,
   ]);
-  const connect = (destination: string): SshHost => ({
-    destination,
-    run: (...args) => {
+  const discoverAt = (destination: string): InspectableHost => ({
+    discover: async (chain) => {
       connections.push(destination);
-      return openSshHost(destination).run(...args);
+      const node = reachable[destination];
+      if (node) return discoverFakeNode(node, chain);
+      throw new BatonError('SetupFailed', `${destination} is unreachable`, { fix: 'Check SSH.' });
     },
   });
-  const hosts = new Hosts(connect, [...answered, ...Object.entries(destinations)]);
+  const hosts = new Hosts(openSshHost, [...answered, ...Object.entries(destinations)]);
   await describeNodes(context, {
     validator,
     file,
     answers,
     lookup: fakeLookup,
-    openHost: (node, destination) => hosts.open(node, destination),
+    openHost: (node, destination) => discoverAt(hosts.open(node, destination).destination),
   });
   expect(remaining).toEqual([]);
   expect(await isDescribed(file, validator)).toBe(true);
@@ -180,6 +188,21 @@ describe('at a terminal', () => {
       unit: 'hub.service',
       chain: { rpc: 'http://127.0.0.1:14957' },
     });
+  });
+
+  test('asks for the unit beside one that it cannot read, and for what a container hides', async () => {
+    const units = {
+      'hub.service': { start: '/bin/docker run -v /home/gaia:/h img start --home /h/.gaia' },
+      'other.service': { start: '/bin/docker compose up', running: true },
+    } as const;
+    const image = JSON.stringify([{ Config: { Entrypoint: ['gaiad'] } }]);
+    const runtime = (command: string) => (command.endsWith('inspect img') ? image : undefined);
+    installFakeNodes({ amber: { ...amber, units, runtime } });
+    const { text } = await run(['amber', '', 'one', 'hub', '/run/signer/hub.sock', '4000', '']);
+    expect(text).toMatchSnapshot();
+    expect(readGuards()).toMatchObject([
+      { chain: { rpc: 'http://127.0.0.1:4000', socket: 'unix:///run/signer/hub.sock' } },
+    ]);
   });
 
   test('takes the beacon API and fee recipient from an Ethereum client', async () => {

@@ -11,8 +11,11 @@ import { exitCodes } from '../../io/exit-codes.ts';
 import { apply } from '../../operations/apply/apply.ts';
 import { fenceTest } from '../../operations/fence-test/fence-test.ts';
 import { addNodes, type AddOptions } from '../../operations/nodes/add.ts';
-import { isAdded } from '../../operations/nodes/is-added.ts';
+import { discoverNode } from '../../operations/nodes/discover.ts';
+import { Ejected } from '../../operations/nodes/ejected.ts';
+import { listNodesToAdd } from '../../operations/nodes/is-added.ts';
 import { readSingleOperator } from '../../operations/single-operator.ts';
+import type { OpenHost } from './describe-survey.ts';
 import { describeNodes, isDescribed } from './describe.ts';
 import {
   hasBegunEnrolment,
@@ -30,16 +33,21 @@ import { startStandbyClients } from './standby-clients.ts';
 
 export const describePhase: Phase = {
   title: 'Describe the nodes',
-  change: 'Reads the machines through SSH, and writes the nodes into the files of this folder.',
+  change:
+    'Reads the machines through SSH, copies Node to those that lack it, and writes the nodes into the files of this folder.',
   isDone: async (setup) =>
     (await hasBegunEnrolment(setup)) || isDescribed(setup.options.file, setup.validator),
-  run: ({ context, validator, options: { file }, answers, hosts }) =>
-    describeNodes(context, {
-      validator,
-      file,
-      answers,
-      openHost: (node, destination) => hosts.open(node, destination),
-    }),
+  run: ({ context, validator, options: { file, from }, answers, hosts }) => {
+    let ejected: Ejected | undefined;
+    const progress = (line: string): void => context.output.progress(line);
+    const openHost: OpenHost = (node, destination) => {
+      ejected ??= new Ejected(from);
+      const deps = { ejected, progress };
+      const host = hosts.open(node, destination);
+      return { discover: (chain) => discoverNode(host, chain, deps) };
+    };
+    return describeNodes(context, { validator, file, answers, openHost });
+  },
 };
 
 /** EC2 needs a moment to show the machine its new role. */
@@ -69,9 +77,7 @@ export const addPhase: Phase = {
     'Gives each machine an IAM role and a guard. The validator keeps signing, and a standby may restart.',
   isDone: async (setup) => {
     if (await hasBegunEnrolment(setup)) return true;
-    const { id, nodes } = await readConfig(setup);
-    const added = await Promise.all(nodes.map((node) => isAdded(setup.context, id, node)));
-    return added.every(Boolean);
+    return (await listNodesToAdd(setup.context, await readConfig(setup))).length === 0;
   },
   run: async (setup) => {
     const { context, validator, answers } = setup;

@@ -1,9 +1,9 @@
-import { toRpcUrl } from '../../../chains/cometbft/node/node-home.ts';
 import { z } from 'zod';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { node as ethereum } from '../../../chains/ethereum/config.ts';
 import { node as near } from '../../../chains/near/config.ts';
 import { node as polkadot } from '../../../chains/polkadot/config.ts';
+import { toRpcUrl } from '../../../chains/shared/node/local-url.ts';
 import { createRpc } from '../../../chains/shared/rpc/rpc.ts';
 import { node as solana } from '../../../chains/solana/config.ts';
 import { node as systemd } from '../../../chains/systemd/config.ts';

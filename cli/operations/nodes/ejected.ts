@@ -3,13 +3,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
 import { create, extract } from 'tar';
 import { parse } from 'yaml';
 import { buffer } from 'node:stream/consumers';
 import { sha256Hex } from '../../../adapters/aws/deployment/install-bucket.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { version } from '../../../adapters/os/installation.ts';
-import { setupFailed } from './step.ts';
+import { describeFailure, setupFailed } from './step.ts';
 
 export type TemplateName = 'reach' | 'documents' | 'machines' | 'node';
 
@@ -54,8 +55,8 @@ export class Ejected {
   /** @throws BatonError InputInvalid. */
   constructor(folder: string | undefined) {
     this.folder = folder ?? (existsSync('guard/VERSION') ? '.' : 'baton-stack');
-    const isComplete = ['guard/VERSION', 'templates', 'node-sums.txt'].every((path) =>
-      existsSync(join(this.folder, path)),
+    const isComplete = ['guard/VERSION', 'templates', 'node-sums.txt', 'discover.sh'].every(
+      (path) => existsSync(join(this.folder, path)),
     );
     this.build =
       (isComplete && /^version=([\w .+-]+)$/m.exec(this.#read('guard/VERSION'))?.[1]) || '';
@@ -84,6 +85,14 @@ export class Ejected {
     );
   }
 
+  gzippedGuard(): Buffer {
+    return gzipSync(this.#read('guard/guard.mjs'));
+  }
+
+  discoveryScript(): string {
+    return this.#read('discover.sh');
+  }
+
   /** @param machine the output of `uname -m`. */
   nodeArchive(machine: string): Promise<Buffer> {
     const archive = this.#nodes.get(machine) ?? this.#packNode(nodeArchs[machine]);
@@ -105,7 +114,9 @@ export class Ejected {
         'npm',
         ['pack', '--loglevel=error', '--prefer-offline', '--ignore-scripts', name],
         { cwd },
-      );
+      ).catch((error: unknown) => {
+        throw setupFailed(`npm cannot fetch ${name}: ${describeFailure(error)}`, fix);
+      });
       const file = join(cwd, stdout.trim());
       await extract({ file, cwd }, ['package/bin/node']);
       const sum = sha256Hex(readFileSync(join(cwd, 'package/bin/node')));

@@ -30,6 +30,13 @@ test('a command that reads its input does not swallow the script', async () => {
   expect(String(await host.run('cat\necho done', { action }))).toBe('done\n');
 });
 
+test.each(['sh', 'bash'])('%s gives the script its input, and never runs that', async (shell) => {
+  const withShell = openScriptHost('amber', [shell, '-s']);
+  const input = Buffer.from('echo ran\n\0'.repeat(20_000));
+  expect((await withShell.run('cat', { action, input })).equals(input)).toBe(true);
+  expect(await withShell.run(':', { action, input })).toHaveLength(0);
+});
+
 test('runs nothing of a script that arrives incomplete', async () => {
   const file = join(tempDirForTest('host-'), 'ran');
   const cutShort = openScriptHost('amber', ['sh', '-c', 'sed \\$d | sh -s']);

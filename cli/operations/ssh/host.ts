@@ -15,6 +15,8 @@ export const sshDestination = z
 export interface ScriptOptions {
   /** What the script does, for errors: "reading the key". */
   readonly action: string;
+  /** The script's standard input. It ends early if the connection is lost. */
+  readonly input?: Buffer;
   readonly timeoutMs?: number;
   readonly maxBytes?: number;
 }
@@ -51,7 +53,7 @@ const runScript = (
   options: ScriptOptions,
 ): Promise<Exit> =>
   new Promise((resolve, reject) => {
-    const { timeoutMs = defaultTimeoutMs, maxBytes = defaultMaxBytes } = options;
+    const { input, timeoutMs = defaultTimeoutMs, maxBytes = defaultMaxBytes } = options;
     const child = spawn(program, args);
     const chunks: Buffer[] = [];
     let size = 0;
@@ -70,6 +72,9 @@ const runScript = (
       size += chunk.length;
       chunks.push(chunk);
       if (size > maxBytes) abort();
+      // Until the script has begun, the shell would take the input for more of it.
+      if (child.stdin.writable && Buffer.concat(chunks).includes(startMarker))
+        child.stdin.end(input);
     });
     child.stderr.on('data', (chunk: Buffer) => {
       errors = (errors + chunk.toString()).slice(-maxErrorLength);
@@ -83,7 +88,8 @@ const runScript = (
     // Only the exit code tells why ssh did not read its input.
     child.stdin.on('error', () => undefined);
     // The shell runs nothing of a block that arrives incomplete.
-    child.stdin.end(`{\nset -eu\nprintf %s '${startMarker}'\n${script}\n} </dev/null\n`);
+    child.stdin.write(`{\nset -eu\nprintf %s '${startMarker}'\n${script}\nexit\n}\n`);
+    if (input === undefined) child.stdin.end();
   });
 
 const describeFailure = (

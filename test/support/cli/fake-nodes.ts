@@ -1,12 +1,18 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { onTestFinished, vi } from 'vitest';
+import { runCommand } from '../../../adapters/os/commands.ts';
+import { splitWords } from '../../../adapters/os/unit-syntax.ts';
+import type { ChainConfig } from '../../../core/config/config.ts';
+import { discoveryQuery, type Discovery } from '../../../core/guard/discovery.ts';
+import { discover } from '../../../guard/discovery/discover.ts';
+import type { LaunchHost } from '../../../guard/launch/host.ts';
+import { MemoryHost } from '../systemd/memory-host.ts';
 import { tempDirForTest } from '../temp-dir.ts';
 
-/** Machines as folders. A fake `ssh` runs each script with the real shell against one of them. */
+/** Machines as folders, which the guard's real discovery reads. */
 
 export interface FakeUnit {
-  /** ExecStart, with spaces between its words. */
+  /** ExecStart. */
   readonly start: string;
   readonly user?: string;
   readonly environment?: readonly string[];
@@ -18,76 +24,114 @@ export interface FakeUnit {
 export interface FakeNode {
   readonly units?: Readonly<Record<string, FakeUnit>>;
   readonly files?: Readonly<Record<string, string>>;
+  /** Answers for the container runtime. Undefined is a failure. */
+  readonly runtime?: ((command: string) => string | undefined) | undefined;
 }
-
-const programs = {
-  ssh: `while [ "$1" != -- ]; do shift; done
-export BATON_INSPECT_ROOT="$FAKE_NODES/$2"
-[ -d "$BATON_INSPECT_ROOT" ] && exec sh -s
-echo "ssh: Could not resolve hostname $2: Name or service not known" >&2
-exit 255`,
-  // Like the real one, it refuses a template, and separates units by an empty line.
-  systemctl: `cd "$BATON_INSPECT_ROOT/units"
-case $1 in
-  list-units) grep -l '^MainPID=[1-9]' -- * | sed 's/$/ loaded active running A service/' ;;
-  list-unit-files) { ls | grep -v @; echo getty@.service; } | sed 's/$/ enabled enabled/' ;;
-  show) shift 3; cat "$1" || exit 1; shift; for unit; do echo; cat "$unit" || exit 1; done ;;
-  *) exit 1 ;;
-esac`,
-  getent: `[ "$2" = root ] && echo root:x:0:0::/root:/bin/sh || echo "$2:x:999:999::/home/$2:/bin/sh"`,
-};
 
 const systemUnits: FakeNode['units'] = {
   'cron.service': { start: '/usr/sbin/cron -f $EXTRA_OPTS', running: true },
-  'exim4.service': { start: '/etc/init.d/exim4 start' },
+  'exim4.service': { start: '/etc/init.d/exim4 start', user: 'val' },
+};
+const unitFolder = '/etc/systemd/system';
+const startOfPath = /(?<=^|[\s\0="':])(?=\/\w)/g;
+
+interface Service extends FakeUnit {
+  readonly name: string;
+  readonly processes: readonly { readonly pid: number; readonly line: string }[];
+}
+
+const listServices = ({ units }: FakeNode): Service[] =>
+  Object.entries({ ...systemUnits, ...units }).map(([name, unit], index) => {
+    const lines = unit.running === true ? [unit.start] : (unit.running ?? []);
+    const processes = lines.map((line, offset) => ({ pid: 100 * (index + 1) + offset, line }));
+    return { ...unit, name, processes };
+  });
+
+const toFileName = (unit: string): string => unit.replace(/@.*\./, '@.');
+const toUid = (user = ''): number => (['', 'root', '0'].includes(user) ? 0 : 999);
+const toProcFile = (words: readonly string[]): string => words.map((word) => `${word}\0`).join('');
+
+const toUnitText = ({
+  start,
+  user = '',
+  environment = [],
+  environmentFile = '',
+}: FakeUnit): string => {
+  const settings = [
+    `User=${user}`,
+    `Environment=${environment.join(' ')}`,
+    `EnvironmentFile=${environmentFile}`,
+    `ExecStart=${start}`,
+  ];
+  return `[Service]\n${settings.join('\n')}\n`;
 };
 
-const toUnitFiles = (name: string, unit: FakeUnit, firstPid: number): [string, string][] => {
-  const { start, user = '', environment = [], environmentFile, running = [] } = unit;
-  const processes = running === true ? [start] : running;
-  const group = processes.length > 0 ? `/system.slice/${name}` : '';
-  const properties = [
-    `MainPID=${processes.length > 0 ? firstPid : 0}`,
-    `ExecStart={ path=${start.split(' ')[0]} ; argv[]=${start} ; ignore_errors=no ; start_time=[n/a] ; stop_time=[n/a] ; pid=0 ; code=(null) ; status=0/0 }`,
-    `ControlGroup=${group}`,
-    `Environment=${environment.join(' ')}`,
-    ...(environmentFile ? [`EnvironmentFiles=${environmentFile} (ignore_errors=no)`] : []),
-    `User=${user}`,
-    `Id=${name}`,
-  ];
-  const pids = processes.map((_, index) => `${firstPid + index}\n`);
+const listFiles = (service: Service): [string, string][] => {
+  const { name, user, environment = [], processes } = service;
   return [
-    [`/units/${name}`, `${properties.join('\n')}\n`],
-    [`/sys/fs/cgroup/system.slice/${name}/cgroup.procs`, pids.join('')],
-    ...processes.flatMap((line, index): [string, string][] => [
-      [`/proc/${firstPid + index}/cmdline`, `${line.replaceAll(' ', '\0')}\0`],
-      [`/proc/${firstPid + index}/environ`, environment.map((pair) => `${pair}\0`).join('')],
+    [join(unitFolder, toFileName(name)), toUnitText(service)],
+    ...processes.flatMap(({ pid, line }): [string, string][] => [
+      [`/proc/${pid}/cmdline`, toProcFile(splitWords(line))],
+      [`/proc/${pid}/environ`, toProcFile(environment)],
+      [`/proc/${pid}/status`, `Uid:\t${toUid(user)}\n`],
     ]),
   ];
 };
 
-const write = (file: string, text: string): void => {
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, text, { mode: 0o755 });
+/** The model has neither lists of units nor child processes, so those are added here. */
+const bootSystemd = async (services: readonly Service[]): Promise<LaunchHost['systemctl']> => {
+  const listProcesses = (unit: string | undefined): Service['processes'] =>
+    services.find(({ name }) => name === unit)?.processes ?? [];
+  const model = new MemoryHost(({ unit }) => ({
+    pid: listProcesses(unit)[0]?.pid ?? 0,
+    signal: () => undefined,
+  }));
+  for (const service of services) {
+    model.define(service.name, toUnitText(service));
+    model.overrides.set(service.name, { FragmentPath: join(unitFolder, toFileName(service.name)) });
+  }
+  const running = services.filter(({ processes }) => processes.length > 0);
+  await model.systemctl('start', ...running.map(({ name }) => name));
+  return async (...args) => {
+    const children = listProcesses(args.at(-1)).slice(1);
+    const added: Record<string, string[]> = {
+      'list-unit-files': services.map(({ name }) => `${toFileName(name)} enabled`),
+      'list-units': running.map(({ name }) => `${name} loaded active running A service`),
+      status: children.map(({ pid, line }) => `  └─${pid} ${line}`),
+    };
+    return (await model.systemctl(...args)).stdout + (added[args[0] ?? ''] ?? []).join('\n');
+  };
 };
 
-/** Until the test ends, `ssh` reaches these destinations and no others. */
-export const installFakeNodes = (nodes: Readonly<Record<string, FakeNode>>): void => {
-  const folder = tempDirForTest('nodes-');
-  for (const [name, script] of Object.entries(programs)) {
-    write(join(folder, 'bin', name), `#!/bin/sh\n${script}\n`);
+/** Every absolute path is moved into a temporary folder, and back again in the result. */
+export const discoverFakeNode = async (node: FakeNode, chain: ChainConfig): Promise<Discovery> => {
+  const root = tempDirForTest('node-');
+  const inRoot = (text: string): string => text.replaceAll(startOfPath, root);
+  const services = listServices(node);
+  for (const [path, text] of [
+    ...services.flatMap(listFiles),
+    ...Object.entries(node.files ?? {}),
+  ]) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), inRoot(text), { mode: 0o755 });
   }
-  for (const [destination, { units, files = {} }] of Object.entries(nodes)) {
-    const unitFiles = Object.entries({ ...systemUnits, ...units }).flatMap(([name, unit], index) =>
-      toUnitFiles(name, unit, 100 * (index + 1)),
-    );
-    for (const [path, text] of [...unitFiles, ...Object.entries(files)]) {
-      write(join(folder, 'nodes', destination, path), text);
-    }
-  }
-  vi.stubEnv('FAKE_NODES', join(folder, 'nodes'));
-  vi.stubEnv('PATH', `${join(folder, 'bin')}:${process.env['PATH']}`);
-  onTestFinished(() => void vi.unstubAllEnvs());
+  const systemctl = await bootSystemd(services);
+  const host: LaunchHost = {
+    root,
+    unitFolders: [inRoot(unitFolder)],
+    systemctl: async (...args) => inRoot(await systemctl(...args)),
+    findUser: async (name) => {
+      const uid = toUid(name);
+      return { name, uid, gid: uid, home: inRoot(uid === 0 ? '/root' : `/home/${name}`) };
+    },
+    run: async (argv) => {
+      if (argv[0] === 'sh') return runCommand(argv.map(inRoot), { timeoutMs: 10_000 });
+      const reply = node.runtime?.(argv.join(' '));
+      return { exitCode: reply === undefined ? 1 : 0, stdout: inRoot(reply ?? '') };
+    },
+  };
+  const found = await discover(discoveryQuery.parse(chain), host);
+  return JSON.parse(JSON.stringify(found).replaceAll(root, '')) as Discovery;
 };
 
 export const ec2Files = (id: string, region: string, account: string): Record<string, string> => ({

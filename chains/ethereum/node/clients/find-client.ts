@@ -22,7 +22,7 @@ const toolWord =
 /** A variable after such a flag is its value. Anywhere else it may stand for more flags. */
 const takesValue =
   /^-[^=]*(graffiti|recipient|address|host|port|endpoint|node|url|provider|dir)s?$/i;
-export const beaconOptions = ['execution-endpoint', 'jwt-secret', 'web3-url', 'el'];
+const beaconOptions = ['execution-endpoint', 'jwt-secret', 'web3-url', 'el'];
 
 interface Command {
   readonly program: readonly string[];

@@ -11,6 +11,7 @@ const definitions = z.array(
     type: z.enum(['local_keystore', 'web3signer']),
     voting_keystore_path: z.string().optional(),
     url: z.string().optional(),
+    suggested_fee_recipient: z.string().optional(),
   }),
 );
 type Definitions = z.infer<typeof definitions>;
@@ -30,6 +31,14 @@ const readDefinitions = (view: ClientView): Definitions => {
   if (data) return data;
   const [index = 0, field = 'form'] = error.issues[0]?.path ?? [];
   throw new Error(`entry ${Number(index) + 1} of ${file} has no valid ${String(field)}`);
+};
+
+/** The fee recipients of single keys. Null if their list is not on this machine. */
+export const listKeyRecipients = (view: ClientView): string[] | null => {
+  if (view.locate(findKeyList(view)) === null) return null;
+  return readDefinitions(view)
+    .map((entry) => entry.suggested_fee_recipient ?? '')
+    .filter((value) => !['', '~', 'null'].includes(value));
 };
 
 const listKeystores = (entries: Definitions): string[] =>

@@ -1,38 +1,32 @@
 import { describe, expect, test } from 'vitest';
-import { base58 } from '../../../chains/shared/keys/base58.ts';
-import type { ChainConfig } from '../../../core/config/config.ts';
+import { getRawPublicKey, toPrivateKey } from '../../adapters/os/ed25519.ts';
+import { base58 } from '../../chains/shared/keys/base58.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
+import type { DiscoveredClient, Discovery } from '../../core/guard/discovery.ts';
 import {
   cometbftFiles,
+  discoverFakeNode,
   ec2Files,
-  installFakeNodes,
   type FakeNode,
   type FakeUnit,
-} from '../../../test/support/cli/fake-nodes.ts';
-import { openSshHost, type SshHost } from './host.ts';
-import { inspectNode, type FoundUnit, type NodeFindings } from './inspect.ts';
+} from '../../test/support/cli/fake-nodes.ts';
 
 /** Each secret of a fixture is SECRET, or a run of 201. None may leave the machine. */
-const inspect = async (node: FakeNode, chain: ChainConfig): Promise<NodeFindings> => {
-  installFakeNodes({ amber: node });
-  const real = openSshHost('amber');
-  const host: SshHost = {
-    ...real,
-    run: async (script, options) => {
-      const output = await real.run(script, options);
-      expect(output.toString()).not.toMatch(/SECRET|201,201/);
-      return output;
-    },
-  };
-  return inspectNode(host, chain);
+const inspect = async (node: FakeNode, chain: ChainConfig): Promise<Discovery> => {
+  const found = await discoverFakeNode(node, chain);
+  expect(JSON.stringify(found)).not.toMatch(/SECRET|201,201/);
+  return found;
 };
 
 const hub = { kind: 'cometbft', chainId: 'cosmoshub-4' };
 const signer = { kind: 'ethereum', mode: 'signer' };
 const keymanager = { kind: 'ethereum', mode: 'keymanager' };
-const toAddress = (byte: number): string => base58(new Uint8Array(32).fill(byte));
+const toSeed = (byte: number): Buffer => Buffer.alloc(32, 201).fill(byte, 31);
+const toPublicKey = (byte: number): Buffer => getRawPublicKey(toPrivateKey(toSeed(byte)));
+const toAddress = (byte: number): string => base58(toPublicKey(byte));
+const nearKey = `ed25519:${toAddress(1)}`;
 const solana = { kind: 'solana', identity: toAddress(7) };
-const keypair = (byte: number): string =>
-  JSON.stringify([...Array<number>(32).fill(201), ...Array<number>(32).fill(byte)]);
+const keypair = (byte: number): string => JSON.stringify([...toSeed(byte), ...toPublicKey(byte)]);
 const recipient = `0x${'ab'.repeat(20)}`;
 const otherRecipient = `0x${'cd'.repeat(20)}`;
 const local = (port: number): string => `http://127.0.0.1:${port}`;
@@ -43,7 +37,7 @@ interface Case {
   readonly unit: FakeUnit;
   readonly beside?: FakeNode['units'];
   readonly files?: FakeNode['files'];
-  readonly found: Omit<FoundUnit, 'unit' | 'user' | 'isRunning'>;
+  readonly found: DiscoveredClient;
 }
 
 const cases: Record<string, Case> = {
@@ -55,10 +49,10 @@ const cases: Record<string, Case> = {
   },
   'a stopped node with flags, beside one of another network': {
     chain: hub,
-    unit: { start: '/bin/sh -c exec simd start --home /data/ --rpc.laddr tcp://127.0.0.1:36657' },
+    unit: { start: '/bin/sh -c "exec simd start --home /data/ --rpc.laddr tcp://127.0.0.1:36657"' },
     beside: { 'testnet.service': { start: '/bin/simd start --home=/test', running: true } },
     files: { ...cometbftFiles('/data', 1, hub.chainId), ...cometbftFiles('/test', 2, 'test-1') },
-    found: { name: 'simd', home: '/data/', guard: { rpc: local(36657) } },
+    found: { name: 'simd', home: '/data', guard: { rpc: local(36657) } },
   },
   'a running Cosmovisor': {
     chain: hub,
@@ -87,9 +81,34 @@ const cases: Record<string, Case> = {
   },
   'a stopped node whose flags are in a variable': {
     chain: hub,
-    unit: { start: '/usr/local/bin/gaiad start $FLAGS' },
+    unit: { start: '/usr/local/bin/gaiad start $FLAGS', environmentFile: '/etc/gaia.env' },
+    files: { ...gaia, '/etc/gaia.env': 'FLAGS=--rpc.laddr tcp://:4000\n' },
+    found: { name: 'gaiad', home: '/home/val/.gaia', guard: { rpc: local(4000) } },
+  },
+  'a stopped node whose variables cannot be read': {
+    chain: hub,
+    unit: { start: '/usr/local/bin/gaiad start $FLAGS', environmentFile: '/etc/gaia.env' },
     files: gaia,
-    found: { name: 'gaiad', home: '/home/val/.gaia', guard: {} },
+    found: { name: 'gaiad', home: '/home/val/.gaia', guard: { rpc: null } },
+  },
+  'a running node whose home has a space': {
+    chain: hub,
+    unit: { start: '/bin/gaiad start --home "/srv/my node"', running: true },
+    files: cometbftFiles('/srv/my node', 26657, hub.chainId),
+    found: { name: 'gaiad', home: '/srv/my node', guard: { rpc: local(26657) } },
+  },
+  'Teku with a configuration file that is not valid': {
+    chain: signer,
+    unit: { start: '/bin/teku vc --data-path /vc -c /etc/teku.yaml' },
+    files: { '/etc/teku.yaml': 'password: "SECRET' },
+    found: { name: 'Teku', home: '/vc', guard: { beacon: null }, feeRecipients: null },
+  },
+  'Lighthouse with secrets in place of its settings': {
+    chain: signer,
+    unit: {
+      start: `/bin/lighthouse vc -d /vc --beacon-nodes ${local(1)}/SECRET --suggested-fee-recipient SECRET`,
+    },
+    found: { name: 'Lighthouse', home: '/vc', guard: { beacon: null }, feeRecipients: null },
   },
   'Lighthouse beside its beacon node': {
     chain: signer,
@@ -99,7 +118,7 @@ const cases: Record<string, Case> = {
     },
     beside: { 'bn.service': { start: '/bin/lighthouse bn --datadir /bn', running: true } },
     files: {
-      '/vc/validators/validator_definitions.yml': `- enabled: true\n  suggested_fee_recipient: "${otherRecipient}"\n  voting_keystore_password: SECRET\n`,
+      '/vc/validators/validator_definitions.yml': `- enabled: true\n  voting_public_key: "0xaa"\n  type: local_keystore\n  suggested_fee_recipient: "${otherRecipient}"\n  voting_keystore_password: SECRET\n`,
     },
     found: {
       name: 'Lighthouse',
@@ -118,7 +137,8 @@ const cases: Record<string, Case> = {
     found: {
       name: 'Lighthouse',
       home: '/vc',
-      guard: { keymanager: { url: local(5063), tokenFile: '/vc/token' } },
+      guard: { beacon: null, keymanager: { url: local(5063), tokenFile: '/vc/token' } },
+      feeRecipients: null,
     },
   },
   'Prysm over gRPC': {
@@ -127,6 +147,7 @@ const cases: Record<string, Case> = {
       start: `/opt/prysm.sh validator --datadir=/vc --wallet-dir=/w --suggested-fee-recipient=${recipient}`,
     },
     beside: { 'bn.service': { start: '/bin/beacon-chain --http-port=3501', running: true } },
+    files: { '/opt/prysm.sh': '#!/bin/bash\ncurl -O "$release"\nexec "$process" "${@:2}"\n' },
     found: {
       name: 'Prysm',
       home: '/vc',
@@ -139,7 +160,7 @@ const cases: Record<string, Case> = {
     unit: {
       start: `/bin/validator --datadir=/vc --beacon-rest-api-provider=${local(3600)} --suggested-fee-recipient=${recipient} --proposer-settings-url=https://SECRET`,
     },
-    found: { name: 'Prysm', home: '/vc', guard: { beacon: local(3600) } },
+    found: { name: 'Prysm', home: '/vc', guard: { beacon: local(3600) }, feeRecipients: null },
   },
   'Teku with a configuration file': {
     chain: signer,
@@ -162,7 +183,7 @@ const cases: Record<string, Case> = {
   'Nimbus with its defaults': {
     chain: signer,
     unit: { start: '/bin/nimbus_validator_client --data-dir:/vc' },
-    found: { name: 'Nimbus', home: '/vc', guard: { beacon: local(5052) } },
+    found: { name: 'Nimbus', home: '/vc', guard: { beacon: local(5052) }, feeRecipients: null },
   },
   'Nimbus with a list of several lines': {
     chain: signer,
@@ -170,7 +191,12 @@ const cases: Record<string, Case> = {
     files: {
       '/etc/vc.toml': `beacon-node = [\n  "${local(5152)}",\n]\nsuggested-fee-recipient = "${recipient}"\n`,
     },
-    found: { name: 'Nimbus', home: '/vc', guard: {}, feeRecipients: [recipient] },
+    found: {
+      name: 'Nimbus',
+      home: '/vc',
+      guard: { beacon: local(5152) },
+      feeRecipients: [recipient],
+    },
   },
   'Lodestar under Node': {
     chain: signer,
@@ -209,6 +235,7 @@ const cases: Record<string, Case> = {
   'Firedancer under the staked identity': {
     chain: solana,
     unit: { start: '/bin/fdctl run --config /etc/fd.toml', running: true },
+    beside: { 'caddy.service': { start: '/bin/caddy run --config /etc/Caddyfile' } },
     files: {
       '/etc/fd.toml':
         '[ledger]\n  path = "/mnt/l"\n[consensus]\n  identity_path = "/keys/staked.json"\n[rpc]\n  port = 8899\n',
@@ -235,13 +262,12 @@ const cases: Record<string, Case> = {
         null,
         2,
       ),
-      '/home/val/.near/validator_key.json':
-        '{"account_id":"pool.near","public_key":"ed25519:abc","secret_key":"ed25519:SECRET"}',
+      '/home/val/.near/validator_key.json': `{"account_id":"pool.near","public_key":"${nearKey}","secret_key":"ed25519:SECRET"}`,
     },
     found: {
       name: 'neard',
       home: '/home/val/.near',
-      guard: { home: '/home/val/.near', rpc: local(3031), publicKey: 'ed25519:abc' },
+      guard: { home: '/home/val/.near', rpc: local(3031), publicKey: nearKey },
     },
   },
   'polkadot with a password': {
@@ -261,7 +287,7 @@ describe('the client', () => {
     const units = { ...beside, 'node.service': { ...unit, user: 'val' } };
     const isRunning = unit.running !== undefined;
     expect((await inspect({ units, files }, chain)).units).toEqual([
-      { ...found, unit: 'node.service', user: 'val', isRunning },
+      { ...found, unit: 'node.service', user: 'val', isRunning, isInContainer: false },
     ]);
   });
 
@@ -279,23 +305,111 @@ describe('the client', () => {
   });
 });
 
+describe('a container', () => {
+  const createRuntime =
+    (replies: Record<string, unknown>): FakeNode['runtime'] =>
+    (command) => {
+      if (command.includes(' ps --all')) return '';
+      const reply = Object.entries(replies).find(([end]) => command.endsWith(end));
+      return reply && JSON.stringify(reply[1]);
+    };
+
+  test.each([
+    ['--network host', local(14957)],
+    ['-p 1:14957', null],
+  ])('of docker run %s has the paths and ports of the machine', async (network, rpc) => {
+    const start = `/bin/docker run ${network} -e KEY=SECRET -v /home/val:/h img start --home /h/.gaia`;
+    const runtime = createRuntime({ 'inspect img': [{ Config: { Entrypoint: ['gaiad'] } }] });
+    const { units } = await inspect(
+      { units: { 'a.service': { start } }, files: gaia, runtime },
+      hub,
+    );
+    expect(units).toMatchObject([
+      { name: 'gaiad', home: '/home/val/.gaia', isInContainer: true, guard: { rpc } },
+    ]);
+  });
+
+  test.each([
+    ['/bin/docker compose up', [], 'host', local(5152)],
+    ['/bin/docker compose up', [], 'bridge', null],
+    ['/srv/eth/ethd up', ['docker-entrypoint-vc.sh'], 'host', local(5152)],
+  ])('of %s with %j on the network %s', async (start, script, network, beacon) => {
+    const validator = {
+      image: 'img',
+      entrypoint: [...script, 'lighthouse', 'vc', '--datadir', '/data'],
+      command: ['--beacon-nodes', local(5152), '--suggested-fee-recipient', recipient],
+      environment: { JWT: 'SECRET' },
+      network_mode: network,
+      volumes: [{ type: 'volume', source: 'data', target: '/data' }],
+    };
+    const runtime = createRuntime({
+      config: { name: 'eth', services: { validator }, volumes: { data: { name: 'eth_data' } } },
+      'inspect img': [{ Config: {} }],
+      'inspect eth_data': [{ Mountpoint: '/volumes/data' }],
+    });
+    const files = { '/srv/eth/ethd': '#!/bin/bash' };
+    const { units } = await inspect({ units: { 'a.service': { start } }, files, runtime }, signer);
+    expect(units).toMatchObject([
+      { name: 'Lighthouse', home: '/volumes/data', guard: { beacon }, feeRecipients: [recipient] },
+    ]);
+  });
+
+  test('is queried with no more rights than its unit has', async () => {
+    const commands: string[] = [];
+    const units = { 'a.service': { start: '/bin/sudo /home/val/docker compose up', user: 'val' } };
+    await inspect({ units, runtime: (command) => void commands.push(command) }, hub);
+    expect(commands).not.toEqual([]);
+    for (const command of commands) expect(command).toMatch(/^setpriv --reuid=999 /);
+  });
+});
+
+test.each<[string, FakeUnit]>([
+  ['a runtime that does not respond', { start: '/bin/docker start -a SECRET', running: true }],
+  ['an image that is not pulled', { start: '/bin/docker run img' }],
+  ['a missing script', { start: '/opt/SECRET.sh' }],
+  ['a file that is not valid', { start: '/bin/fdctl run --config /etc/fd.toml', running: true }],
+])('a unit with %s is reported as unread', async (_, unit) => {
+  const node = { units: { 'a.service': unit }, files: { '/etc/fd.toml': 'SECRET' } };
+  expect(await inspect(node, solana)).toMatchObject({
+    units: [],
+    unreadUnits: [{ unit: 'a.service', isActive: unit.running === true }],
+  });
+});
+
 describe('a start script', () => {
   const polkadot = { kind: 'polkadot' };
   const dot = 'exec /bin/polkadot --validator';
   const agave = 'exec /bin/agave-validator --identity /id.json';
   const ownFlags = '--password SECRET --validator --rpc-port 9955';
-  const noLedger = { client: 'agave', command: ['/bin/agave-validator'] };
+  const withSpace = {
+    client: 'agave',
+    command: ['/bin/agave-validator'],
+    ledger: '/mnt/my ledger',
+    rpc: null,
+  };
 
   test.each<[string, ChainConfig, string, object]>([
-    ['flags in a variable', polkadot, `ARGS="${ownFlags}"\n${dot} $ARGS`, {}],
-    ['flags in an array', polkadot, `ARGS=(\n  ${ownFlags}\n)\n${dot} "\${ARGS[@]}"`, {}],
+    ['flags in a variable', polkadot, `ARGS="${ownFlags}"\n${dot} $ARGS`, { rpc: local(9955) }],
+    [
+      'flags in an array',
+      polkadot,
+      `ARGS=(\n  ${ownFlags}\n)\n${dot} "\${ARGS[@]}"`,
+      { rpc: local(9955) },
+    ],
     ['a secret of two words', polkadot, `${dot}\nP='a SECRET' b --validator`, { rpc: local(9944) }],
+    ['flags from a program', polkadot, `${dot} $(vault read SECRET)`, { rpc: null }],
+    [
+      'branches that differ',
+      polkadot,
+      `if probe; then ${dot} --rpc-port 1; else ${dot}; fi`,
+      { rpc: null },
+    ],
     ['a launcher', polkadot, `bash -c "/bin/polkadot ${ownFlags}"`, { rpc: local(9955) }],
     ['a flag in a comment', polkadot, `${dot} # --rpc-port 1`, { rpc: local(9944) }],
     ['a flag commented out', polkadot, `${dot} \\\n# --rpc-port 1 \\\n`, { rpc: local(9944) }],
     ['a # in quotes', polkadot, `${dot} --name "No #1" --rpc-port 9955`, { rpc: local(9955) }],
-    ['a path with a space', solana, `${agave} --ledger "/mnt/my ledger"`, noLedger],
-    ['the same after =', solana, `${agave} --ledger='/mnt/my ledger'`, noLedger],
+    ['a path with a space', solana, `${agave} --ledger "/mnt/my ledger"`, withSpace],
+    ['the same after =', solana, `${agave} --ledger='/mnt/my ledger'`, withSpace],
   ])('with %s gives no secret and no wrong value', async (_, chain, script, guard) => {
     const units = { 'node.service': { start: '/opt/start.sh' } };
     const found = await inspect(
@@ -336,6 +450,10 @@ describe('the machine', () => {
     ['another cloud with ids like those of EC2', cloudInit, { id: null, site: {} }],
     ['a server', {}, { id: null, site: {} }],
   ])('%s', async (_, files, expected) => {
-    expect(await inspect({ files }, { kind: 'systemd' })).toEqual({ ...expected, units: [] });
+    expect(await inspect({ files }, { kind: 'systemd' })).toEqual({
+      ...expected,
+      units: [],
+      unreadUnits: [],
+    });
   });
 });

@@ -1,0 +1,92 @@
+import type { DiscoverClient, DiscoveryContext } from '../../interface/node/discovery.ts';
+import type { Invocation } from '../../interface/node/launch.ts';
+import { findLocalUrl } from '../../shared/node/local-url.ts';
+import type { Client, ClientName } from './clients/client.ts';
+import { findHiddenOption, listClients } from './clients/find-client.ts';
+import { listKeyRecipients } from './clients/lighthouse.ts';
+
+/** Each list has the spellings of all five clients. */
+const options = {
+  beacon: [
+    'beacon-nodes',
+    'beacon-node',
+    'beacon-rest-api-provider',
+    'beacon-node-api-endpoint',
+    'beacon-node-api-endpoints',
+  ],
+  feeRecipient: ['suggested-fee-recipient', 'validators-proposer-default-fee-recipient'],
+  /** These may give single keys another fee recipient. */
+  proposers: ['proposer-settings-file', 'proposer-settings-url', 'validators-proposer-config'],
+  apiPort: ['http-port', 'grpc-gateway-port', 'keymanager-port'],
+  tokenFile: ['http-token-path', 'keymanager-token-file', 'validator-api-bearer-file'],
+};
+
+/** Where a validator client looks for its beacon node by default. Prysm's uses gRPC. */
+const beaconPorts: Partial<Record<ClientName, string>> = {
+  Lighthouse: '5052',
+  Lodestar: '9596',
+  Nimbus: '5052',
+  Teku: '5051',
+};
+const prysmHttpPort = '3500';
+const loopbackUrl = /^http:\/\/(127\.0\.0\.1|localhost|\[::1\]):\d+(?=\/?$)/;
+
+const toClients = (next: readonly Invocation[]): Client[] =>
+  listClients({ launch: { next, running: [], gaps: [], files: [] }, home: undefined }, 'next');
+
+const findPrysmBeacon = (neighbours: readonly Invocation[]): string | null => {
+  const urls = toClients(neighbours)
+    .filter(({ name, isBeaconNode }) => name === 'Prysm' && isBeaconNode)
+    .map(({ invocation, settings }) => {
+      const fallback = settings.failure === null ? prysmHttpPort : undefined;
+      return findLocalUrl(invocation, settings.get(...options.apiPort) ?? fallback);
+    });
+  return new Set(urls).size === 1 ? (urls[0] ?? null) : null;
+};
+
+const findBeacon = (
+  { name, invocation, settings }: Client,
+  { isComplete, neighbours }: DiscoveryContext,
+): string | null => {
+  const named = settings.list(...options.beacon);
+  if (named.length > 0 || !isComplete) {
+    return findLocalUrl(invocation, named.map((url) => loopbackUrl.exec(url)?.[0]).find(Boolean));
+  }
+  return name === 'Prysm'
+    ? findPrysmBeacon(neighbours)
+    : findLocalUrl(invocation, beaconPorts[name]);
+};
+
+/** Null unless the list is whole, because the guard signs for no other address. */
+const listFeeRecipients = (
+  { name, settings, view }: Client,
+  { chain, isComplete }: DiscoveryContext,
+): string[] | null => {
+  const fallback = settings.get(...options.feeRecipient);
+  if (!isComplete || fallback === undefined || settings.isOn(...options.proposers)) return null;
+  const ofKeys = name === 'Lighthouse' ? listKeyRecipients(view) : [];
+  if (ofKeys === null) return null;
+  const all = [...new Set([fallback, ...ofKeys])];
+  return chain.mode === 'keymanager' && all.length > 1 ? null : all;
+};
+
+export const discoverClient: DiscoverClient = (invocation, given) => {
+  const [client] = toClients([invocation]);
+  // Baton stops the unit, so one with only a beacon node does not count.
+  if (!client || client.isBeaconNode) return null;
+  const context = { ...given, isComplete: given.isComplete && findHiddenOption(client) === null };
+  const tokenFile = client.settings.get(...options.tokenFile);
+  const keymanager = {
+    url: findLocalUrl(invocation, client.settings.get(...options.apiPort)),
+    tokenFile: tokenFile === undefined ? null : invocation.locate(tokenFile),
+  };
+  return {
+    name: client.name,
+    home: client.dataFolder.local,
+    guard: {
+      beacon: findBeacon(client, context),
+      ...(context.chain.mode === 'keymanager' && { keymanager }),
+    },
+    feeRecipients: listFeeRecipients(client, context),
+  };
+};

@@ -1,0 +1,71 @@
+import * as z from 'zod';
+import { accountId, regionName } from '../config/site.ts';
+import { nodeId } from '../safety/ids.ts';
+
+/**
+ * What a machine tells `baton protect`. Command lines, variables and configuration files may hold
+ * secrets, so these fields are all that leaves it. Both ends apply the schema.
+ */
+
+/** The fields of the validator's `chain` that tell its client from others. */
+export const discoveryQuery = z.object({
+  kind: z.string(),
+  mode: z.string().optional(),
+  chainId: z.string().optional(),
+  accountId: z.string().optional(),
+  identity: z.string().optional(),
+});
+export type DiscoveryQuery = z.infer<typeof discoveryQuery>;
+
+/** Absent if it does not apply. Null if it is unknown, or lacks the harmless form. */
+const orUnknown = <S extends z.ZodType>(schema: S): z.ZodOptional<z.ZodCatch<z.ZodNullable<S>>> =>
+  schema.nullable().catch(null).optional();
+
+const name = z.string().regex(/^\w[\w.@+-]{0,99}$/);
+const path = z.string().regex(/^\/[^$\p{C}]{0,4095}$/u);
+/** A provider's URL may have a token in its host name, its user or its path. */
+const url = z.string().regex(/^http:\/\/(localhost|\[::1\]|\d{1,3}(\.\d{1,3}){3}):[1-9]\d{0,4}$/);
+const publicKey = z.string().regex(/^(ed25519:)?[1-9A-HJ-NP-Za-km-z]{32,44}$/);
+export const serviceName = z.string().regex(/^[A-Za-z0-9][\w@.-]{0,246}\.service$/);
+
+const discoveredClient = z.object({
+  name: orUnknown(name),
+  /** Its home or data folder on the machine. */
+  home: orUnknown(path),
+  /** Fields of `chain` in the guard's file. */
+  guard: z.object({
+    rpc: orUnknown(url),
+    beacon: orUnknown(url),
+    keymanager: z.object({ url: orUnknown(url), tokenFile: orUnknown(path) }).optional(),
+    home: orUnknown(path),
+    publicKey: orUnknown(publicKey),
+    client: orUnknown(z.enum(['agave', 'firedancer'])),
+    command: orUnknown(z.tuple([path])),
+    configFile: orUnknown(path),
+    ledger: orUnknown(path),
+    spareKeypair: orUnknown(path),
+    spareIdentity: orUnknown(publicKey),
+  }),
+  feeRecipients: orUnknown(z.array(z.string().regex(/^0x[0-9a-fA-F]{40}$/)).min(1)),
+});
+export type DiscoveredClient = z.infer<typeof discoveredClient>;
+
+const discoveredUnit = discoveredClient.extend({
+  unit: serviceName,
+  user: orUnknown(name),
+  isRunning: z.boolean(),
+  isInContainer: z.boolean(),
+});
+export type DiscoveredUnit = z.infer<typeof discoveredUnit>;
+
+export const discovery = z.object({
+  /** Null for a machine that AWS does not know yet, and absent if its files do not tell. */
+  id: nodeId.nullish(),
+  /** Absent if its files name no Region. */
+  site: z.object({ region: regionName.optional(), account: accountId.optional() }).optional(),
+  /** Each unit that runs a client of the chain, or would. */
+  units: z.array(discoveredUnit),
+  /** Units that may hide a client. The cause stays on the machine, because it quotes commands. */
+  unreadUnits: z.array(z.object({ unit: serviceName, isActive: z.boolean() })),
+});
+export type Discovery = z.infer<typeof discovery>;

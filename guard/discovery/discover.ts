@@ -1,0 +1,113 @@
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { readClientFile } from '../../adapters/os/client-files.ts';
+import type { DiscoverClient, DiscoveryContext } from '../../chains/interface/node/discovery.ts';
+import type { ClientLaunch, Invocation } from '../../chains/interface/node/launch.ts';
+import { getNodeCode } from '../../chains/registries/nodes.ts';
+import {
+  findHiddenArgument,
+  isScript,
+  pickClients,
+} from '../../chains/shared/node/client-search.ts';
+import { isRecord } from '../../core/config/chain-rules.ts';
+import {
+  discovery,
+  discoveryQuery,
+  type DiscoveredClient,
+  type DiscoveredUnit,
+  type Discovery,
+  type DiscoveryQuery,
+} from '../../core/guard/discovery.ts';
+import { createLaunchHost, type LaunchHost } from '../launch/host.ts';
+import { identifyMachine } from './machine.ts';
+import { readServices, type Service } from './services.ts';
+
+/** `--discover`: tells `baton protect` which machine this is, and how it runs a chain's client. */
+
+const isComplete = (program: Invocation, { running, gaps }: ClientLaunch): boolean => {
+  if (program.image === null && isScript(program.args[0] ?? '')) return false;
+  if (running.includes(program)) return true;
+  return gaps.length === 0 && !program.hasHiddenVariables && !findHiddenArgument(program);
+};
+
+/** A script's branches may start the client in several ways. What differs is unknown. */
+const keepCommon = (first: unknown, second: unknown): unknown => {
+  if (!isRecord(first) || !isRecord(second)) return isDeepStrictEqual(first, second) ? first : null;
+  const fields = Object.keys({ ...first, ...second });
+  return Object.fromEntries(fields.map((name) => [name, keepCommon(first[name], second[name])]));
+};
+
+/** What runs counts for more than what the next start would run. */
+const findClient = (
+  { unit, user, launch }: Service,
+  discoverClient: DiscoverClient,
+  context: Omit<DiscoveryContext, 'isComplete'>,
+): DiscoveredUnit | null => {
+  const read = (program: Invocation): DiscoveredClient | null =>
+    discoverClient(program, { ...context, isComplete: isComplete(program, launch) });
+  for (const which of ['running', 'next'] as const) {
+    const found = pickClients(launch[which], launch, (program) => read(program) !== null);
+    // A script in a container's image may wait for the client that it has started.
+    const programs = found.filter(({ args: [program = ''] }) => !isScript(program));
+    const [first, ...others] = (programs.length > 0 ? programs : found).map(read);
+    if (!first) continue;
+    return {
+      ...(others.reduce(keepCommon, first) as DiscoveredClient),
+      unit,
+      user,
+      isRunning: which === 'running',
+      isInContainer: found.some(({ image }) => image !== null),
+    };
+  }
+  return null;
+};
+
+/** Many of a distribution's own scripts cannot be followed, and none of them starts a validator. */
+const mayHideClient = ({ isLocal, launch }: Service): boolean =>
+  launch.isUnanswered === true || (isLocal && launch.gaps.length > 0);
+
+const findUnits = async (
+  chain: DiscoveryQuery,
+  host: LaunchHost,
+): Promise<Pick<Discovery, 'units' | 'unreadUnits'>> => {
+  const units: DiscoveredUnit[] = [];
+  const unreadUnits: Discovery['unreadUnits'] = [];
+  const discoverClient = await getNodeCode(chain).discovery?.();
+  if (!discoverClient) return { units, unreadUnits };
+  const services = await readServices(host);
+  const neighbours = services.flatMap(({ launch }) =>
+    [...launch.running, ...launch.next].filter((program) => isComplete(program, launch)),
+  );
+  for (const service of services) {
+    const { unit, isActive } = service;
+    try {
+      const client = findClient(service, discoverClient, { chain, neighbours });
+      if (client) units.push(client);
+      else if (mayHideClient(service)) unreadUnits.push({ unit, isActive });
+    } catch {
+      // The error may quote the client's file, so it must not leave the machine.
+      unreadUnits.push({ unit, isActive });
+    }
+  }
+  return { units, unreadUnits };
+};
+
+/** @throws Error if systemd does not respond. */
+export const discover = async (chain: DiscoveryQuery, host: LaunchHost): Promise<Discovery> =>
+  discovery.parse({
+    ...identifyMachine({ read: (path) => readClientFile(join(host.root, path)) }),
+    ...(await findUnits(chain, host)),
+  });
+
+/** @returns the exit code. */
+export const runDiscovery = async (query: string): Promise<number> => {
+  try {
+    const chain = discoveryQuery.parse(JSON.parse(query));
+    const found = await discover(chain, createLaunchHost({ isSandboxed: false }));
+    process.stdout.write(`${JSON.stringify(found)}\n`);
+    return 0;
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n`);
+    return 1;
+  }
+};
