@@ -86,13 +86,13 @@ const testLayout = (inspect: InspectLayout, base: Case, cases: Record<string, Ca
       own: listKeys([...layout.nextPlaces, ...layout.runningPlaces]),
       unused: listKeys(layout.unusedPlaces),
       signs: layout.ownSigner !== undefined,
-      unknown: layout.unknown?.fix,
+      unknown: layout.unknown?.option,
       fixes: layout.obstacles.map(({ fix }) => fix),
     }).toEqual({
       own: row.own ?? [],
       unused: row.unused ?? [],
       signs: row.signs ?? false,
-      unknown: row.unknown && containing(row.unknown),
+      unknown: row.unknown,
       fixes: (row.fixes ?? []).map(containing),
     });
   });
@@ -334,7 +334,7 @@ describe('Polkadot', () => {
       unused,
       fixes: ['--rpc-methods'],
     },
-    'an unknown base path': { start: 'relay --validator -d $(ask)', unknown: '--home', fixes },
+    'an unknown base path': { start: 'relay --validator -d $(ask)', unknown: '--key-file', fixes },
     'a named base path': {
       start: 'relay --validator -d $(ask)',
       home: '/T/base',

@@ -118,6 +118,7 @@ const findUnseenEdit = async (
   return {
     cause: `${edited} has changed since the client started, so it may run with keys that the file no longer names`,
     fix: 'Name them with --key-file PATH. If this node does not sign, stop its client instead.',
+    option: '--key-file',
   };
 };
 
@@ -128,6 +129,7 @@ const findUnrecordedKey = (stateDir: string): Obstacle | null => {
   return {
     cause: 'a hand-over was interrupted before it recorded where the key is',
     fix: 'Name the key with --key-file PATH.',
+    option: '--key-file',
   };
 };
 
@@ -170,6 +172,7 @@ const inspect = async (
     unknown ??= {
       cause: `${doubtful.path} does not show which keys it holds`,
       fix: `If they are this validator's, add --key-file ${doubtful.path}. Otherwise take it out of the client's settings.`,
+      option: '--key-file',
     };
   }
   const listKeys = (files: readonly FoundFile[]): string[] =>

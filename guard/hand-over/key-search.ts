@@ -28,8 +28,7 @@ export const summarizeInventory = (
   { state, unknown, foreign }: Inventory,
 ): NonNullable<KeyFiles['inventory']> => {
   if (state !== 'unknown') return { state };
-  const { cause = '', fix = '' } = unknown ?? {};
-  const option = /--key-file|--home/.exec(fix)?.[0];
+  const { cause = '', fix = '', option } = unknown ?? {};
   const command = option
     ? ` This stops nothing: ${formatInstallerCommand(config, `${option} PATH`)}`
     : '';

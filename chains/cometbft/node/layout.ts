@@ -83,6 +83,7 @@ const describeUnknownHome = ({ config, home }: LayoutContext): Obstacle => ({
       ? `${config.unit} does not show where its config/config.toml is`
       : `${home} has no config/config.toml`,
   fix: "Name the node's home folder on this machine with --home DIR.",
+  option: '--home',
 });
 
 export const requireHome = (context: LayoutContext): NodeHome => {

@@ -349,7 +349,7 @@ test.each<[ClientName, string, string]>([
   const { keyFiles } = await writeClientFolders(name, join(folder, path));
   const layout = await inspect(stopped(command, { userHome: folder }));
   expect(await findKeys(layout, layout.nextPlaces)).toContain(keyFiles.at(-1));
-  expect((await inspect(stopped(command))).unknown).not.toBeNull();
+  expect((await inspect(stopped(command))).unknown?.option).toBe('--key-file');
 });
 
 test.each([

@@ -38,7 +38,7 @@ const findHiddenPlace = (client: InspectedClient): string | null => {
 /** Why the clients' settings may not show all places. */
 const findGap = (context: LayoutContext, clients: readonly InspectedClient[]): Obstacle | null => {
   const [gap] = context.launch.gaps;
-  if (gap) return { cause: gap.cause, fix: `${gap.fix} ${nameTheKeys}` };
+  if (gap) return { cause: gap.cause, fix: `${gap.fix} ${nameTheKeys}`, option: '--key-file' };
   const hiddenImport = listImportsAtStart(context).find(({ local }) => local === null);
   const cause = [
     clients.every(({ view }) => view.isRunning) &&
@@ -50,7 +50,11 @@ const findGap = (context: LayoutContext, clients: readonly InspectedClient[]): O
   const lacksVolume = clients.some(
     ({ invocation, dataFolder }) => invocation.image !== null && dataFolder.local === null,
   );
-  return { cause, fix: lacksVolume ? `${keepTheProject} ${nameTheKeys}` : nameTheKeys };
+  return {
+    cause,
+    fix: lacksVolume ? `${keepTheProject} ${nameTheKeys}` : nameTheKeys,
+    option: '--key-file',
+  };
 };
 
 /** A source of signatures that is not a file. */
@@ -61,6 +65,7 @@ const findOtherSource = (node: EthereumNode, client: InspectedClient): Obstacle 
   return {
     cause: `${client.name} may get these keys from ${signer ? describeSigner(signer) : `--${option}`}`,
     fix: 'Remove that setting, and pass the files that hold the keys with --key-file PATH.',
+    option: '--key-file',
   };
 };
 

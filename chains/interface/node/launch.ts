@@ -6,6 +6,8 @@ export interface Obstacle {
   readonly cause: string;
   /** One or more sentences. */
   readonly fix: string;
+  /** The installer's option with which the operator can name a place that Baton could not find. */
+  readonly option?: '--key-file' | '--home';
 }
 
 /** One program that the unit starts, directly, from a script or in a container. */

@@ -113,6 +113,7 @@ export const inspectLayout: InspectLayout = async (context) => {
     name: 'neard',
     isClient: isNeard,
     fix: "Pass --home DIR with the folder of neard's config.json, or --key-file PATH.",
+    option: '--home',
   });
   const named = home ?? node.home;
   const next = listHomes(search.next, search, named);

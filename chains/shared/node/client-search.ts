@@ -65,22 +65,24 @@ export const isFirstOfItsCause = (
   all: readonly Obstacle[],
 ): boolean => all.findIndex((other) => other.cause === cause) === index;
 
+type Remedy = Omit<Obstacle, 'cause'>;
+
 export class ClientSearch {
   readonly next: readonly Invocation[];
   readonly running: readonly Invocation[];
   /** The first reason why the places may be incomplete. */
   unknown: Obstacle | null = null;
   readonly #context: LayoutContext;
-  readonly #fix: string;
+  readonly #remedy: Remedy;
 
-  /** @param rules `fix` names the option of the installer that replaces what cannot be read. */
+  /** @param rules `fix` and `option` (default `--key-file`) say how to name what cannot be read. */
   constructor(
     context: LayoutContext,
-    rules: { name: string; fix: string; isClient: (invocation: Invocation) => boolean },
+    rules: Remedy & { name: string; isClient: (invocation: Invocation) => boolean },
   ) {
     const { launch, config } = context;
     this.#context = context;
-    this.#fix = rules.fix;
+    this.#remedy = { fix: rules.fix, option: rules.option ?? '--key-file' };
     this.next = pickClients(launch.next, launch, rules.isClient);
     this.running = pickClients(launch.running, launch, rules.isClient);
     if (this.next.length === 0) this.doubt(`no command of ${config.unit} looks like ${rules.name}`);
@@ -100,7 +102,7 @@ export class ClientSearch {
 
   doubt(cause: string): void {
     const [gap] = this.#context.launch.gaps;
-    this.unknown ??= { cause: gap ? `${cause} (${gap.cause})` : cause, fix: this.#fix };
+    this.unknown ??= { cause: gap ? `${cause} (${gap.cause})` : cause, ...this.#remedy };
   }
 
   /** Where these paths are on this machine. One that cannot be found makes the result unknown. */

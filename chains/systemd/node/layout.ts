@@ -1,7 +1,7 @@
 import { lstatSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { readClientFile, unlessMissing } from '../../../adapters/os/client-files.ts';
-import type { Invocation } from '../../interface/node/launch.ts';
+import type { Invocation, Obstacle } from '../../interface/node/launch.ts';
 import type { InspectLayout } from '../../interface/node/layout.ts';
 
 /**
@@ -33,9 +33,10 @@ export const inspectLayout: InspectLayout = async ({ config, launch, stage }) =>
   const isKnown =
     launch.next.some((command) => usesKeyDir(keyDir, command)) ||
     launch.files.some((file) => leadsTo(keyDir, file));
-  const unknown = {
+  const unknown: Obstacle = {
     cause: `${config.unit} does not show from which file it loads its key`,
     fix: `Name that file: add --key-file PATH. On a node without the key, point the daemon at ${join(keyDir, 'key')}, and name that path.`,
+    option: '--key-file',
   };
   return {
     nextPlaces: [],
