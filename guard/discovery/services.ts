@@ -21,7 +21,6 @@ export interface Service {
 
 const concurrency = 4;
 const ignoredUnits = /^(systemd-|baton-(guard|companions)@|user@)|@\.service$/;
-const nobody = { uid: 65_534, gid: 65_534 };
 
 /** A stopped unit may be only among the files, and a template's instance only among the loaded. */
 const listNames = async ({ systemctl }: LaunchHost): Promise<string[]> => {
@@ -37,29 +36,13 @@ const listNames = async ({ systemctl }: LaunchHost): Promise<string[]> => {
   );
 };
 
-/**
- * The reader calls a unit's container runtime as the user whom its script names. Whoever can edit
- * that script must not gain rights by writing `sudo` into it.
- */
-const withRightsOf = async (name: string, host: LaunchHost): Promise<LaunchHost> => {
-  if (name === 'root' || name === '0') return host;
-  const { uid, gid } = (await host.findUser(name)) ?? nobody;
-  return {
-    ...host,
-    findUser: async (other) => {
-      const user = await host.findUser(other);
-      return { name: other, home: '$HOME', ...user, uid, gid };
-    },
-  };
-};
-
 const readService = async (
   properties: ReadonlyMap<string, string>,
   host: LaunchHost,
 ): Promise<Service> => {
   const unit = properties.get('Id') ?? '';
   const user = properties.get('User') || 'root';
-  const readLaunch = createLaunchReader(await withRightsOf(user, host), systemClock);
+  const readLaunch = createLaunchReader(host, systemClock);
   return {
     unit,
     user,

@@ -34,6 +34,8 @@ export interface Findings {
   readonly gaps: Obstacle[];
 }
 
+export const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
 export const isUnknown = (text: string): boolean => text.includes('$');
 
 export const resolvePath = (directory: string, path: string): string => {

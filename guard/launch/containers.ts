@@ -109,7 +109,8 @@ export class ContainerReader {
       if (containers.length > 0) this.runtimes.add(runtime);
       for (const container of containers) {
         for (const { source } of container.command.mounts) if (source) this.mounts.add(source);
-        const commands = await followCommand(container.command, findNoUser, this.#findings);
+        const host = { ...this.#host, findUser: findNoUser };
+        const commands = await followCommand(container.command, host, this.#findings);
         this.next.push(...commands.map((command) => inContainer(container, command)));
       }
       for (const selector of selectors) await this.#addRunning(runtime, selector);

@@ -47,7 +47,7 @@ const translateEthd = (command: Command, file: string): Command[] => {
 /** A script comes after the programs that it runs. It is listed because it may be the client. */
 export const followCommand = (
   first: Command,
-  findUser: LaunchHost['findUser'],
+  host: Pick<LaunchHost, 'findUser' | 'run'>,
   findings: Findings,
 ): Promise<Command[]> => {
   let scripts = 0;
@@ -90,7 +90,7 @@ export const followCommand = (
     const tool = basename(program);
     if (program === '' || utilities.test(tool)) return [];
     if (runtimes.test(tool)) return [command];
-    if (isWrapper(tool)) return follow(await unwrap(command, findUser));
+    if (isWrapper(tool)) return follow(await unwrap(command, host));
     let script = command;
     try {
       if (!shells.test(tool)) return await followFile(command, { isScript: false });

@@ -74,11 +74,11 @@ const inspect = async (
     const service = await readUnit({ unit, files }, host, findings);
     base = service.base;
     for (const command of service.main) {
-      commands.push(...(await followCommand(command, host.findUser, findings)));
+      commands.push(...(await followCommand(command, host, findings)));
     }
     // A helper may put a key in place, but one that cannot be followed does not hide the client.
     for (const command of service.helpers) {
-      commands.push(...(await followCommand(command, host.findUser, { ...findings, gaps: [] })));
+      commands.push(...(await followCommand(command, host, { ...findings, gaps: [] })));
     }
   } catch (error) {
     findings.gaps.push({

@@ -1,7 +1,14 @@
 import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { listClientFolder, readClientFile } from '../../adapters/os/client-files.ts';
-import { parseVariables, toGap, type Command, type Findings, type Mount } from './command.ts';
+import {
+  defaultPath,
+  parseVariables,
+  toGap,
+  type Command,
+  type Findings,
+  type Mount,
+} from './command.ts';
 import type { LaunchHost } from './host.ts';
 import { matchesPattern } from './shell-words.ts';
 import { parseEnvironmentFile, readServiceSettings } from './unit-files.ts';
@@ -19,7 +26,6 @@ export interface UnitCommands {
 
 type ListSetting = (name: string) => string[];
 
-const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const managedFolders = {
   Runtime: '/run',
   State: '/var/lib',

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { parseVariables, resolvePath, type Command } from './command.ts';
 import type { LaunchHost } from './host.ts';
 import { parseOptions } from './options.ts';
+import { limitRights } from './switch-user.ts';
 import { splitWords } from '../../adapters/os/unit-syntax.ts';
 
 /** Programs that run the rest of their command line. */
@@ -42,7 +43,7 @@ export const isWrapper = (program: string): boolean => wrappers.has(basename(pro
 /** The command that a wrapper runs. It has no arguments if there is none. */
 export const unwrap = async (
   command: Command,
-  findUser: LaunchHost['findUser'],
+  { findUser, run }: Pick<LaunchHost, 'findUser' | 'run'>,
 ): Promise<Command> => {
   const [program = '', ...rest] = command.args;
   const tool = basename(program);
@@ -95,8 +96,11 @@ export const unwrap = async (
       hasHiddenVariables = true;
     }
   }
+  const passesVariables = /^\w+=/.test(args[0] ?? '') || last('-E', '--preserve-env') !== undefined;
   while (/^\w+=/.test(args[0] ?? '')) {
     environment = { ...environment, ...parseVariables(args.splice(0, 1)) };
   }
-  return { ...command, args, environment, directory, user, hasHiddenVariables };
+  const target = { ...command, args, environment, directory, user, hasHiddenVariables };
+  if (userName === undefined) return target;
+  return limitRights({ caller: command, target, usesSudo: tool === 'sudo', passesVariables }, run);
 };
