@@ -130,6 +130,7 @@ describe('the steps that operators see', () => {
   });
   test.each([
     [{ state: 'quarantined' }, true],
+    [{ state: 'pending', failure: 'it keeps crashing.' }, true],
     [{ answer: 'denied' }, true],
     [{ answer: 'approved' }, false],
   ])('have failed or not by their output: %j', (output, failed) => {

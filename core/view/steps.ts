@@ -94,6 +94,8 @@ const outcome = z.object({
   state: z.string().optional(),
   decision: z.string().optional(),
   answer: z.string().optional(),
+  /** Verify has seen the holder fail before its deadline. */
+  failure: z.string().optional(),
 });
 
 /** Every state that the execution entered. */
@@ -130,13 +132,14 @@ const readPasses = (events: readonly HistoryEvent[], nowMs?: number): Pass[] => 
         if (waitStates.includes(step.state)) {
           return { ...step, sentence: '', passes: 1, failed: false, isPoll: false };
         }
-        const { state, decision, answer } = tryParseJson(outcome, output) ?? {};
+        const { state, decision, answer, failure } = tryParseJson(outcome, output) ?? {};
         return {
           ...step,
           sentence: replaceIdsWithNames({ config: { nodes } }, step.sentence),
           passes: 1,
           failed:
             threw ||
+            failure !== undefined ||
             state === 'exhausted' ||
             state === 'quarantined' ||
             decision === 'refused' ||
