@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { anyOf, type Launches } from '../../adapters/os/workload.ts';
 import type { Invocation } from '../../chains/interface/node/launch.ts';
-import { toGap, toInvocation, type Command, type Findings } from './command.ts';
+import { defaultPath, toGap, toInvocation, type Command, type Findings } from './command.ts';
 import { readCompose } from './compose.ts';
 import { readContainerRun } from './container-run.ts';
 import { followCommand } from './follow.ts';
@@ -84,9 +84,12 @@ export class ContainerReader {
         ? declared.container
         : `${declared.composeProject}/${declared.composeService ?? ''}`;
     const user = declared.user === undefined ? null : await this.#host.findUser(declared.user);
+    // The unit's user may be able to edit its variables, so they must not choose another's program.
+    const keepsVariables = typeof base.user !== 'string' && [0, user?.uid].includes(base.user.uid);
+    const variables = keepsVariables ? base.environment : { PATH: defaultPath };
     const caller = {
       ...base,
-      ...(user && { user, environment: { ...base.environment, HOME: user.home } }),
+      ...(user && { user, environment: { ...variables, HOME: user.home } }),
       args: [declared.runtime],
     };
     const runtime = new Runtime(caller.args, caller, this.#host);
