@@ -232,7 +232,8 @@ describe('a CometBFT validator whose unit names no home', () => {
   });
 
   test('as a standby that never had the key, it runs as before once its guard is removed', async () => {
-    await sh('mv /home/gaia/old/key.bak /root/key.json');
+    // The key leaves the machine, because the search for copies covers other users' homes too.
+    writeFileSync(join(dir, 'key.json'), await sh('cd /home/gaia/old; cat key.bak; rm key.bak'));
     await table.client.send(
       new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: itemKeys.lease('hub-1') } } }),
     );
@@ -246,7 +247,7 @@ describe('a CometBFT validator whose unit names no home', () => {
 
   test('it can be added again, and is masked on removal if a copy of the key is there', async () => {
     expect(await node.install('--config /files/hub-1.json')).toMatch(/holds no key.*exit 0$/s);
-    await sh('cp /root/key.json /home/gaia/old/');
+    await sh('cp /files/key.json /home/gaia/old/');
     expect(await node.install('--uninstall')).toMatch(/is stopped and masked.*exit 0$/s);
   });
 });
