@@ -32,7 +32,10 @@ import { createSharedParts, log, openUnit, type Lifecycle, type Runnable } from 
 import { durationMs } from '../core/safety/time.ts';
 
 /** A large local cloud runs dozens of guards on one computer. No real node takes this pace. */
-const slowPace = { deadlineTickMs: durationMs(500), healthPollMs: durationMs(5_000) };
+const slowPace = {
+  deadlineTickMs: durationMs(500),
+  getHealthPauseMs: (reportIntervalMs: number) => durationMs(Math.min(reportIntervalMs, 15_000)),
+};
 const isSlowDrill = (config: GuardConfig): boolean =>
   process.env['BATON_DRILL_PACE'] === 'slow' && isDrill(config, process.env['BATON_ROOT']);
 

@@ -54,8 +54,8 @@ export interface GuardOptions {
   readonly onReady?: () => void;
   /** How often the deadline is enforced. The gate also checks it before each signature. */
   readonly deadlineTickMs?: DurationMs;
-  /** The longest pause between two checks of the client's health. */
-  readonly healthPollMs?: DurationMs;
+  /** The pause between two checks of the client's health. */
+  readonly getHealthPauseMs?: (reportIntervalMs: DurationMs) => DurationMs;
 }
 
 /**

@@ -14,7 +14,7 @@ import { WakeSchedule, getWakeReason } from './reporting/wake-schedule.ts';
 /** The guard's loop that checks its node's health, reports when that is due, and wakes Watch. */
 
 const healthTimeoutMs = durationMs(2_000);
-const defaultHealthPollMs = 500;
+const healthPollMs = 500;
 
 interface ReportedGuard {
   readonly options: GuardOptions;
@@ -55,7 +55,7 @@ const publishLastDuty = async ({ options, driver }: ReportedGuard): Promise<void
 
 export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): Promise<void> => {
   const { options, pacer } = guard;
-  const { clock, reporter, healthPollMs = defaultHealthPollMs } = options;
+  const { clock, reporter } = options;
   const wakeSchedule = new WakeSchedule();
   let lastMs = clock.monotonicMs();
   let lastState = '';
@@ -94,7 +94,8 @@ export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): 
       options.wakeWatch?.(reporter.lastReport).catch(logAndReturn('Waking Watch', undefined));
     }
     options.onCycle?.('report');
-    const pauseMs = durationMs(Math.min(healthPollMs, intervalMs / 2));
+    const pauseMs =
+      options.getHealthPauseMs?.(intervalMs) ?? durationMs(Math.min(healthPollMs, intervalMs / 2));
     const wakeUp = AbortSignal.any([signal, pacer.reportRequested]);
     await clock.sleep(pauseMs, wakeUp).catch(() => undefined);
   }

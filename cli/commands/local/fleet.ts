@@ -80,7 +80,7 @@ const smallFleetTiming = {
 const largeFleetTiming = {
   ...smallFleetTiming,
   probeMs: 5_000,
-  pollMs: 3_000,
+  pollMs: 5_000,
   movingPollMs: 1_000,
   readTimeoutMs: 5_000,
   stopMs: 5_000,
@@ -93,7 +93,7 @@ const largeFleetTiming = {
 };
 /** Every guard and function waits for this process's table, so it must win the CPU over them. */
 const largeFleetNice = 8;
-const largeFleetBlockMs = 2_000;
+const largeFleetBlockMs = 3_000;
 const maxSmallFleetNodes = 12;
 const readyMs = 120_000;
 /** Guards that all start at once slow each other past their timeouts. */
