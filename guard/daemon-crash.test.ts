@@ -12,7 +12,7 @@ import {
 } from '../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { wording } from '../test/support/message-matchers.ts';
-import { IdleClient } from '../test/system/chains/fakes/units.ts';
+import { IdleClient } from '../test/support/systemd/node-units.ts';
 
 /** The guard and the driver of kind `systemd`, with a daemon that crashes under `Restart=no`. */
 

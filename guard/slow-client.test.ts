@@ -4,7 +4,7 @@ import type { NodeDeps } from '../chains/shared/node/node.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import { birch, fencing, makeLease, t } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
-import { NodeUnits } from '../test/system/chains/fakes/units.ts';
+import { NodeUnits } from '../test/support/systemd/node-units.ts';
 
 /** The guard with a client that is slow to start. The simulator does this with each real driver. */
 

@@ -4,7 +4,7 @@ import { runDuring } from '../../../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { ClientKeeper } from './client-keeper.ts';
-import { IdleClient, type NodeUnits } from '../../../test/system/chains/fakes/units.ts';
+import { IdleClient, type NodeUnits } from '../../../test/support/systemd/node-units.ts';
 
 const runKeeper = async (
   systemctl: NodeUnits,

@@ -21,7 +21,7 @@ import { wording } from '../../../test/support/message-matchers.ts';
 import type { Driver } from '../../interface/node/driver.ts';
 import { getNodeCode } from '../../registries/nodes.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
-import { IdleClient } from '../../../test/system/chains/fakes/units.ts';
+import { IdleClient } from '../../../test/support/systemd/node-units.ts';
 
 /** The guard as the signer, seen by a client on the node: over HTTP, on both holder and standby. */
 

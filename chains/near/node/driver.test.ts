@@ -8,7 +8,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { NearDriver } from './driver.ts';
-import { IdleClient } from '../../../test/system/chains/fakes/units.ts';
+import { IdleClient } from '../../../test/support/systemd/node-units.ts';
 
 /**
  * A neard that takes minutes to start, and is unresponsive until then. For a responsive one, see

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { durationMs } from '../../../core/safety/time.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
-import { NodeUnits } from '../../../test/system/chains/fakes/units.ts';
+import { NodeUnits } from '../../../test/support/systemd/node-units.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
 import { createPolkadotDriver } from './driver.ts';

@@ -12,7 +12,7 @@ import {
   type FakePolkadotNode,
 } from '../../../test/system/chains/fakes/polkadot/server.ts';
 import { replyTo } from '../../../test/system/chains/fakes/rpc-server.ts';
-import { NodeUnits } from '../../../test/system/chains/fakes/units.ts';
+import { NodeUnits } from '../../../test/support/systemd/node-units.ts';
 import type { Driver, Health } from '../../interface/node/driver.ts';
 import { createRpc } from '../../shared/rpc/rpc.ts';
 import { node as nodeSchema, type PolkadotNode } from '../config.ts';

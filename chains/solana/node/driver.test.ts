@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { durationMs } from '../../../core/safety/time.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
-import { NodeUnits } from '../../../test/system/chains/fakes/units.ts';
+import { NodeUnits } from '../../../test/support/systemd/node-units.ts';
 import { SolanaDriver } from './driver.ts';
 
 const staked = '2'.repeat(43);

@@ -9,7 +9,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { wording } from '../../support/message-matchers.ts';
-import { NodeUnits } from '../../system/chains/fakes/units.ts';
+import { NodeUnits } from '../../support/systemd/node-units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
 /**

@@ -12,7 +12,7 @@ import { openKeystore } from '../../../chains/ethereum/keys/keystore.ts';
 import { loadBls } from '../../../chains/ethereum/keys/bls.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
-import { NodeUnits } from '../../system/chains/fakes/units.ts';
+import { NodeUnits } from '../systemd/node-units.ts';
 
 /**
  * A fake validator client with the API of ethereum/keymanager-APIs. It validates requests strictly,

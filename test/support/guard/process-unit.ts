@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { NodeUnits } from '../../system/chains/fakes/units.ts';
+import { NodeUnits } from '../systemd/node-units.ts';
 import { stopSupervised } from './supervised-process.ts';
 
 /** A local process as a unit of the model of systemd. */

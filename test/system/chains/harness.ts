@@ -5,7 +5,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import type { NodeDeps } from '../../../chains/shared/node/node.ts';
 import type { Activation, Driver } from '../../../chains/interface/node/driver.ts';
-import { NodeUnits } from './fakes/units.ts';
+import { NodeUnits } from '../../support/systemd/node-units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import type { SwitchFacts } from './facts.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { NearNode } from '../../../chains/near/config.ts';
 import { NearDriver } from '../../../chains/near/node/driver.ts';
 import { FakeNear, fakedClient, type FakeNearNode } from './fakes/near/server.ts';
-import type { NodeUnits } from './fakes/units.ts';
+import type { NodeUnits } from '../../support/systemd/node-units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { loseContent } from '../../../local/node/tmpfs.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';

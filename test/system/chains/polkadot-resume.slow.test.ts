@@ -7,7 +7,7 @@ import { UnitMonitor } from '../../../chains/shared/node/unit-monitor.ts';
 import { term } from '../../../core/safety/ids.ts';
 import { durationMs, epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { type FakePolkadotNode, createSessionKeys } from './fakes/polkadot/server.ts';
-import type { NodeUnits } from './fakes/units.ts';
+import type { NodeUnits } from '../../support/systemd/node-units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { createUnits } from './harness.ts';

@@ -9,7 +9,7 @@ import {
   type FakePolkadotNode,
   type SessionKeys,
 } from './fakes/polkadot/server.ts';
-import type { NodeUnits } from './fakes/units.ts';
+import type { NodeUnits } from '../../support/systemd/node-units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { loseContent } from '../../../local/node/tmpfs.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';

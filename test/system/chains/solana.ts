@@ -15,7 +15,7 @@ import {
   fakedClient,
   type FakeSolanaNode,
 } from './fakes/solana/server.ts';
-import type { NodeUnits } from './fakes/units.ts';
+import type { NodeUnits } from '../../support/systemd/node-units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';

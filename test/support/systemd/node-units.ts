@@ -1,11 +1,11 @@
-import { Systemctl, type CommandResult } from '../../../../adapters/os/commands.ts';
+import { Systemctl, type CommandResult } from '../../../adapters/os/commands.ts';
 import type {
   ExitStatus,
   Signal,
   SpawnedProcess,
   SpawnRequest,
-} from '../../../../local/systemd/host.ts';
-import { MemoryHost } from '../../../support/systemd/memory-host.ts';
+} from '../../../local/systemd/host.ts';
+import { MemoryHost } from './memory-host.ts';
 
 /** A test may also start or end it directly, as an operator would. */
 export interface UnitProcess {
