@@ -117,7 +117,8 @@ const toNode = (answer: NodeAnswer, index: number, found: Discovery): DraftNode 
 
 const chooseUnit = (node: string, answers: DescribeAnswers, found: Discovery): string => {
   const own = answers.nodes?.find(({ name }) => name === node)?.unit;
-  const unit = own ?? answers.unit ?? findOnlyUnit(found);
+  // An unrelated script that cannot be followed must not stop an unattended run.
+  const unit = own ?? answers.unit ?? findOnlyUnit({ ...found, unreadUnits: [] });
   if (unit !== undefined) return unit;
   const candidates = listCandidates(found);
   throw refuse(

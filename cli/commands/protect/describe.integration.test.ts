@@ -246,6 +246,13 @@ describe('with answers', () => {
     expect(readGuards()).toHaveLength(2);
   });
 
+  test('they need no unit beside a service that cannot be read', async () => {
+    const other = { start: '/bin/docker compose up', running: true } as const;
+    installFakeNodes({ amber: { ...amber, units: { ...amber.units, 'other.service': other } } });
+    await run({ nodes: [{ name: 'amber' }] });
+    expect(readGuards()).toMatchObject([{ unit: 'gaiad.service' }]);
+  });
+
   test('--ssh overrides their destination', async () => {
     installFakeNodes({ old: birch, new: amber });
     const { connections } = await run({ nodes: [{ name: 'amber', ssh: 'old' }] }, { amber: 'new' });
