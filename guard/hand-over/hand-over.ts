@@ -1,7 +1,6 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { resolveLinks, isWithin } from '../../adapters/os/client-files.ts';
-import type { Obstacle } from '../../chains/interface/node/launch.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -104,7 +103,7 @@ const requireNoObstacle = async (
   // The chain's own obstacles say more, and usually cover a foreign key.
   if (foreign && obstacles.length === 0) obstacles.push(foreign);
   if (obstacles.length === 0) return;
-  const list = (part: keyof Obstacle): string[] => [
+  const list = (part: 'cause' | 'fix'): string[] => [
     ...new Set(obstacles.map((obstacle) => obstacle[part])),
   ];
   throw refuse(
