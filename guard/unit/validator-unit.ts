@@ -75,6 +75,8 @@ export class ValidatorUnit extends Systemctl {
   #workload: Workload | null = null;
   /** Why the last true result of `isDown` is not a proof. */
   #unconfirmed: StopObstacle | null = null;
+  /** A kill waits for this, because only an active unit shows that a container is missing. */
+  #observing: Promise<unknown> = Promise.resolve();
 
   constructor(options: ValidatorUnitOptions) {
     super(options);
@@ -149,8 +151,15 @@ export class ValidatorUnit extends Systemctl {
     return super.restart(unit);
   }
 
+  /** Asks only systemd, because the runtime may respond after the unit has been killed. */
+  async #observeBeforeStop(): Promise<void> {
+    const workload = this.#workload ?? (await this.resolve());
+    if (workload.kind === 'container') await this.#observe(workload, null);
+  }
+
   override async stop(unit: string): Promise<void> {
-    await this.#supervisor?.beforeStop();
+    this.#observing = this.#observeBeforeStop();
+    await Promise.all([this.#observing, this.#supervisor?.beforeStop()]);
     this.#armedAttempt = null;
     const runtime = await this.#containers();
     if (runtime === null) return super.stop(unit);
@@ -164,6 +173,7 @@ export class ValidatorUnit extends Systemctl {
   }
 
   override async kill(unit: string): Promise<void> {
+    await Promise.allSettled([this.#observing]);
     const killContainers = async (): Promise<void> => {
       const runtime = await this.#containers();
       if (runtime === null) return;
@@ -226,6 +236,7 @@ export class ValidatorUnit extends Systemctl {
   /**
    * Compares an active unit with what it should have launched. After the stop, a misspelled name
    * would look like a removed container, and a hidden runtime like no container at all.
+   * @param containers null if they are unknown, which counts as none until one has been seen.
    */
   async #observe(workload: Workload, containers: readonly Container[] | null): Promise<void> {
     const { unit, host } = this.#options;
@@ -242,9 +253,9 @@ export class ValidatorUnit extends Systemctl {
       } else if (before !== 'wrong :processes' || (programs.length > 0 && (await isActive()))) {
         line = `right :${workload.program}`;
       }
-    } else if (workload.kind === 'container' && containers !== null) {
+    } else if (workload.kind === 'container') {
       const right = `right ${workload.selector}`;
-      if (containers.length > 0) line = right;
+      if (containers !== null && containers.length > 0) line = right;
       else if (before !== right && (await isActive())) line = `wrong ${workload.selector}`;
     } else if (before.startsWith('right :')) line = '';
     if (line !== before) host.observation.write(line);
@@ -261,14 +272,14 @@ export class ValidatorUnit extends Systemctl {
     const listed = runtime && (await runtime.list());
     await this.#observe(workload, listed);
     const containers = runtime && (await runtime.settle(listed));
-    return this.#launchObstacle(workload) ?? this.#runtimeObstacle(containers);
+    return this.#runtimeObstacle(containers) ?? this.#launchObstacle(workload);
   }
 
   /** For the installer: like `audit`, but it changes nothing. */
   async preview(): Promise<{ readonly kind: Workload['kind']; readonly obstacle: string | null }> {
     const workload = await this.resolve();
     const containers = (await (await this.#containers())?.list()) ?? null;
-    const obstacle = this.#launchObstacle(workload) ?? this.#runtimeObstacle(containers && []);
+    const obstacle = this.#runtimeObstacle(containers && []) ?? this.#launchObstacle(workload);
     return { kind: workload.kind, obstacle: obstacle && formatObstacle(obstacle) };
   }
 
@@ -306,7 +317,7 @@ export class ValidatorUnit extends Systemctl {
     ) {
       await ensureStopped({ unit, units: this, stopMs, clock });
     }
-    const obstacle = this.#launchObstacle(workload) ?? this.#unconfirmed;
+    const obstacle = this.#unconfirmed ?? this.#launchObstacle(workload);
     if (obstacle !== null) throw new StopUnproven(`${noProofPrefix}${formatObstacle(obstacle)}.`);
   }
 }

@@ -244,12 +244,14 @@ processes() {
 }
 # After the stop, a misspelled name would look like a removed container, and a hidden runtime like no container at all.
 if [ -n "$selector" ]; then
-  if [ "$observed" != "right $selector" ] && containers=$(list_containers); then
+  unseen="$unit was active without a container $selector: $declare_container"
+  if [ "$observed" != "right $selector" ]; then
+    containers=$(list_containers) || containers='' unseen=$runtime_fails
     if [ -n "$containers" ]; then observed="right $selector"
     elif [ "$(systemctl show -p ActiveState --value "$unit" 2>/dev/null)" = active ]; then observed="wrong $selector"
     fi
   fi
-  [ "$observed" != "wrong $selector" ] || obstacle="$unit was active without a container $selector: $declare_container"
+  [ "$observed" != "wrong $selector" ] || obstacle=$unseen
 elif [ -z "$obstacle" ]; then
   for process in $(processes "$unit" 2>/dev/null); do
     if is_container_tool "$(readlink "$root/proc/$process/exe" 2>/dev/null | sed 's/ (deleted)$//')"; then observed='wrong :processes'; fi

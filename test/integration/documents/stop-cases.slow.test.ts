@@ -1,4 +1,4 @@
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ensureStopped } from '../../../chains/shared/node/node.ts';
@@ -137,6 +137,30 @@ test.each(['a script that hides its container', 'a daemon that is down'])(
     expect(await units.start(unit)).toBe(true);
   },
 );
+
+describe.each([
+  'a unit that was edited while its container ran',
+  'a misspelled declaration',
+  'a container that is running',
+])('%s', (title) => {
+  const stopCase = findCase(title);
+  const stops = {
+    guard: () => relinquish(openUnit(stopCase)),
+    fence: async () => node.run('fence').last['reason'],
+  };
+
+  test.each([
+    ['guard', 'slow'],
+    ['guard', 'daemon-down'],
+    ['fence', 'daemon-down'],
+  ] as const)('gives the %s the same result after a first stop with %s', async (by, fault) => {
+    arrange(stopCase);
+    node.state(fault);
+    await stops[by]();
+    rmSync(join(node.root, 'state', fault), { force: true });
+    expectOutcome(stopCase, await stops[by]());
+  });
+});
 
 test('the fence drops a last duty that was stored while the container still ran', () => {
   arrange(findCase('a container that is running'));
