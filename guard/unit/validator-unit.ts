@@ -151,10 +151,19 @@ export class ValidatorUnit extends Systemctl {
     return super.restart(unit);
   }
 
-  /** Asks only systemd, because the runtime may respond after the unit has been killed. */
+  /**
+   * A container that has never been seen counts as missing until it is, because the runtime may fail,
+   * or respond only after the unit has been killed.
+   */
   async #observeBeforeStop(): Promise<void> {
     const workload = this.#workload ?? (await this.resolve());
-    if (workload.kind === 'container') await this.#observe(workload, null);
+    if (workload.kind !== 'container') return;
+    const { unit, host } = this.#options;
+    if (host.observation.read() === `right ${workload.selector}`) return;
+    const state = await this.property(unit, 'ActiveState');
+    if (state === 'active' || state === 'unknown') {
+      host.observation.write(`wrong ${workload.selector}`);
+    }
   }
 
   override async stop(unit: string): Promise<void> {
@@ -236,7 +245,6 @@ export class ValidatorUnit extends Systemctl {
   /**
    * Compares an active unit with what it should have launched. After the stop, a misspelled name
    * would look like a removed container, and a hidden runtime like no container at all.
-   * @param containers null if they are unknown, which counts as none until one has been seen.
    */
   async #observe(workload: Workload, containers: readonly Container[] | null): Promise<void> {
     const { unit, host } = this.#options;
@@ -253,9 +261,9 @@ export class ValidatorUnit extends Systemctl {
       } else if (before !== 'wrong :processes' || (programs.length > 0 && (await isActive()))) {
         line = `right :${workload.program}`;
       }
-    } else if (workload.kind === 'container') {
+    } else if (workload.kind === 'container' && containers !== null) {
       const right = `right ${workload.selector}`;
-      if (containers !== null && containers.length > 0) line = right;
+      if (containers.length > 0) line = right;
       else if (before !== right && (await isActive())) line = `wrong ${workload.selector}`;
     } else if (before.startsWith('right :')) line = '';
     if (line !== before) host.observation.write(line);

@@ -24,7 +24,7 @@ export type RuntimeFault = 'daemon-down' | 'inspect-fails' | 'cannot-kill' | 'ca
 const runtimeScript = String.raw`state="$BATON_ROOT/state"
 store="$state/containers/$(printenv DOCKER_HOST || printenv FAKE_USER || echo root)"
 fail() { echo "Error: $1" >&2; exit 1; }
-[ ! -e "$state/slow" ] || sleep 2
+[ ! -e "$state/slow" ] || /bin/sleep 2
 [ ! -e "$state/daemon-down" ] || fail 'cannot connect'
 load() { read -r name status policy project service <"$store/$1" || fail "no such container $1"; }
 save() { echo "$name $status $policy $project $service" >"$store/.$$" && mv "$store/.$$" "$store/$1"; }
