@@ -65,7 +65,7 @@ const withHolder = async (
           config: { ...makeGuardConfig(), chain, paths: { keyDir: daemon.keyDir, stateDir } },
           state: new StateFile(join(stateDir, 'watermark.json')),
           clock,
-          systemctl: daemon.units as never,
+          systemctl: daemon.units,
           run: daemon.run,
         }),
     },

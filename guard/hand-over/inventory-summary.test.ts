@@ -11,6 +11,7 @@ test.each<Obstacle>([
   { cause: 'x', fix: '/srv/node--home', option: '--key-file' },
   { cause: 'x', fix: '/srv/node--home' },
 ])('the installer is offered with the option of the obstacle: %j', (unknown) => {
-  const { fix = '' } = summarizeInventory(config, { state: 'unknown', unknown } as Inventory);
+  const summary = summarizeInventory(config, { state: 'unknown', unknown } as Inventory);
+  const fix = 'fix' in summary ? summary.fix : '';
   expect(/install\.sh .* (\S+) PATH$/.exec(fix)?.[1]).toBe(unknown.option);
 });

@@ -57,7 +57,7 @@ const createDriver = async (chain: Record<string, unknown>): Promise<Driver> => 
     },
     state: new StateFile(join(folder, 's', 'watermark.json')),
     clock: systemClock,
-    systemctl: validatorClient.units as never,
+    systemctl: validatorClient.units,
     maySign: () => maySign,
   });
 };

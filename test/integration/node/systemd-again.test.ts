@@ -57,7 +57,7 @@ const createDriver = (
     },
     state: new StateFile(join(root, 'state', 'watermark.json')),
     clock: systemClock,
-    systemctl: units as never,
+    systemctl: units,
   });
   return { driver, units };
 };
