@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeReport } from '../../test/support/core.ts';
 import { DistressError, formatDistress, toDistress, unitDead } from '../guard/distress.ts';
-import { reportsUnitDead } from '../guard/down-kind.ts';
+import { reportsUnitDead } from './down-kind.ts';
 import {
   findVoidNodes,
   isStopObstacle,

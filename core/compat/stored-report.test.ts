@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeReport } from '../../test/support/core.ts';
 import { toDistressFields } from '../guard/distress.ts';
-import { reportsCrashLoop, reportsInterruption, reportsUnitDead } from '../guard/down-kind.ts';
+import { reportsCrashLoop, reportsInterruption, reportsUnitDead } from './down-kind.ts';
 import { nodeReport } from '../safety/report.ts';
 import { releasedUnitDead } from './legacy-text.ts';
 import { decodeReport, encodeReport } from './stored-report.ts';

@@ -1,7 +1,7 @@
 import { parseDistressCode, reportsNodeFault } from '../compat/legacy-text.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { reportsCrashLoop } from '../guard/down-kind.ts';
+import { reportsCrashLoop } from '../compat/down-kind.ts';
 
 /** Tells a new holder that has failed from one that only needs time. It proves nothing. */
 

@@ -3,7 +3,7 @@ import { nodeId, validatorId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Timing } from '../safety/timing.ts';
 import { isHolderDown, isBlockedByWatermark } from './halted-chain.ts';
-import { reportsUnitDead } from '../guard/down-kind.ts';
+import { reportsUnitDead } from '../compat/down-kind.ts';
 
 /**
  * What the holder's guard adds to a suspicion. It can speed up a verdict, but proves nothing.

@@ -31,7 +31,7 @@ import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 import { getChainFacts } from '../../chains/registries/chains.ts';
-import { reportsUnitDead } from '../../core/guard/down-kind.ts';
+import { reportsUnitDead } from '../../core/compat/down-kind.ts';
 
 /** Gathers what Assess decides on. */
 

@@ -35,7 +35,7 @@ import { readConfirmedSwitches } from '../queries/switches.ts';
 import { uncheckedFences } from '../../core/failover/readiness/proof-outlook.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 import { checkCandidateKeys } from './active-keys.ts';
-import { reportsUnitDead } from '../../core/guard/down-kind.ts';
+import { reportsUnitDead } from '../../core/compat/down-kind.ts';
 
 /** Gathers the facts for core/failover/assess/last-check.ts, just before TakeTerm's write. */
 

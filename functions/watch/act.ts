@@ -17,7 +17,7 @@ import { findOrOpenIncident } from './open-incident.ts';
 import { pageOperators } from './page-operators.ts';
 import type { TrackedOutage } from './record-outage.ts';
 import type { WatchDeps, WatchState } from './watch-state.ts';
-import { reportsInterruption } from '../../core/guard/down-kind.ts';
+import { reportsInterruption } from '../../core/compat/down-kind.ts';
 
 /** The last step of a round: carries out the decision. Every action can safely be repeated. */
 

@@ -5,7 +5,7 @@ import { term } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
 import { toOneLine } from '../../safety/text.ts';
 import type { Plan } from '../plan.ts';
-import { reportsInterruption } from '../../guard/down-kind.ts';
+import { reportsInterruption } from '../../compat/down-kind.ts';
 
 /**
  * A fenced node is not a candidate until it has shown that it works, or an operator has readmitted

@@ -1,4 +1,4 @@
-import { parseDownKind, reportsDistress } from '../compat/legacy-text.ts';
+import { parseDownKind, reportsDistress } from './legacy-text.ts';
 import type { DownKind, NodeReport } from '../safety/report.ts';
 
 type Report = Pick<NodeReport, 'distress' | 'downKind'> | undefined;
