@@ -8,6 +8,10 @@ import type { World } from '../../test/safety/sim/world.ts';
 
 const warmUpMs = 10_000;
 
+const refuseGuard = (): never => {
+  throw new Error('a node without Baton has no guard');
+};
+
 /** Signs whatever it is asked to, as long as it can write its state file. */
 const createKeyFileDaemon = (machine: Machine): Daemon => ({
   guardFile: {},
@@ -15,9 +19,9 @@ const createKeyFileDaemon = (machine: Machine): Daemon => ({
   requestSignature: (duty) => {
     if (!machine.disk.full) machine.options.onSigned(duty, 'key file', publicKey);
   },
-  openUnit: () => {
-    throw new Error('a node without Baton has no guard');
-  },
+  openUnit: refuseGuard,
+  openSuccession: refuseGuard,
+  setStartLock: refuseGuard,
   hostGuard: (_proc, guard) => guard(),
   fence: () => false,
   onBoot: () => undefined,

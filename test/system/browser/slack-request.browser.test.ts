@@ -87,7 +87,9 @@ test.each<[string, ApprovalRecord, boolean]>([
   ],
   [
     'attestation',
-    toRecord(describeAttestationRequest(config, plan, amber), { purpose: 'attestation' }),
+    toRecord(describeAttestationRequest(config, plan, { node: amber, term: plan.term }), {
+      purpose: 'attestation',
+    }),
     false,
   ],
   ['drain', toListRecord(4, {}), false],
