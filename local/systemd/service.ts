@@ -148,7 +148,7 @@ export class Service {
     });
   }
 
-  #setTimeout(): void {
+  #armTimeout(): void {
     const isStarting = this.activeState === 'activating';
     this.#setTimer(this.definition.getTimeoutMs(isStarting ? 'Start' : 'Stop'), () => {
       this.#record('timeout');
@@ -196,7 +196,7 @@ export class Service {
   #runCommands(state: SubState, [first, ...rest]: readonly UnitCommand[], then: () => void): void {
     if (first === undefined) return then();
     this.#enter(state);
-    this.#setTimeout();
+    this.#armTimeout();
     this.#control = this.#spawn(first, false, (status) => {
       this.#control = null;
       if (this.subState !== state) this.#cleanUp();
@@ -216,7 +216,7 @@ export class Service {
     }
     this.timesUs.mainStart = this.#stamp();
     this.main = this.#spawn(command, true, (status) => this.#onMainExit(status));
-    if (['notify', 'oneshot'].includes(this.definition.get('Type') ?? '')) this.#setTimeout();
+    if (['notify', 'oneshot'].includes(this.definition.get('Type') ?? '')) this.#armTimeout();
     else this.#completeStart();
   }
 
@@ -251,7 +251,7 @@ export class Service {
     const signal = (this.definition.get('KillSignal') ?? 'SIGTERM') as Signal;
     const whom = this.definition.get('KillMode') === 'mixed' ? 'main' : 'all';
     for (const child of this.processes) child.signal(signal, whom);
-    this.#setTimeout();
+    this.#armTimeout();
   }
 
   #cleanUp(): void {
