@@ -13,6 +13,7 @@ import { diagnose, fail, ok, type Diagnosis, type Finding } from '../checks/find
 import { checkAdmission, type Admission } from '../admission/admit.ts';
 import { listOwnKeyNodes } from '../admission/handed-over.ts';
 import type { Context } from '../context.ts';
+import { checkFinality } from './check-finality.ts';
 import { checkHolder } from './check-holder.ts';
 import { checkRecoveryCopy } from './check-recovery.ts';
 
@@ -192,7 +193,11 @@ export const checkReadiness = async (
     ['signer', await attempt(() => checkHolder(context, config))],
   ];
   // Ethereum produces blocks however many validators are missing.
-  if (config.chain.kind !== 'ethereum') diagnoses.push(['halt', describeShare(config, share)]);
+  diagnoses.push(
+    config.chain.kind === 'ethereum'
+      ? ['finality', await checkFinality(context, config)]
+      : ['halt', describeShare(config, share)],
+  );
   const own = diagnoses.map(([check, diagnosis]): Finding => ({
     check,
     validator: config.id,

@@ -1,0 +1,38 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { chains } from '../../../chains/queries/index.ts';
+import { makeBeaconState, serveBeacon } from '../../../test/support/chains/beacon.ts';
+import { chainRoot, publicKeys } from '../../../test/support/chains/ethereum.ts';
+import { makeConfig } from '../../../test/support/core.ts';
+import { checkFinality } from './check-finality.ts';
+
+const chain = {
+  kind: 'ethereum',
+  mode: 'signer',
+  publicKeys: [...publicKeys],
+  genesisValidatorsRoot: chainRoot,
+  slotsPerEpoch: 8,
+};
+
+/** Null stands for a vantage that is down. */
+const serveVantage = async (justified: number | null, index: number) => {
+  const { url, close } = await serveBeacon({
+    ...makeBeaconState(),
+    head: 160,
+    justified: justified ?? 0,
+  });
+  if (justified === null) await close();
+  else onTestFinished(close);
+  return { name: `vantage-${index}`, url };
+};
+
+test.each([
+  [[19, 19], 'ok'],
+  [[16, 3], 'ok'],
+  [[15, 15], 'fail'],
+  [[3, null], 'fail'],
+  [[null, null], 'unknown'],
+])('in epoch 20, the justified epochs %j give %s', async (epochs, state) => {
+  const config = makeConfig({ chain, vantages: await Promise.all(epochs.map(serveVantage)) });
+  expect(await checkFinality({ chains, clock }, config)).toMatchObject({ state });
+});
