@@ -9,7 +9,9 @@ import type { FirstInventory } from '../hand-over/command.ts';
 import { toCompanionDropIn, type Conflict } from './conflicts.ts';
 import { describePlan } from './plan-command.ts';
 
-const [unit, companion, guard] = ['node.service', 'feeder.service', 'baton-guard@hub-1.service'];
+const unit = 'node.service';
+const companion = 'feeder.service';
+const guard = 'baton-guard@hub-1.service';
 const socket = '/run/node/privval.sock';
 const daemon = {
   kind: 'systemd',

@@ -27,7 +27,9 @@ const all = Object.keys(registry);
 const cometbft = ['cometbft'];
 const bound = all.filter((kind) => kind !== 'cometbft');
 const starting = bound.filter((kind) => kind !== 'systemd');
-const [alone, bind, guard] = ['leave-alone', 'bind', 'guard'] as const;
+const alone = 'leave-alone';
+const bind = 'bind';
+const guard = 'guard';
 
 describe.each<[Partial<NodeState>, string[], InstallPlan['client'][]]>([
   [{ keys: 'own', isRunning: true }, bound, [bind, alone, bind, bind]],
