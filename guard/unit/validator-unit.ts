@@ -20,6 +20,7 @@ import {
   declareContainer,
   resolveWorkload,
   workloadProperties,
+  type ContainerTarget,
   type Launches,
   type ReadHead,
   type Workload,
@@ -202,11 +203,11 @@ export class ValidatorUnit extends Systemctl {
     }
     const containers = await runtime.settle();
     if (containers?.every(isStopped) === false) return false;
-    this.#unconfirmed = this.#runtimeObstacle(containers);
+    this.#unconfirmed = await this.#runtimeObstacle(containers);
     return true;
   }
 
-  #runtimeObstacle(containers: readonly Container[] | null): StopObstacle | null {
+  async #runtimeObstacle(containers: readonly Container[] | null): Promise<StopObstacle | null> {
     if (this.#workload?.kind !== 'container') return null;
     const { runtime, selector } = this.#workload;
     if (containers === null) {
@@ -215,12 +216,26 @@ export class ValidatorUnit extends Systemctl {
         fix: "check that it works for the unit's user",
       };
     }
+    if (containers.length === 0) return this.#formerContainerObstacle(this.#workload);
     return containers.some(({ restarts }) => restarts)
       ? {
           cause: `container ${selector} has a restart policy, which may start it after a reboot`,
           fix: 'create it without one',
         }
       : null;
+  }
+
+  /** The unit may have been edited, and then have ended without its container. */
+  async #formerContainerObstacle(target: ContainerTarget): Promise<StopObstacle | null> {
+    const { unit, host } = this.#options;
+    const [, selector] = /^right ([^:].*)$/.exec(host.observation.read()) ?? [];
+    if (selector === undefined || selector === target.selector) return null;
+    const containers = await new Containers({ ...target, selector }, host).list();
+    if (containers?.every(isStopped)) return null;
+    return {
+      cause: `container ${selector}, which ${unit} launched before, may still run`,
+      fix: 'stop it',
+    };
   }
 
   #launchObstacle(workload: Workload): StopObstacle | null {
@@ -280,14 +295,16 @@ export class ValidatorUnit extends Systemctl {
     const listed = runtime && (await runtime.list());
     await this.#observe(workload, listed);
     const containers = runtime && (await runtime.settle(listed));
-    return this.#runtimeObstacle(containers) ?? this.#launchObstacle(workload);
+    return (await this.#runtimeObstacle(containers)) ?? this.#launchObstacle(workload);
   }
 
   /** For the installer: like `audit`, but it changes nothing. */
   async preview(): Promise<{ readonly kind: Workload['kind']; readonly obstacle: string | null }> {
     const workload = await this.resolve();
     const containers = (await (await this.#containers())?.list()) ?? null;
-    const obstacle = this.#runtimeObstacle(containers && []) ?? this.#launchObstacle(workload);
+    // The guard will turn restart policies off.
+    const settled = containers?.map((container) => ({ ...container, restarts: false })) ?? null;
+    const obstacle = (await this.#runtimeObstacle(settled)) ?? this.#launchObstacle(workload);
     return { kind: workload.kind, obstacle: obstacle && formatObstacle(obstacle) };
   }
 

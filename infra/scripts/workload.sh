@@ -242,13 +242,21 @@ processes() {
     find "$tree" -mindepth 1 -maxdepth 6 -type d ! -name '*.slice' ! -name "$1" -prune -o -type d -name "$1" -print 2>/dev/null
   done | while read -r group; do find "$group" -name cgroup.procs -exec cat {} +; done
 }
+may_be_active() { case "$(systemctl show -p ActiveState --value "$unit" 2>/dev/null)" in active | '') ;; *) return 1 ;; esac; }
+# The unit may have been edited, and then have ended without its container.
+former_may_run() {
+  case "$observed" in 'right '[!:]*) ;; *) return 1 ;; esac
+  former=$(selector=${observed#right } list_containers) || return 0
+  printf '%s\n' "$former" | grep -Evxq '|[^ ]+ (exited|stopped|created|configured|dead) 0( .*)?'
+}
 # After the stop, a misspelled name would look like a removed container, and a hidden runtime like no container at all.
 if [ -n "$selector" ]; then
   unseen="$unit was active without a container $selector: $declare_container"
   if [ "$observed" != "right $selector" ]; then
     containers=$(list_containers) || containers='' unseen=$runtime_fails
     if [ -n "$containers" ]; then observed="right $selector"
-    elif [ "$(systemctl show -p ActiveState --value "$unit" 2>/dev/null)" = active ]; then observed="wrong $selector"
+    elif may_be_active; then observed="wrong $selector"
+    elif former_may_run; then obstacle="container ${observed#right }, which $unit launched before, may still run: stop it"
     fi
   fi
   [ "$observed" != "wrong $selector" ] || obstacle=$unseen

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -36,6 +37,8 @@ const arrange = (stopCase: StopCase, chain: object = { kind: 'systemd' }) => {
   node.defineUnit(unit, expand(stopCase.unit));
   node.state(`${unit}.tasks`, '0\n');
   installRuntimes(node, stopCase.containers ?? []);
+  if (stopCase.ended === 'kill') execFileSync('systemctl', ['kill', '--signal=SIGKILL', unit]);
+  if (stopCase.ended === 'stop') execFileSync('systemctl', ['stop', unit]);
   if (stopCase.fault) node.state(stopCase.fault);
   if (stopCase.observed) writeFileSync(statePath('launch'), `${expand(stopCase.observed)}\n`);
   if (stopCase.inUnit) {
@@ -153,6 +156,8 @@ describe.each([
     ['guard', 'slow'],
     ['guard', 'daemon-down'],
     ['fence', 'daemon-down'],
+    ['guard', `${unit}.stateless`],
+    ['fence', `${unit}.stateless`],
   ] as const)('gives the %s the same result after a first stop with %s', async (by, fault) => {
     arrange(stopCase);
     node.state(fault);

@@ -13,6 +13,8 @@ export interface StopCase {
   readonly fault?: RuntimeFault;
   /** A program that runs in the unit's cgroup. */
   readonly inUnit?: string;
+  /** The unit ended in this way before Baton looked at it. */
+  readonly ended?: 'kill' | 'stop';
   /** What an earlier audit recorded. */
   readonly observed?: string;
   /** Part of the reason. Absent when the stop is proven. */
@@ -189,6 +191,31 @@ const unconfirmed: Record<string, StopCase> = {
     observed: 'right vc',
     containers: vc(),
     refusal: 'was active without a container new',
+  },
+  'a unit that was edited and then failed, while its container ran': {
+    unit: 'ExecStart=docker run --name new image',
+    observed: 'right vc',
+    ended: 'kill',
+    containers: vc(),
+    refusal: 'container vc, which',
+  },
+  'a unit that was edited and then stopped, while its container ran': {
+    unit: `${oneshot}\nExecStart=docker run -d --name new image`,
+    observed: 'right vc',
+    ended: 'stop',
+    containers: vc({ status: 'paused' }),
+    refusal: 'container vc, which',
+  },
+  'a unit that was edited after its container had stopped': {
+    unit: 'ExecStart=docker run --name new image',
+    observed: 'right vc',
+    ended: 'stop',
+    containers: vc({ status: 'exited' }),
+  },
+  'a unit that failed before it created its container': {
+    unit: run,
+    ended: 'kill',
+    containers: [],
   },
   'a declaration that contradicts the unit': {
     unit: 'ExecStart=docker run --name vc-2 image',

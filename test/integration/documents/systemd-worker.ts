@@ -20,6 +20,7 @@ import { Systemd } from '../../../local/systemd/systemd.ts';
  * - `unit`, `masked`, `transient`: its definition. It runs from the first call of `systemctl`.
  * - `stubborn`, `immortal`: its process ignores SIGTERM, or SIGKILL.
  * - `nomask`, `unkillable`: that command fails.
+ * - `stateless`: a query of its ActiveState times out.
  * - `tasks`, `sub`, `pid`, `status`: what systemd shows instead.
  */
 
@@ -83,6 +84,7 @@ const boot = (root: string, version: number): Systemctl => {
         stderr: `Failed to kill unit ${unit}: Connection timed out\n`,
       };
     }
+    if (has(unit, 'stateless') && args.some((arg) => arg.includes('ActiveState'))) return timedOut;
     let result = timedOut;
     runSystemctl(systemd, args, (reply) => (result = reply));
     return verb === 'status'
