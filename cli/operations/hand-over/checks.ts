@@ -13,7 +13,7 @@ import { diagnose, fail, ok, type Diagnosis, type Finding } from '../checks/find
 import { checkAdmission, type Admission } from '../admission/admit.ts';
 import { listOwnKeyNodes } from '../admission/handed-over.ts';
 import type { Context } from '../context.ts';
-import { checkFinality } from './check-finality.ts';
+import { checkFinality } from './check-chain.ts';
 import { checkHolder } from './check-holder.ts';
 import { checkRecoveryCopy } from './check-recovery.ts';
 

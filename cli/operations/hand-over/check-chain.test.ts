@@ -4,7 +4,7 @@ import { chains } from '../../../chains/queries/index.ts';
 import { makeBeaconState, serveBeacon } from '../../../test/support/chains/beacon.ts';
 import { chainRoot, publicKeys } from '../../../test/support/chains/ethereum.ts';
 import { makeConfig } from '../../../test/support/core.ts';
-import { checkFinality } from './check-finality.ts';
+import { checkFinality } from './check-chain.ts';
 
 const chain = {
   kind: 'ethereum',
