@@ -4,7 +4,7 @@ import { chains } from '../../../chains/queries/index.ts';
 import { makeBeaconState, serveBeacon } from '../../../test/support/chains/beacon.ts';
 import { chainRoot, publicKeys } from '../../../test/support/chains/ethereum.ts';
 import { makeConfig } from '../../../test/support/core.ts';
-import { checkFinality } from './check-chain.ts';
+import { checkChain } from './check-chain.ts';
 
 const chain = {
   kind: 'ethereum',
@@ -34,5 +34,8 @@ test.each([
   [[null, null], 'unknown'],
 ])('in epoch 20, the justified epochs %j give %s', async (epochs, state) => {
   const config = makeConfig({ chain, vantages: await Promise.all(epochs.map(serveVantage)) });
-  expect(await checkFinality({ chains, clock }, config)).toMatchObject({ state });
+  expect(await checkChain({ chains, clock }, config)).toMatchObject({
+    check: 'finality',
+    diagnosis: { state },
+  });
 });

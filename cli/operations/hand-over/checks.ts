@@ -1,8 +1,3 @@
-import { logAndReturn } from '../../../adapters/os/failure-log.ts';
-import { parseConfig } from '../../../chains/cometbft/config.ts';
-import { toAddress } from '../../../chains/cometbft/protocol/identity.ts';
-import { readPowerShare } from '../../../chains/cometbft/observe/vantage-rpc.ts';
-import { openEndpoint } from '../../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs, listDistinct } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
@@ -13,7 +8,7 @@ import { diagnose, fail, ok, type Diagnosis, type Finding } from '../checks/find
 import { checkAdmission, type Admission } from '../admission/admit.ts';
 import { listOwnKeyNodes } from '../admission/handed-over.ts';
 import type { Context } from '../context.ts';
-import { checkFinality } from './check-chain.ts';
+import { checkChain } from './check-chain.ts';
 import { checkHolder } from './check-holder.ts';
 import { checkRecoveryCopy } from './check-recovery.ts';
 
@@ -81,45 +76,6 @@ const checkVantages = async (
   );
 };
 
-/** The validator's share of the voting power, by the vantage that shows the largest; or null. */
-const readShare = async (
-  { chains, clock }: Context,
-  config: ValidatorConfig,
-): Promise<number | null> => {
-  const { publicKey, chainId } = parseConfig(config.chain);
-  const shares = await Promise.all(
-    config.vantages.map((vantage) =>
-      readPowerShare(openEndpoint(chains, { config, vantage }, clock.timeout(getQueryMs(config))), {
-        chainId,
-        address: toAddress(publicKey),
-      }).catch(logAndReturn('Reading the voting power', null)),
-    ),
-  );
-  const known = shares.filter((share) => share !== null);
-  return known.length === 0 ? null : Math.max(...known);
-};
-
-const haltingShare = 1 / 3;
-
-const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): Diagnosis => {
-  if (share === null) {
-    const message = 'Not checked: whether the chain would halt without this validator.';
-    return diagnose(
-      'unchecked',
-      message,
-      'If it would, read docs/operations/on-call.md#chain-events first.',
-    );
-  }
-  const power = `It has ${(share * 100).toFixed(1)} % of the voting power`;
-  if (share < haltingShare)
-    return ok(`${power}, so the chain continues without it if the other validators sign.`);
-  return diagnose(
-    'warn',
-    `${power}, so the chain halts when it stops, and cannot confirm that it has stopped. After ${Math.round(policy.haltAfterMs / 1_000)} s Baton enrols on your statement alone, and the chain stays halted.`,
-    `To resume it, a requester must then run baton lower-floor ${id}, and an approver baton approve ${id}. That needs DryRun=false: arrange all three first.`,
-  );
-};
-
 /** Doctor only warns of these, because it also serves validators that are protected already. */
 const requiredChecks: readonly string[] = ['fences', 'key-copies'];
 
@@ -181,28 +137,23 @@ export const checkReadiness = async (
   config: ValidatorConfig,
   options: CheckOptions,
 ): Promise<Readiness> => {
-  const [key, nodes, vantages, share] = await Promise.all([
+  const [key, nodes, vantages, chain] = await Promise.all([
     checkKey(context, config, options),
     checkNodes(context, config),
     checkVantages(context, config),
-    config.chain.kind === 'cometbft' ? readShare(context, config) : null,
+    checkChain(context, config),
   ]);
   const diagnoses: [string, Diagnosis][] = [
     ...key,
     ['vantages-here', vantages],
     ['signer', await attempt(() => checkHolder(context, config))],
+    [chain.check, chain.diagnosis],
   ];
-  // Ethereum produces blocks however many validators are missing.
-  diagnoses.push(
-    config.chain.kind === 'ethereum'
-      ? ['finality', await checkFinality(context, config)]
-      : ['halt', describeShare(config, share)],
-  );
   const own = diagnoses.map(([check, diagnosis]): Finding => ({
     check,
     validator: config.id,
     node: null,
     ...diagnosis,
   }));
-  return { findings: [...own, ...nodes], wouldHalt: share !== null && share >= haltingShare };
+  return { findings: [...own, ...nodes], wouldHalt: chain.wouldHalt };
 };
