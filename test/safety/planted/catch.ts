@@ -9,6 +9,8 @@ export type CatcherResult =
   | { readonly outcome: 'caught' | 'inconclusive'; readonly detail: string };
 
 const timeoutMs = 600_000;
+/** The simulator would go on with its other seeds, for minutes. */
+const failedSeed = /^Violated: .+\nSEED=\d+ /m;
 const children = new Set<ChildProcess>();
 
 const killGroup = ({ pid }: ChildProcess): void => {
@@ -33,7 +35,10 @@ const runNode = (copy: string, args: readonly string[]): Promise<ProcessResult> 
     children.add(child);
     let output = '';
     for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (chunk: string) => (output += chunk));
+      stream.setEncoding('utf8').on('data', (chunk: string) => {
+        output += chunk;
+        if (failedSeed.test(output)) child.kill('SIGKILL');
+      });
     }
     const timer = setTimeout(() => {
       output += `\ntimed out after ${timeoutMs / 1_000} s`;
