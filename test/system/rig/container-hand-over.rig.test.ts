@@ -7,6 +7,7 @@ import { root as checkout } from '../../../adapters/os/installation.ts';
 import { toHistory } from '../../../chains/ethereum/protocol/eip3076.ts';
 import { readInterchange, writeInterchange } from '../../../chains/ethereum/keys/interchange.ts';
 import { sealKeystore } from '../../../chains/ethereum/keys/keystore.ts';
+import { discovery, type DiscoveryQuery } from '../../../core/guard/discovery.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { amber } from '../../support/core.ts';
 import { chainRoot, publicKeys, secrets } from '../../support/chains/ethereum.ts';
@@ -75,6 +76,11 @@ const install = (name: string) =>
 const toCommand = (name: string, options: string) =>
   `AWS_ENDPOINT_URL=http://127.0.0.1:8000 AWS_EC2_METADATA_DISABLED=true AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none \\
   /opt/baton/${name}/current/install.sh --validator ${name} --unit ${name}.service ${options}`;
+/** What `baton protect` learns of the unit. */
+const discover = async (name: string, query: DiscoveryQuery) => {
+  const output = await sh(`/opt/baton/${name}/current/run --discover '${JSON.stringify(query)}'`);
+  return discovery.parse(JSON.parse(output)).units.find(({ unit }) => unit === `${name}.service`);
+};
 const readKeyFiles = (name: string) =>
   createRecords(table).readKeyFiles(validatorId.parse(name), amber);
 const expectInventory = (name: string, state: string) =>
@@ -210,6 +216,15 @@ ExecStart=/usr/bin/docker compose -p env-file up -d\nExecStop=/usr/bin/docker co
     expect([await readClient(), await describeSetup()]).toEqual([client, original]);
   });
 
+  test('protect finds the client and its volume', async () => {
+    expect(await discover(name, { kind: 'ethereum', mode: 'signer' })).toMatchObject({
+      name: 'Prysm',
+      home: volume,
+      isRunning,
+      isInContainer: true,
+    });
+  });
+
   test('a container that cannot reach the guard is refused, and nothing changes', async () => {
     await sh(`sed -i 's|^VC_EXTRAS=|&${signerFlags}|' ${folder}/${edited}`);
     const before = [await readClient(), await describeSetup()];
@@ -277,6 +292,7 @@ describe('CometBFT, with its home in a volume', () => {
   const name = 'comet';
   const run = `/usr/bin/docker run --rm --network host -u client -v ${name}_data:/data`;
   const rpc = 'http://127.0.0.1:26657';
+  let chainId: string;
   let volume: string;
   let original: string;
   const describeSetup = () =>
@@ -293,12 +309,13 @@ describe('CometBFT, with its home in a volume', () => {
       chain_id: string;
       validators: [{ pub_key: { value: string } }];
     };
+    chainId = genesis.chain_id;
     await define(
       name,
       `ExecStart=${run} --name ${name} -v /run/comet:/run/comet localhost/client cometbft start --home /data --proxy_app kvstore`,
       {
         kind: 'cometbft',
-        chainId: genesis.chain_id,
+        chainId,
         publicKey: genesis.validators[0].pub_key.value,
         socket: 'unix:///run/comet/signer.sock',
         rpc,
@@ -316,6 +333,15 @@ describe('CometBFT, with its home in a volume', () => {
     });
     expect(await describeSetup()).toBe(original);
     await expectSigning();
+  });
+
+  test('protect finds the node, its volume and its RPC', async () => {
+    expect(await discover(name, { kind: 'cometbft', chainId })).toMatchObject({
+      home: volume,
+      guard: { rpc },
+      isRunning: true,
+      isInContainer: true,
+    });
   });
 
   test('the hand-over connects the node to its guard', async () => {
