@@ -11,6 +11,8 @@ export const guardBugs: readonly Bug[] = [
         "return workload.kind === 'container' ? new Containers(workload, this.#options.host) : null;",
         'return null;',
       ),
+      // A container that the guard has never seen would prevent the proof by itself.
+      edit('guard/unit/validator-unit.ts', 'this.#observing = this.#observeBeforeStop();', ''),
     ],
     catchers: [sim('--operator', '--seeds', '80')],
   },
