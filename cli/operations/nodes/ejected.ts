@@ -24,6 +24,7 @@ const placeholder = JSON.stringify({
  * Loads a small template with its documents inlined, because CloudFormation includes files only
  * from S3. A template in a request may have 51,200 bytes, so `reach` is deployed with
  * SeparateDocuments=true, and the two documents that it then does not create get a placeholder.
+ * For the same reason the scripts lose their comments.
  */
 export const loadTemplate = (folder: string, name: TemplateName): string => {
   const read = (file: string): string => readFileSync(join(folder, 'templates', file), 'utf8');
@@ -32,7 +33,7 @@ export const loadTemplate = (folder: string, name: TemplateName): string => {
     (_, file: string) =>
       name === 'reach' && !file.endsWith('/fence.yaml')
         ? placeholder
-        : JSON.stringify(parse(read(file))),
+        : JSON.stringify(parse(read(file).replaceAll(/^ *# .*\n/gm, ''))),
   );
 };
 

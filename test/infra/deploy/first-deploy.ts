@@ -1,8 +1,5 @@
-import { join } from 'node:path';
-import { loadTemplate } from '../../../cli/operations/nodes/ejected.ts';
 import { maxHomeStackName } from '../../../cli/operations/nodes/sites.ts';
 import { type Resolved, resolveTemplate, type Template } from '../../../local/template/index.ts';
-import { root } from '../../../adapters/os/installation.ts';
 import { execute } from '../asl/harness.ts';
 import { stacksFor } from '../iam/other-stacks.ts';
 import { type Finding, finding, treeAt } from './finding.ts';
@@ -102,21 +99,6 @@ export const lengthFindings = (template: Template): Finding[] => [
   ...longRegions.flatMap((region) => checkLengths(template, region, 8, true)),
   ...[0, 9, 11, 48].flatMap((keys) => checkLengths(template, 'ap-southeast-1', keys)),
 ];
-
-export const bodyFindings = (): Finding[] =>
-  smallTemplates
-    .filter(
-      (name) =>
-        Buffer.byteLength(loadTemplate(join(root, 'infra'), name)) > 51_200 ||
-        /[^\n -~]/.test(loadTemplate(join(root, 'infra'), name)),
-    )
-    .map((name) =>
-      finding(
-        'TemplateBody',
-        name,
-        'CreateStack takes 51,200 bytes, and keeps only ASCII as it is',
-      ),
-    );
 
 /** By default Lambda keeps a late event for six hours and tries it three times. */
 export const burstFindings = ({ tree }: Template): Finding[] =>

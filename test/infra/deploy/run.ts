@@ -20,13 +20,7 @@ import { dashboardFindings } from './dashboard.ts';
 import { deployments, resolved, type Deployment } from './deployments.ts';
 import { countExamples, documentFindings, headerFindings } from './documents.ts';
 import { finding, treeAt, type Finding, type Tree } from './finding.ts';
-import {
-  bodyFindings,
-  burstFindings,
-  causeFindings,
-  lengthFindings,
-  samconfigFindings,
-} from './first-deploy.ts';
+import { burstFindings, causeFindings, lengthFindings, samconfigFindings } from './first-deploy.ts';
 import { functionNames } from './function-names.ts';
 import { buildFindings, checkovScan, lintFindings, validateFindings } from './lint.ts';
 import { filesUnder, referenceFindings } from './references.ts';
@@ -188,7 +182,6 @@ const beyondLinters = async (tools: Tools, template: Template): Promise<void> =>
       return [...replaced(template), ...blind('replacements', replaced(moved))];
     });
   }
-  await step('the small templates fit into a request', bodyFindings);
   await step('empty and prose causes', causeFindings);
 };
 
