@@ -813,6 +813,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-assess
@@ -1011,6 +1012,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-request-approval
@@ -1154,6 +1156,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-take-term
@@ -1316,6 +1319,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-verify
@@ -1434,6 +1438,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-settle
@@ -1516,6 +1521,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-conclude
@@ -1661,6 +1667,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-fence
@@ -1826,6 +1833,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-rejoin
@@ -2010,6 +2018,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-fence-test
@@ -2418,6 +2427,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-release-key
@@ -2596,6 +2606,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-reinstate
@@ -2772,6 +2783,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-watch
@@ -3237,6 +3249,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-start-on-alarm
@@ -3339,6 +3352,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-survey
@@ -3892,6 +3906,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-drill
@@ -4035,6 +4050,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-self-test
@@ -4243,6 +4259,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-answer
@@ -4351,6 +4368,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-take-request
@@ -4485,6 +4503,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-relay
@@ -4605,6 +4624,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-alert-test
@@ -4783,6 +4803,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-slack
@@ -4911,6 +4932,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-announce
@@ -7051,6 +7073,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-console

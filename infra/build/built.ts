@@ -18,7 +18,7 @@ export interface BuildProperties {
   readonly MainFields: string;
   readonly Minify: boolean;
   readonly Sourcemap: boolean;
-  /** Modules that only the guard loads. */
+  readonly External: readonly string[];
   readonly Banner: readonly [string];
 }
 

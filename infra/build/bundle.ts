@@ -41,6 +41,7 @@ export const bundleFunctions = async (
     sourcemap: settings.Sourcemap,
     minify: settings.Minify,
     mainFields: settings.MainFields.split(','),
+    external: [...settings.External],
     banner: parseAssignment(settings.Banner[0]),
     plugins,
     logLevel: 'warning',

@@ -60,6 +60,8 @@ const esbuild = (entry: string): Properties => ({
     MainFields: 'module,main',
     Minify: true,
     Sourcemap: true,
+    // The SDK loads these only to sign in with a profile or a token file. Lambda uses neither.
+    External: ['@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients'],
     Banner: [
       "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
     ],
