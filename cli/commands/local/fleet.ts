@@ -79,12 +79,12 @@ const smallFleetTiming = {
 /** Dozens of guards that poll as fast as in a drill would keep two cores busy. */
 const largeFleetTiming = {
   ...smallFleetTiming,
-  probeMs: 10_000,
-  pollMs: 10_000,
+  probeMs: 5_000,
+  pollMs: 5_000,
   movingPollMs: 1_000,
   readTimeoutMs: 5_000,
   stopMs: 5_000,
-  leaseMs: 35_000,
+  leaseMs: 30_000,
   fencePollMs: 1_000,
   // All guards of a wave stop at once. On two slow cores, shorter waits end in a power cut.
   softFenceMs: 25_000,
@@ -93,7 +93,7 @@ const largeFleetTiming = {
 };
 /** Every guard and function waits for this process's table, so it must win the CPU over them. */
 const largeFleetNice = 8;
-const largeFleetBlockMs = 4_000;
+const largeFleetBlockMs = 3_000;
 const maxSmallFleetNodes = 12;
 const readyMs = 120_000;
 /** Guards that all start at once slow each other past their timeouts. */
