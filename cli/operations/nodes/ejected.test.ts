@@ -5,11 +5,11 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { root } from '../../../adapters/os/installation.ts';
 import { readPath } from '../../../core/parse.ts';
-import { loadTemplate } from './ejected.ts';
+import { loadTemplate, smallTemplates } from './ejected.ts';
 
 const folder = join(root, 'infra');
 
-test.each(['reach', 'documents', 'machines', 'node'] as const)(
+test.each(smallTemplates)(
   'CreateStack takes %s: at most 51,200 bytes, all of them ASCII',
   (name) => {
     const body = loadTemplate(folder, name);

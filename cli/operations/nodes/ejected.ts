@@ -12,7 +12,8 @@ import { BatonError } from '../../../core/errors.ts';
 import { version } from '../../../adapters/os/installation.ts';
 import { describeFailure, setupFailed } from './step.ts';
 
-export type TemplateName = 'reach' | 'documents' | 'machines' | 'node';
+export const smallTemplates = ['reach', 'documents', 'machines', 'node'] as const;
+export type TemplateName = (typeof smallTemplates)[number];
 
 /** The smallest valid content, for a document that is never created. */
 const placeholder = JSON.stringify({

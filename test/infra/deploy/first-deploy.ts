@@ -6,8 +6,6 @@ import { type Finding, finding, treeAt } from './finding.ts';
 
 /** Checks for things that pass every linter, but that AWS rejects or handles unexpectedly. */
 
-export const smallTemplates = ['reach', 'documents', 'machines', 'node'] as const;
-
 /** The stack that each environment has deployed since the first release. */
 const environments = { default: 'baton', dev: 'baton-dev', prod: 'baton' };
 

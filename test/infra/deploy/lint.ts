@@ -1,13 +1,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { loadTemplate } from '../../../cli/operations/nodes/ejected.ts';
+import { loadTemplate, smallTemplates } from '../../../cli/operations/nodes/ejected.ts';
 import type { Resolved, Template } from '../../../local/template/index.ts';
 import { readYaml } from '../../../local/template/read.ts';
 import { checkovFindings, parseCheckovReport, lintIgnoreFindings } from './checkov.ts';
 import { deployments, resolved } from './deployments.ts';
 import { finding, treeAt, type Finding } from './finding.ts';
-import { smallTemplates } from './first-deploy.ts';
 import { checkovSkips, lintIgnores } from './skips.ts';
 import type { Tools } from './tools.ts';
 
