@@ -306,6 +306,10 @@ mainSteps:
             [ "$(printf '%s\n' "$states" | grep -Ecx '[0-9a-f]+ [a-z]+ [0-9]+ ?[^ ]*')" = "$(printf '%s\n' "$ids" | wc -l)" ] && printf '%s\n' "$states"
           }
           list_containers() { list_once || list_once; }
+          # Podman learns of an exit only from conmon, which dies with the unit.
+          is_orphan() { [ "$1" != 0 ] && [ ! -e "$root/proc/$1" ] && [ "$(call_runtime info --format "$(printf '{%s}' '{.Host.ServiceIsRemote}')")" = false ]; } # PID
+          # Paused, stopping, restarting or of a new status, a container may sign again.
+          is_stopped() { case "$1:$2" in exited:0 | stopped:0 | created:0 | configured:0 | dead:0) ;; *) is_orphan "$2" ;; esac; } # STATUS PID
           has_policy() { printf '%s\n' "$1" | grep -Evxq '|[^ ]+ [^ ]+ [0-9]+ ?(no|never)?'; }
           runtime_fails="${runtime##*/} does not report the state of container $selector: check that it works for the unit's user"
           policy_remains="container $selector has a restart policy, which may start it after a reboot: create it without one"
@@ -322,7 +326,12 @@ mainSteps:
           former_may_run() {
             case "$observed" in 'right '[!:]*) ;; *) return 1 ;; esac
             former=$(selector=${observed#right } list_containers) || return 0
-            printf '%s\n' "$former" | grep -Evxq '|[^ ]+ (exited|stopped|created|configured|dead) 0( .*)?'
+            while read -r id status pid _; do
+              [ -z "$id" ] || is_stopped "$status" "$pid" || return 0
+            done <<FORMER
+          $former
+          FORMER
+            return 1
           }
           # After the stop, a misspelled name would look like a removed container, and a hidden runtime like no container at all.
           if [ -n "$selector" ]; then
@@ -405,7 +414,7 @@ mainSteps:
           force "$unit"
           force "$guard"
 
-          # A container is a process of its runtime, and outlives the unit. Paused, stopping, restarting or of a new status, it may sign again.
+          # A container is a process of its runtime, and outlives the unit.
           stop_containers() {
             for _ in 1 2 3 4 5 6; do
               failure=$runtime_fails
@@ -413,12 +422,9 @@ mainSteps:
               failure=''
               while read -r id status pid policy; do
                 [ -n "$id" ] || continue
-                case "$status:$pid" in exited:0 | stopped:0 | created:0 | configured:0 | dead:0) alive=no ;; *) alive=yes ;; esac
-                # Podman learns of an exit only from conmon, which dies with the unit. Such an orphan would block the next start.
-                if [ "$pid" != 0 ] && [ ! -e "$root/proc/$pid" ] && [ "$(call_runtime info --format "$(printf '{%s}' '{.Host.ServiceIsRemote}')")" = false ]; then
-                  alive=no
-                  [ "$disposable" = no ] || call_runtime rm --force "$id" >/dev/null || true
-                fi
+                if is_stopped "$status" "$pid"; then alive=no; else alive=yes; fi
+                # An orphan would block the next start.
+                if [ "$disposable:$alive" = yes:no ] && [ "$pid" != 0 ]; then call_runtime rm --force "$id" >/dev/null || true; fi
                 if has_policy "$id $status $pid $policy"; then
                   : "${failure:=$policy_remains}"
                   # Podman before 5.1 cannot change the policy; there only removal ends it.

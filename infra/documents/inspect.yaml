@@ -272,6 +272,10 @@ mainSteps:
             [ "$(printf '%s\n' "$states" | grep -Ecx '[0-9a-f]+ [a-z]+ [0-9]+ ?[^ ]*')" = "$(printf '%s\n' "$ids" | wc -l)" ] && printf '%s\n' "$states"
           }
           list_containers() { list_once || list_once; }
+          # Podman learns of an exit only from conmon, which dies with the unit.
+          is_orphan() { [ "$1" != 0 ] && [ ! -e "$root/proc/$1" ] && [ "$(call_runtime info --format "$(printf '{%s}' '{.Host.ServiceIsRemote}')")" = false ]; } # PID
+          # Paused, stopping, restarting or of a new status, a container may sign again.
+          is_stopped() { case "$1:$2" in exited:0 | stopped:0 | created:0 | configured:0 | dead:0) ;; *) is_orphan "$2" ;; esac; } # STATUS PID
           has_policy() { printf '%s\n' "$1" | grep -Evxq '|[^ ]+ [^ ]+ [0-9]+ ?(no|never)?'; }
           runtime_fails="${runtime##*/} does not report the state of container $selector: check that it works for the unit's user"
           policy_remains="container $selector has a restart policy, which may start it after a reboot: create it without one"
@@ -288,7 +292,12 @@ mainSteps:
           former_may_run() {
             case "$observed" in 'right '[!:]*) ;; *) return 1 ;; esac
             former=$(selector=${observed#right } list_containers) || return 0
-            printf '%s\n' "$former" | grep -Evxq '|[^ ]+ (exited|stopped|created|configured|dead) 0( .*)?'
+            while read -r id status pid _; do
+              [ -z "$id" ] || is_stopped "$status" "$pid" || return 0
+            done <<FORMER
+          $former
+          FORMER
+            return 1
           }
           # After the stop, a misspelled name would look like a removed container, and a hidden runtime like no container at all.
           if [ -n "$selector" ]; then

@@ -105,7 +105,7 @@ end "$unit" "$unit_seconds"
 force "$unit"
 force "$guard"
 
-# A container is a process of its runtime, and outlives the unit. Paused, stopping, restarting or of a new status, it may sign again.
+# A container is a process of its runtime, and outlives the unit.
 stop_containers() {
   for _ in 1 2 3 4 5 6; do
     failure=$runtime_fails
@@ -113,12 +113,9 @@ stop_containers() {
     failure=''
     while read -r id status pid policy; do
       [ -n "$id" ] || continue
-      case "$status:$pid" in exited:0 | stopped:0 | created:0 | configured:0 | dead:0) alive=no ;; *) alive=yes ;; esac
-      # Podman learns of an exit only from conmon, which dies with the unit. Such an orphan would block the next start.
-      if [ "$pid" != 0 ] && [ ! -e "$root/proc/$pid" ] && [ "$(call_runtime info --format "$(printf '{%s}' '{.Host.ServiceIsRemote}')")" = false ]; then
-        alive=no
-        [ "$disposable" = no ] || call_runtime rm --force "$id" >/dev/null || true
-      fi
+      if is_stopped "$status" "$pid"; then alive=no; else alive=yes; fi
+      # An orphan would block the next start.
+      if [ "$disposable:$alive" = yes:no ] && [ "$pid" != 0 ]; then call_runtime rm --force "$id" >/dev/null || true; fi
       if has_policy "$id $status $pid $policy"; then
         : "${failure:=$policy_remains}"
         # Podman before 5.1 cannot change the policy; there only removal ends it.

@@ -212,6 +212,12 @@ const unconfirmed: Record<string, StopCase> = {
     ended: 'stop',
     containers: vc({ status: 'exited' }),
   },
+  'a unit that was edited after its container had died, which podman still lists as running': {
+    unit: 'ExecStart=podman run --name new image',
+    observed: 'right other',
+    ended: 'kill',
+    containers: [{ name: 'other', status: 'lost' }],
+  },
   'a unit that failed before it created its container': {
     unit: run,
     ended: 'kill',
