@@ -37,6 +37,8 @@ const request: DecisionRequest = {
   plan: 'f'.repeat(12),
 };
 
+const impatientClock: Clock = { ...systemClock, sleep: async () => undefined };
+
 let api: ApprovalsApi;
 let world: FakeWorld;
 let events: Record<string, unknown>[] = [];
@@ -276,7 +278,8 @@ describe('the gateway', () => {
     await api.close();
     await open({ invoke: async () => result });
     expect(await post({})).toEqual({ status: 500, body: { message: 'Internal Server Error' } });
-    await expect(createClient().submit(request)).rejects.toMatchObject({ code: 'WorkflowFailed' });
+    const client = createClient(alexKeys, { clock: impatientClock });
+    await expect(client.submit(request)).rejects.toMatchObject({ code: 'WorkflowFailed' });
   });
   test('decodes a base64 body', async () => {
     await api.close();
@@ -312,8 +315,9 @@ test('a client that gets no response times out on each try, and reports that the
 
 test('a client reports that the endpoint is unreachable', async () => {
   await api.close();
-  const clock: Clock = { ...systemClock, sleep: async () => undefined };
-  await expect(createClient(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
+  await expect(
+    createClient(alexKeys, { clock: impatientClock }).submit(request),
+  ).rejects.toMatchObject({
     code: 'LeaseUnreachable',
   });
   await open();
