@@ -94,7 +94,7 @@ export const defaultParts: readonly CiPart[] = [
   {
     name: 'lint',
     description:
-      'eslint, the import rules, prettier, shellcheck, ruff and actionlint, on source and tests',
+      'oxlint, the import rules, prettier, shellcheck, ruff and actionlint, on source and tests',
     needs: ['python3-venv', 'shellcheck'],
     jobs: [
       { command: npm('lint') },

@@ -16,7 +16,7 @@ import { getRequiredSilence } from './still-signing.ts';
  */
 
 const world = makeBeaconState();
-const [key = ''] = publicKeys;
+const [key] = publicKeys;
 let close: () => Promise<void>;
 let config: ValidatorConfig;
 beforeAll(async () => {

@@ -418,7 +418,7 @@ describe('an attestation is checked against the chain', () => {
   });
   test('a denial needs neither a statement nor a probe', async () => {
     const world = moving(withOpenRequest(attestation), () => 'signing');
-    expect(await attest(world, { answer: 'deny', statement: undefined as never })).toMatchObject({
+    expect(await attest(world, { answer: 'deny', statement: undefined })).toMatchObject({
       state: 'denied',
     });
   });

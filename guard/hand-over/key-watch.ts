@@ -33,8 +33,8 @@ export const watchKeyFiles = async (
     } catch (error) {
       // For example, an older stack rejects this item.
       logFailure('Reporting key files', error);
-      delayMs = Math.min(tidyMs, untidyMs * 2 ** failures);
       failures += 1;
+      delayMs = Math.min(tidyMs, untidyMs * 2 ** (failures - 1));
     }
     await clock.sleep(durationMs(delayMs), signal).catch(() => undefined);
   }

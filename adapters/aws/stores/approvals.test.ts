@@ -76,7 +76,7 @@ describe('a record read for a Slack message', () => {
     const signal = someSignal();
     expect(await approvals.readForDisplay(id, signal)).toEqual(shown);
     const names = Object.values(
-      (sent[0]?.input as { ExpressionAttributeNames: Record<string, string> })
+      (sent[0]!.input as { ExpressionAttributeNames: Record<string, string> })
         .ExpressionAttributeNames,
     );
     expect([names.includes('accepts'), names.includes('token'), sent[0]?.signal]).toEqual([

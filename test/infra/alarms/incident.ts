@@ -121,7 +121,7 @@ export const recordIncident = (stack: Stack, faults: readonly Fault[]): Feed => 
   const startProcess = (): MetricsRecorder =>
     filterMetrics(cloudWatch, { epochMs: () => epochMs(minute * 60_000) });
 
-  const { Variables } = stack.resolved.resources['WatchFunction']?.Properties['Environment'] as {
+  const { Variables } = stack.resolved.resources['WatchFunction']!.Properties['Environment'] as {
     Variables: Record<string, string>;
   };
   for (const [name, value] of Object.entries(Variables)) vi.stubEnv(name, value);

@@ -225,7 +225,7 @@ describe('the dashboard', () => {
       endpoint: expect.stringMatching(/:function:baton-console$/) as string,
       updateOn: { refresh: true },
     });
-    const { params, endpoint } = console?.properties as { params: unknown; endpoint: string };
+    const { params, endpoint } = console!.properties as { params: unknown; endpoint: string };
     expect(endpoint).toBe(home.resolved.attribute('ConsoleFunction', 'Arn'));
     expect(contract.input.parse(params)).toMatchObject({
       page: 'fleet',

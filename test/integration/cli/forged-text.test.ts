@@ -55,7 +55,7 @@ test.each(['status', 'status hub-1', 'doctor', 'breaker', '--json status'])(
 test('a reason reaches the workflow and notifications as a single line', async () => {
   await enrolled();
   await batonText('failover', 'hub-1', '--reason', forged, '--no-wait');
-  expectInert((inputs[0]?.['cause'] as { reason: string }).reason);
+  expectInert((inputs[0]!['cause'] as { reason: string }).reason);
   expectInert(
     executionInput.parse({
       validator: hub,

@@ -81,7 +81,7 @@ describe('banned calls', () => {
     expect(
       grep(
         sources,
-        /\b(test|it|describe)\.(only|todo|skip)\(|@ts-ignore|@ts-nocheck|eslint-disable(?!-next-line [\w@/-]+ -- )/,
+        /\b(test|it|describe)\.(only|todo|skip)\(|@ts-ignore|@ts-nocheck|(es|ox)lint-disable(?!-next-line [\w@/-]+ -- )/,
       ),
     ).toEqual([]);
   });

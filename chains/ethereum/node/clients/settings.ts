@@ -66,7 +66,7 @@ export const readDocument = (file: string, format: 'YAML' | 'TOML'): unknown => 
     documents.set(`${format}:${file}`, { text, value });
     return value;
   } catch (error) {
-    // eslint-disable-next-line preserve-caught-error -- it quotes the file, which may hold a password
+    // oxlint-disable-next-line preserve-caught-error -- it quotes the file, which may hold a password
     throw new Error(`${file}:${findErrorLine(error) ?? 1} is not valid ${format}`);
   }
 };

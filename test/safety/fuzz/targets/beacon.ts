@@ -19,7 +19,7 @@ const replies: Readonly<Record<string, Reply>> = recorded.replies;
 const validatorsPath =
   Object.keys(replies).find((path) => path.includes('/states/head/validators?id=')) ?? '';
 const genesis = (
-  replies['GET /eth/v1/beacon/genesis']?.body as { data: { genesis_validators_root: string } }
+  replies['GET /eth/v1/beacon/genesis']!.body as { data: { genesis_validators_root: string } }
 ).data.genesis_validators_root;
 const beaconConfig: ValidatorConfig = {
   ...makeConfig(),
