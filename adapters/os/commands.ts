@@ -186,10 +186,10 @@ export class Systemctl {
     return parseCommandLines((await this.#run(argv, { timeoutMs: this.#timeoutMs })).stdout);
   }
 
+  /** Only queues the start, because a unit may take minutes to become active. */
   async start(unit: string): Promise<boolean> {
-    return (
-      (await this.#run(['systemctl', 'start', unit], { timeoutMs: this.#timeoutMs })).exitCode === 0
-    );
+    const argv = ['systemctl', 'start', '--no-block', unit];
+    return (await this.#run(argv, { timeoutMs: this.#timeoutMs })).exitCode === 0;
   }
 
   async stop(unit: string): Promise<void> {

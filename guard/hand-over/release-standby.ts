@@ -66,6 +66,6 @@ export const releaseStandby = async (machine: NodeMachine): Promise<void> => {
   if (record) getHandOverRules(config.chain).signerLink?.disconnect(context);
   await removeDropIns(machine);
   if (record?.wasEnabled) await systemctl('enable', unit);
-  if (record?.wasRunning) await systemctl('start', unit);
+  if (record?.wasRunning) await systemctl('start', '--no-block', unit);
   if (record) closeRecord(paths.stateDir, record);
 };

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { ensureStopped } from '../../chains/shared/node/node.ts';
+import { ensureStopped, pollUntil } from '../../chains/shared/node/node.ts';
 import {
   UnitMonitor,
   type ContainerRun,
@@ -7,7 +7,7 @@ import {
 } from '../../chains/shared/node/unit-monitor.ts';
 import { formatObstacle, type StopObstacle } from '../../core/guard/client.ts';
 import { noProofPrefix } from '../../core/compat/legacy-text.ts';
-import type { Clock, DurationMs } from '../../core/safety/time.ts';
+import { type Clock, type DurationMs, durationMs } from '../../core/safety/time.ts';
 import { Systemctl } from '../../adapters/os/commands.ts';
 import {
   Containers,
@@ -98,11 +98,11 @@ export class ValidatorUnit extends Systemctl {
   async readStatus(): Promise<UnitStatus> {
     const { stopSentinel } = this.#options.host;
     const status = await this.#monitor.read();
-    const { state, runState, attempt, hasCrashed } = status;
+    const { state, runState, attempt, hasCrashed, isStarting } = status;
     if (!stopSentinel) return status;
     if (attempt !== this.#armedAttempt) {
       const isRequested = runState === 'start-requested';
-      if (state !== 'active' && !isRequested) return status;
+      if (state !== 'active' && !isStarting && !isRequested) return status;
       if (await stopSentinel.arm()) this.#armedAttempt = attempt;
       // A stop would go unseen, so it gets no more time than after a crash.
       else if (isRequested) return { ...status, runState: 'crashed' };
@@ -141,10 +141,30 @@ export class ValidatorUnit extends Systemctl {
 
   override async start(unit: string): Promise<boolean> {
     await this.resolve();
-    const start = (): Promise<boolean> => super.start(unit);
+    const start = (): Promise<boolean> => this.#beginStart(unit);
     const started = await (this.#supervisor?.start(start) ?? start());
     await (await this.#containers())?.settle();
     return started;
+  }
+
+  /**
+   * Waits until systemd has begun the start, because the start lock returns afterwards. It waits a
+   * little longer for a container, whose restart policy must be turned off once it exists.
+   * @returns false if the start is refused, or still waits for another unit.
+   */
+  async #beginStart(unit: string): Promise<boolean> {
+    const { clock, timeoutMs } = this.#options;
+    const before = await this.#monitor.read();
+    if (!(await super.start(unit))) return false;
+    const signal = clock.timeout(durationMs(timeoutMs));
+    let hasBegun = false;
+    await pollUntil({ clock, timeoutMs, signal }, async () => {
+      const { state, attempt, isStarting, hasJob } = await this.#monitor.read();
+      if (state === 'unknown') return false;
+      hasBegun = state === 'active' || isStarting || Number(attempt) > Number(before.attempt);
+      return !hasJob || (hasBegun && this.#workload?.kind !== 'container');
+    });
+    return hasBegun;
   }
 
   override async restart(unit: string): Promise<boolean> {

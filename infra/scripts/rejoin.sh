@@ -87,5 +87,6 @@ if [ "$(fact STANDBY_RUNS)" = yes ] && grep -qs check-upgrade "$release/install.
     refuse "its validator may load a key of its own. To see which, run there: sudo $release/run --config /etc/baton/$SSM_Validator.json --hand check-start"
 fi
 # Where the guard is the signer, the validator runs on a standby too and asks it in vain.
-if [ "$(fact STANDBY_RUNS)" = yes ]; then systemctl start "$unit" >/dev/null || refuse "the validator does not start"; fi
+# A slow start goes on after the timeout, and the guard reports how it ends.
+if [ "$(fact STANDBY_RUNS)" = yes ]; then timeout 5 systemctl start "$unit" >/dev/null || [ $? = 124 ] || refuse "the validator does not start"; fi
 printf '{"baton":"rejoin","validator":"%s","term":%s,"nonce":"%s","guardActive":"%s","ok":true}\n' "$SSM_Validator" "$SSM_Term" "$SSM_Nonce" "$active"

@@ -1,5 +1,5 @@
 import type { Systemctl } from '../../../adapters/os/commands.ts';
-import type { Distress } from '../../../core/guard/distress.ts';
+import { type Distress, starting } from '../../../core/guard/distress.ts';
 import type { RunState } from '../../../core/guard/outage-rule.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 
@@ -44,6 +44,10 @@ export interface UnitStatus {
   /** NaN if systemd did not respond. */
   readonly restarts: number;
   readonly isRestartPending: boolean;
+  /** It runs its `ExecStartPre`, or has not told systemd yet that it is ready. */
+  readonly isStarting: boolean;
+  /** A start or a stop is queued or under way. */
+  readonly hasJob: boolean;
   /** Changes with each start of the unit. Null if it is unknown. */
   readonly invocation: string | null;
   /** Changes with each attempt to start the unit, also one that is skipped. */
@@ -60,7 +64,7 @@ export interface UnitStatus {
 
 export interface UnitCheck extends Pick<UnitStatus, 'run'> {
   /** Null while it runs. */
-  readonly phase: 'failed' | 'stopped' | 'unknown' | null;
+  readonly phase: 'failed' | 'stopped' | 'starting' | 'unknown' | null;
   /** Why the unit is not running, or null. */
   readonly distress: Distress | null;
   /** Unlike the phase `failed`, this is false for a run that has got past the start lock. */
@@ -100,7 +104,8 @@ const classifyEnd = (properties: ReadonlyMap<string, string>, endedByItself: boo
   return result === 'success' || (result === 'exit-code' && isOrderly) ? 'exited' : 'crashed';
 };
 
-export const getUnitPhase = ({ state, hasCrashed }: UnitStatus): UnitCheck['phase'] => {
+export const getUnitPhase = ({ state, hasCrashed, isStarting }: UnitStatus): UnitCheck['phase'] => {
+  if (isStarting) return 'starting';
   if (state === 'inactive' || state === 'failed') return hasCrashed ? 'failed' : 'stopped';
   return state === 'active' ? null : 'unknown';
 };
@@ -126,10 +131,11 @@ export class UnitMonitor {
     const properties = await this.#systemctl.properties(this.#unit, statusProperties);
     const state = properties.get('ActiveState') ?? 'unknown';
     const loadState = properties.get('LoadState') ?? 'unknown';
-    if (state === 'active') this.#wasStopRequested = false;
-    if (state === 'deactivating' && Number(properties.get('Job')) > 0) {
-      this.#wasStopRequested = true;
-    }
+    const isRestartPending = properties.get('SubState')?.startsWith('auto-restart') === true;
+    const isStarting = state === 'activating' && !isRestartPending;
+    const hasJob = Number(properties.get('Job')) > 0;
+    if (state === 'active' || isStarting) this.#wasStopRequested = false;
+    if (state === 'deactivating' && hasJob) this.#wasStopRequested = true;
     // `systemctl stop` also leaves a unit failed if it times out, or if the daemon exits non-zero.
     const wasStopped =
       this.#wasStopRequested ||
@@ -138,7 +144,6 @@ export class UnitMonitor {
     const isBetweenRuns = properties.get('SubState') === 'dead-before-auto-restart';
     const hasEnded = state === 'failed' || (state === 'inactive' && !isBetweenRuns);
     const endedByItself = hasExitedFirst(properties) ?? (state === 'failed' && !wasStopped);
-    const isRestartPending = properties.get('SubState')?.startsWith('auto-restart') === true;
     const invocation = properties.get('InvocationID') || null;
     const container = this.#systemctl.followContainer?.(invocation, state === 'active');
     let runState: RunState | null = state === 'unknown' ? null : 'running';
@@ -160,6 +165,8 @@ export class UnitMonitor {
         ['0', terminatedStatus].includes(properties.get('ExecMainStatus') ?? ''),
       restarts: Number.parseInt(properties.get('NRestarts') ?? '', 10),
       isRestartPending,
+      isStarting,
+      hasJob,
     };
   }
 
@@ -173,7 +180,8 @@ export class UnitMonitor {
     const status = await this.read();
     const { hasCrashed, loadState, run } = status;
     let phase = getUnitPhase(status);
-    if (phase === null && keyRun !== null && run !== null && run !== keyRun) phase = 'failed';
+    const isUp = phase === null || phase === 'starting';
+    if (isUp && keyRun !== null && run !== null && run !== keyRun) phase = 'failed';
     return {
       run,
       phase,
@@ -202,20 +210,21 @@ export class UnitMonitor {
     return distress;
   }
 
-  #evaluate({ state, restarts }: UnitStatus): Distress | null {
+  #evaluate({ state, restarts, isStarting }: UnitStatus): Distress | null {
     const nowMs = this.#clock.monotonicMs();
     const recent = this.#samples.filter(({ atMs }) => elapsedMs(atMs, nowMs) <= windowMs);
     this.#samples = [...recent, { atMs: nowMs, restarts }];
 
     const code = 'ValidatorDown';
-    if (state !== 'active') {
+    if (state !== 'active' && !isStarting) {
       const kind = state === 'inactive' || state === 'deactivating' ? 'interrupted' : 'other';
       return { code, kind, message: `${this.#unit} is ${state}.` };
     }
     const isCrashLooping = recent.some((sample) => restarts - sample.restarts >= minCrashes);
-    return isCrashLooping
-      ? { code, kind: 'crash-loop', message: `${this.#unit} keeps restarting.` }
-      : null;
+    if (isCrashLooping) {
+      return { code, kind: 'crash-loop', message: `${this.#unit} keeps restarting.` };
+    }
+    return isStarting ? starting(this.#unit, 'systemd shows it as activating.') : null;
   }
 
   /**

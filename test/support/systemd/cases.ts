@@ -224,7 +224,7 @@ const slowStarts: readonly SystemdCase[] = [
     units: { UNIT: notify },
     steps: [
       run('start --no-block UNIT'),
-      becomes({ SubState: 'start' }),
+      becomes({ SubState: 'start', isStarting: true }),
       stop,
       is({ ...dead, runState: 'stopped' }),
     ],

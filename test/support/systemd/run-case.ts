@@ -58,7 +58,6 @@ const observe = async (machine: CaseMachine, unit: string, names: string[]): Pro
   return {
     ...Object.fromEntries(properties),
     ...(await new UnitMonitor(systemctl, unit, machine.clock).read()),
-    hasJob: Number(properties.get('Job')) > 0,
     isDown: await systemctl.isDown(unit),
   };
 };

@@ -51,6 +51,21 @@ const terminate = async (amber: ValidatorMachine): Promise<string> => {
   return amber.show('ActiveState');
 };
 
+/** As lnd does, it tells systemd only after a while that it is ready. @returns its starts. */
+const restartSlowly = async (amber: ValidatorMachine): Promise<string> => {
+  await amber.must(`cat >/opt/slow.sh <<'END'
+echo >>/srv/tick/starts
+sleep 30
+systemd-notify --ready
+exec /usr/bin/node /opt/tickd.mjs
+END
+    printf '[Service]\\nType=notify\\nNotifyAccess=all\\nExecStart=\\nExecStart=/bin/sh /opt/slow.sh\\n' >${unitFile}.d/slow.conf
+    systemctl daemon-reload`);
+  await terminate(amber);
+  await amber.must(`rm ${unitFile}.d/slow.conf; systemctl daemon-reload`);
+  return (await amber.must('wc -l </srv/tick/starts')).trim();
+};
+
 const stop = async (amber: ValidatorMachine): Promise<string> => {
   await amber.must(`systemctl stop ${unit}`);
   await sleep(patienceMs);
@@ -66,6 +81,7 @@ const main = async (): Promise<Record<string, string>> => {
   const getGuardConfig = () => ({
     ...controlPlane.getGuardConfig('amber'),
     onControlPlaneLoss: 'hold',
+    launches: 'processes',
   });
   await amber.setUp({ ...site.settings, ...exitsWithZero }, { ...controlPlane, getGuardConfig });
   await amber.installGuard();
@@ -75,6 +91,7 @@ const main = async (): Promise<Record<string, string>> => {
   try {
     return {
       terminated: await terminate(amber),
+      slowStarts: await restartSlowly(amber),
       stopped: await stop(amber),
       rebooted: await rebootWithFullDisk(amber),
     };

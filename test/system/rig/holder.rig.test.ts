@@ -6,7 +6,7 @@ import { tempDirForTest } from '../../support/temp-dir.ts';
 import { runIsolated } from './isolate.ts';
 import { rootfs } from './rootfs.ts';
 
-test('a holder returns after a stray SIGTERM or a reboot with a full disk, but not after a stop', async () => {
+test('a holder returns after a stray SIGTERM, a slow start or a reboot with a full disk, but not after a stop', async () => {
   const release = join(tempDirForTest('holder-'), 'guard');
   await bundleGuard({ outdir: release });
   const result = await runIsolated({
@@ -15,5 +15,10 @@ test('a holder returns after a stray SIGTERM or a reboot with a full disk, but n
     timeoutMs: 600_000,
     logFolder: join(root, '.cache/rig/logs/holder'),
   });
-  expect(result).toEqual({ terminated: 'active', stopped: 'inactive', rebooted: 'signs' });
+  expect(result).toEqual({
+    terminated: 'active',
+    slowStarts: '1',
+    stopped: 'inactive',
+    rebooted: 'signs',
+  });
 }, 900_000);
