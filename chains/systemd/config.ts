@@ -26,7 +26,7 @@ export const node = z.strictObject({
   kind: z.literal('systemd'),
   /** Prints {"synced": boolean, "height": number}. Runs on both holder and standby. */
   healthCommand: argv,
-  /** Exits 0 once the daemon is ready to sign. */
+  /** Exits 0 while the daemon is ready to sign. */
   readinessCommand: argv,
   /** Prints the last duty's number after the stop, or null if the daemon does not know it. */
   watermarkCommand: argv.nullable(),

@@ -15,6 +15,7 @@ import { ensureStopped, pollUntil, StartupDelay, throwIfClosing } from '../../sh
 import { UnitMonitor, type UnitCheck } from '../../shared/node/unit-monitor.ts';
 import type { SystemdNode } from '../config.ts';
 import { starting, type Distress } from '../../../core/guard/distress.ts';
+import { Liveness } from './liveness.ts';
 
 /**
  * Any daemon under systemd. The key is written to tmpfs before the unit starts, and wiped after it
@@ -53,8 +54,8 @@ export class SystemdDriver implements Driver {
   readonly #run: typeof runCommand;
   #closing = false;
   #activatingSinceMs: MonotonicMs | null = null;
-  /** It has the key, and has not passed its readiness check yet. */
-  #isStarting = false;
+  /** Null until the run that has the key has passed its readiness check. */
+  #liveness: Liveness | null = null;
   /** True from a crash until the daemon is ready again. */
   #isRestarting = false;
   /** The daemon has had the key, so `restMs` counts from the next verified stop. */
@@ -80,7 +81,7 @@ export class SystemdDriver implements Driver {
 
   inherit(client: InheritedClient): void {
     if (client.kind !== 'signing') return;
-    this.#isStarting = this.#needsDelay = true;
+    this.#needsDelay = true;
     this.keyRun = client.run;
   }
 
@@ -132,7 +133,7 @@ export class SystemdDriver implements Driver {
     throwIfClosing(this.#closing);
     if (!(await systemctl.start(unit))) throw new Error(`${unit} did not start`);
     this.keyRun = (await this.#monitor.read()).run;
-    this.#isStarting = true;
+    this.#liveness = null;
     let polls = 0;
     await pollUntil({ clock, timeoutMs: maxStartWaitMs, signal }, async () => {
       if (this.#closing) throw new Error(`${unit} did not become ready`);
@@ -146,11 +147,11 @@ export class SystemdDriver implements Driver {
 
   async #isReady(): Promise<boolean> {
     const { chain, timing } = this.#options.config;
-    if (this.#isStarting) {
-      const { exitCode } = await this.#run(chain.readinessCommand, { timeoutMs: timing.stopMs });
-      if (exitCode === 0) this.#isStarting = false;
-    }
-    return !this.#isStarting;
+    const check = async (): Promise<boolean> =>
+      (await this.#run(chain.readinessCommand, { timeoutMs: timing.stopMs })).exitCode === 0;
+    if (!this.#liveness && (await check()))
+      this.#liveness = new Liveness(this.#options.clock, check);
+    return this.#liveness !== null;
   }
 
   /**
@@ -180,11 +181,18 @@ export class SystemdDriver implements Driver {
     const check = await this.#checkUnit();
     this.keyRun ??= check.run;
     const phase = check.phase ?? ((await this.#isReady()) ? 'signing' : 'starting');
-    const notReady = starting(this.#options.config.unit, 'chain.readinessCommand has not passed.');
     return {
-      distress: phase === 'starting' ? notReady : check.distress,
+      distress: check.distress ?? this.#checkReadiness(),
       client: { phase, mayHaveKey: true, mayStart: false },
     };
+  }
+
+  #checkReadiness(): Distress | null {
+    const { unit } = this.#options.config;
+    if (!this.#liveness) return starting(unit, 'chain.readinessCommand has not passed.');
+    if (this.#liveness.poll() === 'responding') return null;
+    const message = `${unit} runs, but chain.readinessCommand no longer passes.`;
+    return { code: 'ValidatorDown', message };
   }
 
   /** An activation that takes longer than a moment explains why nothing is signed. */

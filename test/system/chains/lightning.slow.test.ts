@@ -237,6 +237,8 @@ test('health reports bitcoind, and ready requires a serving lnd', () => {
   bin('bitcoin-cli', 'exit 28');
   expect(run('lnd-health.sh').status).not.toBe(0);
   bin('lncli', '[ "$*" = state ] || exit 1\necho \'{"state":"SERVER_ACTIVE"}\'');
+  expect(run('lnd-ready.sh').status).not.toBe(0);
+  bin('lncli', '[ "$*" = getinfo ] || echo \'{"state":"SERVER_ACTIVE"}\'');
   expect(run('lnd-ready.sh').status).toBe(0);
   bin('lncli', 'echo \'{"state":"WAITING_TO_START"}\'');
   expect(run('lnd-ready.sh').status).not.toBe(0);
