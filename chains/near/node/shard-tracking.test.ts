@@ -14,5 +14,9 @@ test.each([
   [{ tracked_shard_schedule: [[0]], tracked_shadow_validator: 'a.near' }, false],
 ])('a standby with %j is ready: %s', (settings, isReady) => {
   const code = isReady ? undefined : 'ShardsNotTracked';
-  expect(checkShardTracking(settings, 'a.near')?.code).toBe(code);
+  const check = (store?: object) => checkShardTracking({ ...settings, store }, 'a.near')?.code;
+  expect(check({ load_mem_tries_for_tracked_shards: true })).toBe(code);
+  for (const store of [undefined, {}, { load_mem_tries_for_tracked_shards: false }]) {
+    expect(check(store)).toBe('ShardsNotTracked');
+  }
 });

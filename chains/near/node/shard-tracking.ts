@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Distress } from '../../../core/guard/distress.ts';
+import { readPath } from '../../../core/parse.ts';
 
 type Settings = Readonly<Record<string, unknown>>;
 
@@ -19,9 +20,12 @@ const getTracking = (settings: Settings): unknown => {
 export const checkShardTracking = (settings: Settings, accountId: string): Distress | null => {
   const shadow = { ShadowValidator: accountId };
   const tracking = getTracking(settings);
-  if (tracking === 'AllShards' || isDeepStrictEqual(tracking, shadow)) return null;
+  const isTracked = tracking === 'AllShards' || isDeepStrictEqual(tracking, shadow);
+  // neard loads the tries when it starts, and not when it gets the key.
+  if (isTracked && readPath(settings, ['store', 'load_mem_tries_for_tracked_shards']) === true)
+    return null;
   return {
     code: 'ShardsNotTracked',
-    message: `neard does not track the validator's shards. In its config.json, set "tracked_shards_config": ${JSON.stringify(shadow)} and store.load_mem_tries_for_tracked_shards to true, then restart it.`,
+    message: `neard does not track the validator's shards in memory. In its config.json, set "tracked_shards_config": ${JSON.stringify(shadow)} and store.load_mem_tries_for_tracked_shards to true, then restart it.`,
   };
 };
