@@ -240,19 +240,34 @@ export const releaseKeyFunction = {
 };
 
 /** `baseline` is the chain's head at the first pass: only signatures above it count. */
+const height = z.number().int().min(0).nullable();
+
+/** What one pass of Verify leaves for the next. */
+export const verifyMemory = z.object({
+  /** The head when the search began. */
+  height,
+  /** `waitedMs` when the holder's client was last seen starting. */
+  startingMs: z.number().optional(),
+  /** On a chain that only counts work: `waitedMs` at the last search, and each vantage's counters. */
+  searchedMs: z.number().optional(),
+  counts: z.record(z.string(), z.record(z.string(), z.number())).optional(),
+});
+/** The workflow only passes it on. It is a plain height while there is nothing else to remember. */
+const baseline = z.union([height, verifyMemory]);
+
 export const verify = {
   input: z.strictObject({
     ...termFields,
     holder: nodeId,
     pass,
     waitedMs,
-    baseline: z.number().int().min(0).nullable(),
+    baseline,
   }),
   output: z.strictObject({
     state: z.enum(['signing', 'pending', 'exhausted']),
     pass,
     waitedMs,
-    baseline: z.number().int().min(0).nullable(),
+    baseline,
     /**
      * The operator's command if the starting watermark keeps the holder silent, else null. Earlier
      * releases omit it.

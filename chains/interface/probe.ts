@@ -15,6 +15,9 @@ import type { Endpoint } from '../shared/rpc/round-cache.ts';
  * network error.
  */
 
+/** Chain counters that are meaningful only as differences between two readings. */
+export type WorkCounts = Readonly<Record<string, number>>;
+
 /** What a vantage remembers from its previous probe. Plain JSON. */
 export interface ProbeMemory {
   readonly head: number | null;
@@ -23,8 +26,7 @@ export interface ProbeMemory {
   readonly stillMs: number;
   readonly observation: Observation;
   readonly noDuty?: NoDuty;
-  /** Chain counters that are meaningful only as differences between probes. */
-  readonly counts?: Readonly<Record<string, number>>;
+  readonly counts?: WorkCounts;
 }
 
 /** The previous probe, and its age on the prober's monotonic clock. */
@@ -50,6 +52,10 @@ export interface ProbeResult {
   readonly decisive?: boolean;
   /** The newest block, on chains where `head` is the last finalized one. */
   readonly tip?: number;
+  /** The vantage shows this head, but gets no usable response from the validator's own daemon. */
+  readonly unansweredAt?: number;
+  /** `signing` rests on work that may be hours old, because there was no earlier probe. */
+  readonly mayBeOld?: true;
   /** Set only with the observation `unobservable`. */
   readonly noDuty?: NoDuty;
   /** The duties that this probe saw decided, oldest first. */
@@ -75,6 +81,8 @@ export interface SignatureSearch {
   readonly whole: boolean;
   /** Too few duties above `above` have been due yet for silence to mean anything. */
   readonly isEarly?: boolean;
+  /** On a chain that only counts work: what the next search must compare with. */
+  readonly counts?: WorkCounts;
 }
 
 /** The key that authors a validator's blocks, or with which a waiting one will enter the set. */
@@ -92,7 +100,12 @@ export interface ChainProbe<Config = MonitoredConfig> {
     previous: PreviousProbe | null,
   ): Promise<ProbeReading>;
   /** Searches for a signature of the validator above this height, and returns the head. */
-  findSignature(config: Config, endpoint: Endpoint, above: number): Promise<SignatureSearch>;
+  findSignature(
+    config: Config,
+    endpoint: Endpoint,
+    above: number,
+    earlier?: WorkCounts,
+  ): Promise<SignatureSearch>;
   getHead(config: Config, endpoint: Endpoint): Promise<number | null>;
   /**
    * This validator's duty that the current consensus round is waiting for. Null if there is none,

@@ -27,6 +27,7 @@ export const near: Chain = {
     seal: 'validator_key.json',
   },
   standbyRuns: true,
+  countsWork: true,
   ownsKeyFolder: true,
   // The driver edits config.json for a planned restart.
   getWritablePaths: (chain) => [parseNode(chain).home],

@@ -14,6 +14,7 @@ import {
   type ChainProbe,
   type SignatureSearch,
   type ProbeReading,
+  type WorkCounts,
 } from '../interface/probe.ts';
 import { RecentCache } from '../shared/rpc/recent-cache.ts';
 import { registry } from '../registries/chains.ts';
@@ -47,6 +48,7 @@ export interface Chains {
     vantage: string,
     above: number,
     signal: AbortSignal,
+    earlier?: WorkCounts,
   ): Promise<SignatureSearch>;
   /**
    * Whether any vantage shows a signature of the validator above this height. Null if none does and
@@ -172,10 +174,10 @@ export const createChains = (
       return unobservable(message, previous);
     },
     openVantage: openByName,
-    findSignature: async (config, vantage, above, signal) => {
+    findSignature: async (config, vantage, above, signal, earlier) => {
       const endpoint = openByName(config, vantage, signal);
       return endpoint
-        ? getProbe(config).findSignature(config, endpoint, above)
+        ? getProbe(config).findSignature(config, endpoint, above, earlier)
         : { signed: false, head: null, whole: false };
     },
     hasSignedAbove: async (config, above, signal) => {

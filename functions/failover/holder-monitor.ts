@@ -1,5 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getChainFacts } from '../../chains/registries/chains.ts';
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { hasSameHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import { reportsFailedTerm } from '../../core/failover/new-holder.ts';
@@ -19,6 +20,8 @@ export class HolderMonitor {
   #first: { readonly report: NodeReport; readonly atMs: MonotonicMs } | undefined;
   /** Every read so far has shown a silent or failed holder, so the pass should go on. */
   isSuspect = true;
+  /** The term has started the holder's client, which is not ready yet. */
+  isStarting = false;
 
   constructor(deps: Pick<Deps, 'clock' | 'records'>, config: ValidatorConfig, lease: Lease) {
     this.#deps = deps;
@@ -43,6 +46,7 @@ export class HolderMonitor {
     const isSilent =
       this.#lease.evidence !== undefined && hasSameHeartbeat(report, this.#first.report);
     this.isSuspect = hasFailed || isSilent;
+    this.isStarting = !this.isSuspect && reportsDistress(report, 'Starting');
     const hasLasted = elapsedMs(this.#first.atMs, clock.monotonicMs()) >= confirmMs;
     if (!this.isSuspect || !hasLasted) return undefined;
     return hasFailed ? `its guard reports: ${report.distress}` : 'its guard is silent';

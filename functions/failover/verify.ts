@@ -6,12 +6,7 @@ import { getVerifyLimitMs } from '../../core/failover/assess/unsettled.ts';
 import { endWithPeriod } from '../../core/format.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import {
-  covers,
-  formatDuty,
-  getHeight,
-  getLastCoveredHeight,
-} from '../../core/safety/watermark.ts';
+import { covers, formatDuty } from '../../core/safety/watermark.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { readLoweringInput, readValidReport } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
@@ -21,7 +16,7 @@ import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { checkHolderKeys } from './active-keys.ts';
 import { HolderMonitor } from './holder-monitor.ts';
-import { findAnyHead } from './starting-watermark.ts';
+import { SignatureSearcher } from './signature-searcher.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
 
 const passMs = durationMs(3_000);
@@ -29,14 +24,10 @@ const pollMs = durationMs(200);
 const maxPolls = 60;
 /** A vantage that shows no new block for this long counts as away. */
 const stalledMs = 10_000;
-
-const searchAll = (
-  { chains }: Pick<Deps, 'chains'>,
-  config: ValidatorConfig,
-  above: number,
-  signal: AbortSignal,
-): Promise<SignatureSearch[]> =>
-  Promise.all(config.vantages.map(({ name }) => chains.findSignature(config, name, above, signal)));
+/** After this long, a signature is not expected at any moment. */
+const longWaitMs = 120_000;
+/** A client that is still starting gets this many deadlines more: 20 minutes by default. */
+const maxStartDeadlines = 10;
 
 /** Stands in for the vantages that are away: the holder's guard is a second, independent source. */
 const reportsSigning = async (
@@ -81,7 +72,8 @@ const explainWatermarkBlock = async (
  * Polls for the holder's signatures above the baseline, confirmed by as many vantages as a verdict
  * needs. Signatures at or below the term's starting watermark do not count, because they may be
  * late signatures of the previous holder. If vantages are away, all others and the holder's guard
- * must agree. On Ethereum the deadline applies only once the holder has had duties.
+ * must agree. The deadline counts from the end of the client's start, and on Ethereum it applies
+ * only once the holder has had duties.
  */
 export const verify: Task<
   typeof contract,
@@ -91,16 +83,12 @@ export const verify: Task<
   const startedMs = clock.monotonicMs();
   const { config } = await requireConfig(deps, input.validator, signal);
   const lease = await requireOwnedLease(deps, input, signal);
-  const { watermark } = lease;
-  const duty = getDutyNumbering(config);
-  const watermarkHeight =
-    watermark === undefined
-      ? 0
-      : Math.max(getHeight(watermark), getLastCoveredHeight(watermark, duty));
-  const getThreshold = (head: number | null): number | null =>
-    head === null ? null : Math.max(head, watermarkHeight);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
-  let { baseline } = input;
+  const { baseline } = input;
+  const remembered =
+    baseline !== null && typeof baseline === 'object' ? baseline : { height: baseline };
+  const searcher = new SignatureSearcher(deps, { config, lease }, remembered);
+  const { memory } = searcher;
   let hasMissedDuties = false;
   let failure: string | undefined;
   const monitor = new HolderMonitor(deps, config, lease);
@@ -113,11 +101,8 @@ export const verify: Task<
   // Signatures from before the holder had the active keys are another node's.
   const keepsBaseline = doubt === null;
   for (let poll = 0; poll < maxPolls; poll += 1) {
-    // A minority of the vantages will do, because no watermark is based on it.
-    baseline ??=
-      (await deps.chains.getHead(config, signal)) ?? (await findAnyHead(deps, config, signal));
-    const above = getThreshold(baseline);
-    const results = above === null ? [] : await searchAll(deps, config, above, signal);
+    const results = searcher.isDue(waitedMs()) ? await searcher.search(waitedMs(), signal) : [];
+    const { above } = searcher;
     const confirmations = results.filter(({ signed }) => signed).length;
     const isAway = ({ head }: SignatureSearch): boolean =>
       head === null || (head <= (above ?? 0) && waitedMs() >= stalledMs);
@@ -133,7 +118,7 @@ export const verify: Task<
         state: 'signing',
         pass: input.pass + 1,
         waitedMs: waitedMs(),
-        baseline,
+        baseline: memory.height,
         sentence: `${getNodeName({ config }, input.holder)} signs: ${confirmations} vantages see its signatures above ${above}.`,
       };
     }
@@ -141,17 +126,24 @@ export const verify: Task<
       ({ head, signed, isEarly }) => head !== null && !signed && !isEarly,
     );
     // The first duty may be many minutes away, so one search in each pass is enough.
-    const isEarly = results.some((result) => result.isEarly);
+    const isEarly = results.some((result) => result.isEarly) || input.waitedMs >= longWaitMs;
     do {
       failure = await monitor.findFailure(signal);
       if (!isOver()) await clock.sleep(pollMs, signal);
     } while (isEarly && !isOver());
     if (isOver()) break;
   }
+  const { verifyDeadlineMs } = config.timing;
+  if (monitor.isStarting)
+    memory.startingMs = Math.min(waitedMs(), maxStartDeadlines * verifyDeadlineMs);
+  const limitMs = hasMissedDuties
+    ? verifyDeadlineMs
+    : getVerifyLimitMs(config, getDutyNumbering(config));
   const isOverdue =
-    waitedMs() >=
-    (hasMissedDuties ? config.timing.verifyDeadlineMs : getVerifyLimitMs(config, duty));
-  const above = getThreshold(baseline);
+    (memory.searchedMs ?? waitedMs()) >=
+    Math.max(limitMs, (memory.startingMs ?? 0) + verifyDeadlineMs);
+  const { above } = searcher;
+  if (!keepsBaseline) memory.height = null;
   const search =
     above === null
       ? 'Too few vantages show the chain.'
@@ -166,7 +158,7 @@ export const verify: Task<
     state: isOverdue ? 'exhausted' : 'pending',
     pass: input.pass + 1,
     waitedMs: waitedMs(),
-    baseline: keepsBaseline ? baseline : null,
+    baseline: Object.keys(memory).length > 1 ? memory : memory.height,
     ...(failure && !block && { failure: endWithPeriod(failure) }),
     next: block?.next ?? null,
     sentence: block ? `${progress} ${block.message}` : progress,

@@ -31,8 +31,6 @@ interface Replies {
   validators: { current_validators: Validator[]; epoch_start_height: number };
   maintenance_windows: unknown;
   maintenance_windows_of_openapi: unknown;
-  block: unknown;
-  chunk: unknown;
 }
 const account = 'amber.poolv1.near';
 const probeConfig = {
@@ -72,6 +70,7 @@ describe('a probe', () => {
       observation: 'signing',
       head: top,
       lastSigned: top,
+      mayBeOld: true,
       sentence: wording('9429', '9441', top),
     });
     expect(memory.counts).toMatchObject({
@@ -294,28 +293,6 @@ test('before a key is enrolled, only a missed duty outweighs its last signature'
   expect(await observe()).toBe('signing');
   ownValidator().num_expected_endorsements += 5;
   expect(await observe()).toBe('failing');
-});
-
-describe('finding a signature', () => {
-  test('finds a new chunk or block by the validator', async () => {
-    expect(await findAbove(top - 1)).toEqual({ signed: true, head: top, whole: true });
-    replies.chunk = { author: 'node3' };
-    expect(await findAbove(top - 1)).toEqual({ signed: false, head: top, whole: true });
-    Object.assign(replies.block as object, { author: account });
-    expect(await findAbove(top - 1)).toEqual({ signed: true, head: top, whole: true });
-  });
-  test('searches only above the height, and is complete only if every author was read', async () => {
-    expect(await findAbove(top)).toEqual({ signed: false, head: top, whole: true });
-    replies.chunk = rpcError(-32_000, 'UNKNOWN_CHUNK');
-    expect(await findAbove(top - 1)).toEqual({ signed: false, head: top, whole: false });
-    replies.block = rpcError(-32_000, 'UNKNOWN_BLOCK');
-    expect(await findAbove(top - 1)).toEqual({ signed: false, head: top, whole: false });
-  });
-  test('rejects a block of another height', async () => {
-    expect(await findAbove(top - 2)).toMatchObject({ signed: true });
-    replies.chunk = { author: 'node3' };
-    expect(await findAbove(top - 2)).toEqual(unsearched);
-  });
 });
 
 test('windows are read under the old name after HTTP 400', async () => {

@@ -15,12 +15,13 @@ import {
   type ChainProbe,
   type SignatureSearch,
   type ProbeReading,
+  type WorkCounts,
 } from '../../interface/probe.ts';
 import { findBestWindow } from '../../shared/observe/quiet-time.ts';
 import { cachedRpc, type Endpoint } from '../../shared/rpc/round-cache.ts';
 import { findApproval } from './approvals.ts';
 import { parseConfig, type NearChain } from '../config.ts';
-import { fetchAuthors, fetchSyncedStatus, type Status } from '../protocol/node-rpc.ts';
+import { fetchSyncedStatus, type Status } from '../protocol/node-rpc.ts';
 import {
   fetchValidatorSet,
   findKickout,
@@ -40,9 +41,6 @@ import { fetchMaintenanceWindows } from '../protocol/windows.ts';
  * Probes NEAR: does the head advance, and does the validator do its expected work? All kinds of work
  * are added up, because a node that still endorses is alive. The monitor checks each kind separately.
  */
-
-/** Maximum number of blocks read in one probe. */
-const maxBlocks = 8;
 
 /** Vantages differ by a block or two. Rounding the head makes them report the same duty. */
 const blocksPerDuty = 8;
@@ -70,12 +68,10 @@ interface ProbeConfig {
 const readHead = async ({ chain }: ProbeConfig, endpoint: Endpoint): Promise<number> =>
   (await fetchSyncedStatus(endpoint, chain.chainId)).sync_info.latest_block_height;
 
-type Counts = Readonly<Record<string, number>>;
-
-const withCounts = (reading: ProbeReading, counts: Counts | undefined): ProbeReading =>
+const withCounts = (reading: ProbeReading, counts: WorkCounts | undefined): ProbeReading =>
   counts ? { ...reading, memory: { ...reading.memory, counts } } : reading;
 
-const toCounts = ({ account, work }: Member, set: ValidatorSet): Counts => {
+const toCounts = ({ account, work }: Member, set: ValidatorSet): WorkCounts => {
   const others = sumOthers(set, account, ['endorsement']);
   return {
     epochStart: set.epochStart,
@@ -91,7 +87,11 @@ const toCounts = ({ account, work }: Member, set: ValidatorSet): Counts => {
  * The share of the blocks since the last counters in which the validator was not seen working.
  * Its misses are attributed to those, or its earlier work would hide a failure for one more probe.
  */
-const getUnseenShare = (head: number, counts: Counts, previous: PreviousProbe | null): number => {
+const getUnseenShare = (
+  head: number,
+  counts: WorkCounts,
+  previous: PreviousProbe | null,
+): number => {
   const { seenAt, countedAt = 0 } = previous?.memory.counts ?? {};
   const from = Math.max(countedAt, counts['epochStart'] ?? 0);
   return seenAt === undefined || seenAt <= from ? 1 : (head - seenAt) / (head - from);
@@ -123,7 +123,7 @@ const spreadDuty = (duty: DutyResult, from: number, hasStopped: boolean): DutyRe
 
 const evaluate = (
   head: number,
-  counts: Counts,
+  counts: WorkCounts,
   previous: PreviousProbe | null,
   unseenShare: number,
 ): ProbeReading => {
@@ -153,6 +153,8 @@ const evaluate = (
   const chainWide = getAdded('othersMissed') > getAdded('othersDue') * sickNetworkShare;
   const signed = missed <= (expected * unseenShare) / 2 || (chainWide && produced > 0);
   const { result, memory } = advancedHead(head, signed ? head : last, signed, message);
+  if (before === undefined)
+    return withCounts({ result: { ...result, mayBeOld: true }, memory }, counts);
   const duty = {
     kind: 'endorsement',
     at: head - (head % blocksPerDuty),
@@ -247,24 +249,24 @@ const probe = {
       return withCounts(probeFailed(error, previous), previous?.memory.counts);
     }
   },
-  /** Blocks and chunks name their author, but endorsements do not. */
+  /** Endorsements name no author, so only counters that rise above that height show a signature. */
   findSignature: async (
     config: ProbeConfig,
     endpoint: Endpoint,
     above: number,
+    earlier?: WorkCounts,
   ): Promise<SignatureSearch> => {
-    const { url, signal } = endpoint;
     try {
       const head = await readHead(config, endpoint);
-      let isComplete = head <= above + maxBlocks;
-      for (let height = head; height > Math.max(above, head - maxBlocks); height -= 1) {
-        const authored = await fetchAuthors(cachedRpc(endpoint), { url, height }, signal);
-        if (authored.authors.includes(config.chain.accountId)) {
-          return { signed: true, head, whole: true };
-        }
-        isComplete &&= authored.whole;
-      }
-      return { signed: false, head, whole: isComplete };
+      if (head <= above) return { signed: false, head, whole: true };
+      const set = await fetchValidatorSet(endpoint);
+      const member = findMember(set, config.chain.accountId);
+      const { produced } = sumTallies(Object.values(member?.work ?? {}));
+      const { epochStart } = set;
+      const counts = earlier?.['epochStart'] === epochStart ? earlier : { epochStart, produced };
+      const isNewEpoch = epochStart > above + 1;
+      const signed = produced > (isNewEpoch ? 0 : (counts['produced'] ?? Infinity));
+      return { signed, head, whole: false, counts };
     } catch (error) {
       logFailure('Searching for a signature', error);
       return { signed: false, head: null, whole: false };

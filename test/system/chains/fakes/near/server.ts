@@ -6,7 +6,7 @@ import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**
  * A fake NEAR chain that follows the protocol wherever a driver can observe it: heights, epochs,
- * one account with work at every second height, nodes that read `validator_key_file` at start and
+ * one pool that endorses at every height and may author blocks, nodes that read `validator_key_file` at start and
  * on SIGHUP, GET /status and JSON-RPC (docs.near.org/api/rpc). It records who signed at each
  * height.
  */
@@ -25,7 +25,15 @@ interface Key {
 }
 
 const epochBlocks = 10_000;
-const dueEvery = 2;
+/** As for a pool with 2 % of the stake. */
+const blocksPerTurn = 50;
+
+const newWork = () => ({
+  num_produced_blocks: 0,
+  num_expected_blocks: 0,
+  num_produced_endorsements: 0,
+  num_expected_endorsements: 0,
+});
 
 export class FakeNearNode {
   readonly name: string;
@@ -111,8 +119,9 @@ export class FakeNear {
   readonly nodes: FakeNearNode[] = [];
   readonly produced: Produced[] = [];
   height = 1_000;
-  expected = 0;
-  made = 0;
+  /** As three in four pools do. */
+  onlyEndorses = false;
+  #work = newWork();
   windows: [number, number][] = [];
   #ending = new AbortController();
   #running: Promise<void> | null = null;
@@ -135,18 +144,30 @@ export class FakeNear {
 
   async tick(): Promise<void> {
     this.height += 1;
-    if (this.height % dueEvery === 0) this.expected += 1;
     const before = this.produced.length;
     for (const { name, head, syncing, signer } of this.nodes.filter(({ up }) => up)) {
-      const due = head.advance(this.height).filter((height) => height % dueEvery === 0);
+      const due = head.advance(this.height);
       if (syncing || signer?.public_key !== this.key.public_key) continue;
       for (const height of due) this.produced.push({ height, node: name });
     }
-    if (this.produced.slice(before).some(({ height }) => height === this.height)) this.made += 1;
+    this.#count(this.produced.slice(before).some(({ height }) => height === this.height));
     for (const node of this.nodes) {
       const { expected_shutdown: at } = node.config;
       if (node.up && at !== null && this.height >= at) await node.stop();
     }
+  }
+
+  #isTurn(height: number): boolean {
+    return !this.onlyEndorses && height % blocksPerTurn === 0;
+  }
+
+  #count(isSigned: boolean): void {
+    if (this.height === this.#epochStart) this.#work = newWork();
+    this.#work.num_expected_endorsements += 1;
+    this.#work.num_produced_endorsements += Number(isSigned);
+    if (!this.#isTurn(this.height)) return;
+    this.#work.num_expected_blocks += 1;
+    this.#work.num_produced_blocks += Number(isSigned);
   }
 
   /** Signatures for a height that was already signed. */
@@ -169,7 +190,7 @@ export class FakeNear {
       },
       validator_account_id: node.signer?.account_id ?? null,
       validator_public_key: node.signer?.public_key ?? null,
-      validators: [{ account_id: this.account }],
+      validators: this.onlyEndorses ? [] : [{ account_id: this.account }],
       version: {
         version: fakedClient.version,
         build: fakedClient.version,
@@ -208,8 +229,7 @@ export class FakeNear {
         {
           account_id: this.account,
           is_slashed: false,
-          num_produced_blocks: this.made,
-          num_expected_blocks: this.expected,
+          ...this.#work,
         },
       ],
       epoch_start_height: this.#epochStart,
@@ -220,7 +240,8 @@ export class FakeNear {
     if (typeof height !== 'number' || height > this.height) {
       throw new RpcError(-32000, 'Server error');
     }
-    const mine = this.produced.some((produced) => produced.height === height);
+    const mine =
+      this.#isTurn(height) && this.produced.some((produced) => produced.height === height);
     return { author: mine ? this.account : 'other.poolv1.near', header: { height }, chunks: [] };
   }
 
