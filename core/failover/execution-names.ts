@@ -37,6 +37,8 @@ export const retryName = (options: {
 
 export const isRetry = (execution: string): boolean => /\.t\d+\.again-/.test(execution);
 
+export const isByHand = (execution: string): boolean => /\.t\d+\.by-hand-/.test(execution);
+
 export const isStartedInTerm = (execution: string, term: Term): boolean =>
   execution.includes(`.t${term}.`);
 

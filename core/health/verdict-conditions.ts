@@ -26,6 +26,13 @@ const describeFailing = ({ details, vantages }: ProbeState): Condition => {
   };
 };
 
+const describeHandOver = ({ details }: ProbeState): Condition => ({
+  severity: 'critical',
+  message: `The validator has stopped signing. ${details}\nIt is prepared but not enrolled, so Baton cannot move its key yet.`,
+  action:
+    'During its hand-over this is expected, and ends with its first signature through Baton. At any other time, check the node and its signer now.',
+});
+
 const describeHalt = ({ details }: ProbeState): Condition => ({
   severity: 'critical',
   message: details,
@@ -82,7 +89,8 @@ export const applyEarlyWarning = (
 };
 
 /** Only signatures end `NotSigning`, and only new blocks end `ChainHalted`. */
-const toConditions = (record: HealthRecord, probe: ProbeState): Conditions => {
+const toConditions = (record: HealthRecord, probe: ProbeState, isPrepared: boolean): Conditions => {
+  const describe = isPrepared ? describeHandOver : describeFailing;
   const advancing = { ChainHalted: null, Unobservable: null };
   switch (probe.state) {
     case 'healthy':
@@ -93,7 +101,7 @@ const toConditions = (record: HealthRecord, probe: ProbeState): Conditions => {
     case 'failing':
       return {
         ...advancing,
-        NotSigning: { ...describeFailing(probe), forMs: getRelapseDelay(record, probe) },
+        NotSigning: { ...describe(probe), forMs: getRelapseDelay(record, probe) },
       };
     case 'halted':
       return { ChainHalted: describeHalt(probe), Unobservable: null };
@@ -114,10 +122,14 @@ const updateShadowFailovers = (
   return state === 'healthy' ? failovers.with(-1, { ...last, endedMs: atMs }) : null;
 };
 
-export const applyVerdict = (record: HealthRecord, probe: ProbeState): HealthRecord => {
+export const applyVerdict = (
+  record: HealthRecord,
+  probe: ProbeState,
+  { isPrepared = false } = {},
+): HealthRecord => {
   const shadowFailovers = updateShadowFailovers(record.shadowFailovers ?? [], probe);
   return {
-    ...applyConditions(record, toConditions(record, probe), probe.atMs),
+    ...applyConditions(record, toConditions(record, probe, isPrepared), probe.atMs),
     ...(shadowFailovers && { shadowFailovers }),
     probe,
   };

@@ -55,6 +55,8 @@ export interface HealthMonitorDeps {
   readonly getOutagePage?: (validator: ValidatorId) => string | undefined;
   /** Whether the failover's verdict is `inactive`, for a validator with nodes. */
   readonly isInactive?: (validator: ValidatorId) => boolean;
+  /** Whether it has nodes, but is not enrolled yet. */
+  readonly isPrepared?: (validator: ValidatorId) => boolean;
   /** The record that the previous watcher saved, if any. After an error, the next round tries again. */
   readonly load: (validator: ValidatorId, signal: AbortSignal) => Promise<HealthRecord | undefined>;
   /** Without it, all validators of a round start at once. */
@@ -281,7 +283,9 @@ export class HealthMonitor {
     const before = entry.record.probe?.state ?? verdict.state;
     if ((before === 'inactive') !== (verdict.state === 'inactive')) entry.readMs = 0;
     entry.probedMs = probedMs;
-    entry.record = applyVerdict(entry.record, probe);
+    entry.record = applyVerdict(entry.record, probe, {
+      isPrepared: this.#deps.isPrepared?.(config.id) === true,
+    });
     entry.record = applyVantages(entry.record, {
       config,
       responsive: result.responsive,

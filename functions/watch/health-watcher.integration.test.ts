@@ -144,6 +144,15 @@ describe('a validator without nodes', () => {
     expect([stack.world.started, stack.world.wakeUps]).toEqual([[], []]);
   });
 
+  test('is not advised to get a standby once it is prepared', async () => {
+    const stack = await createFailing();
+    const options = { over: hashJson(solo), atMs: stack.clock.epochMs() };
+    const prepared = { ...makeConfig(), id: solo.id, vantages: solo.vantages };
+    await stack.records.monitored.write(prepared, options);
+    await stack.run(2);
+    expect(stack.notices).toMatchObject([{ message: wording() }]);
+  });
+
   test('keeps its open alert when it gains nodes, until it signs', async () => {
     const stack = await createFailing();
     await stack.run(2);

@@ -69,6 +69,7 @@ export class HealthWatcher {
   #monitored: { configs: Map<ValidatorId, MonitoredConfig>; plan: ShardPlan } | null = null;
   #own: ReadonlyMap<ValidatorId, MonitoredConfig> = new Map();
   readonly #probed = new Map<ValidatorId, Probed>();
+  readonly #prepared = new Set<ValidatorId>();
   readonly #paused = new Set<ValidatorId>();
   readonly #tasks = new Set<Promise<void>>();
   readonly #exclusive = new Set<string>();
@@ -95,6 +96,7 @@ export class HealthWatcher {
       notify,
       scheduler: options.scheduler,
       isInactive: (id) => this.#probed.get(id)?.state === 'inactive',
+      isPrepared: (id) => this.#prepared.has(id),
       load: (id) => this.#load(id),
       isHeld: (id, { type }) => this.#isHeld(id, type),
       isLateSymptom: (id, condition) => this.#isLateSymptom(id, condition),
@@ -203,7 +205,10 @@ export class HealthWatcher {
     const ids = await listMonitored(this.#deps, fleet, this.#signal);
     const read = (id: ValidatorId): Promise<MonitoredConfig | undefined> =>
       records.monitored.read(id, this.#signal).then(
-        (stored) => stored?.config,
+        (stored) => {
+          if (stored?.prepared) this.#prepared.add(id);
+          return stored?.config;
+        },
         (error: unknown) => {
           if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
           logFailure(`Reading the configuration of ${id}`, error);

@@ -1,6 +1,7 @@
-import { parseValidatorFromExecution } from '../../../core/failover/execution-names.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { parseValidatorFromExecution, isByHand } from '../../../core/failover/execution-names.ts';
 import type { WaitingRecord } from '../../../core/safety/approval.ts';
-import type { ExecutionName } from '../../../core/safety/ids.ts';
+import { type ExecutionName, validatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import {
   describePendingRequest,
@@ -37,11 +38,25 @@ export const movesPhase: Phase = {
   },
 };
 
+/** The journal lacks an execution that has only just begun. */
+const isSwitchover = async ({ records }: Context, execution: ExecutionName): Promise<boolean> => {
+  const validator = validatorId.parse(parseValidatorFromExecution(execution));
+  const attempts = await records.journal.readAttempts(validator);
+  const attempt = attempts.find((entry) => entry.execution === execution);
+  return attempt ? attempt.planned === true : isByHand(execution);
+};
+
 /** A killed run may have requested it already. */
 const findOrStart = async (requester: Context, { validator }: Setup): Promise<ExecutionName> => {
   const running = await requester.workflow.running();
   const own = running.find((name) => parseValidatorFromExecution(name) === validator);
-  if (own) return own;
+  if (own && (await isSwitchover(requester, own))) return own;
+  if (own) {
+    const message = `${validator} is in a failover, ${own}, so its first switchover must wait`;
+    throw new BatonError('SetupFailed', message, {
+      fix: `baton status ${validator}, and run this command again once it signs`,
+    });
+  }
   const options = { kind: 'switchover', reason: 'the first switchover', wait: false } as const;
   const { json } = await failover(requester, validator, options);
   requester.output.progress(`Started ${json.execution}.`);

@@ -209,6 +209,7 @@ const enrolAndWait = async (
   if (copy === undefined && config.kmsKey === undefined) {
     await confirmNoRecovery(context, config, options);
   }
+  output.progress(`${id} stops signing during the hand-over, so expect an alert about that.`);
   if (config.chain.kind === 'ethereum') {
     output.progress(
       `! ${id}: its keys must be silent for two epochs, and then pass their starting watermark. Expect about 25 minutes without attestations.`,
