@@ -1,6 +1,6 @@
 import { CrashBackoff } from '../chains/shared/node/crash-backoff.ts';
 import type { Driver, Health } from '../chains/interface/node/driver.ts';
-import { NotReadyError, starting } from '../core/guard/distress.ts';
+import { NotReadyError, starting, type DistressCode } from '../core/guard/distress.ts';
 import {
   chooseAction,
   isDown,
@@ -13,6 +13,8 @@ import type { GuardOptions } from './options.ts';
 
 /** The actions that need the lease or the node's report. */
 export type TermAction = Exclude<GuardAction, 'start' | 'wait'>;
+
+const plannedRestart: DistressCode = 'PlannedRestart';
 
 interface ReconcilerOptions extends Pick<GuardOptions, 'config' | 'clock' | 'log'> {
   readonly driver: Driver;
@@ -90,7 +92,7 @@ export class Reconciler {
     const health = await driver.health(gate.phase === 'open', timeout);
     if (this.#action === null && actionsEnded === this.#actionsEnded) {
       this.#observed = health;
-      this.#countCrash(health);
+      if (health.distress?.code !== plannedRestart) this.#countCrash(health);
       this.reconcile(signal);
     }
     const isAwaited = getRights().holdsTerm && gate.phase === 'closed';

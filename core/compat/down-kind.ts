@@ -3,7 +3,7 @@ import type { DownKind, NodeReport } from '../safety/report.ts';
 
 type Report = Pick<NodeReport, 'distress' | 'downKind'> | undefined;
 
-const getDownKind = (report: Report): DownKind | null =>
+export const getDownKind = (report: Report): DownKind | null =>
   report?.distress ? (report.downKind ?? parseDownKind(report.distress)) : null;
 
 export const reportsUnitDead = (report: Report): boolean => getDownKind(report) === 'dead';

@@ -20,8 +20,13 @@ export const parseDistressCode = (report: Report): string | null =>
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
   parseDistressCode(report) === code;
 
-/** An unsupported request needs an operator, and no move can cure it. The others are the stash's doing. */
-const faultlessCodes: readonly DistressCode[] = ['RequestUnsupported', 'KeysActive', 'KeysPending'];
+/** An unsupported request needs an operator, and no move can cure it. The others are the operator's own doing. */
+const faultlessCodes: readonly DistressCode[] = [
+  'RequestUnsupported',
+  'KeysActive',
+  'KeysPending',
+  'PlannedRestart',
+];
 
 export const reportsNodeFault = (report: NonNullable<Report>): boolean =>
   report.distress !== null && !faultlessCodes.some((code) => reportsDistress(report, code));

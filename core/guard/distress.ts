@@ -15,6 +15,8 @@ export type DistressCode =
   | 'ValidatorDown'
   /** The client is on its way up. */
   | 'Starting'
+  /** The holder's client is in a restart that an operator has planned. */
+  | 'PlannedRestart'
   /** The guard has relinquished the term that the lease gives it, and needs a new one. */
   | 'RecordLost'
   /** A full disk or an outage of AWS keeps the guard from opening its gate. */

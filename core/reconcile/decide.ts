@@ -6,6 +6,8 @@ import type { ExecutionName } from '../safety/ids.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';
+import { excuseTexts } from '../watch/excuse.ts';
+import type { Outage } from '../watch/outage.ts';
 import {
   addEnds,
   listOpenExecutions,
@@ -35,6 +37,7 @@ export interface Observed extends Omit<RetryFacts, 'lease' | 'outage'> {
   /** Undefined if there is none, or if this round had no reason to read it. */
   readonly lease: Lease | undefined;
   readonly paused: boolean;
+  readonly excuse?: Outage['excuse'];
   /** What this watcher requested and has not yet found in the journal. */
   readonly requested: ExecutionName | null;
   /** An execution that is missing here, and has no end in the journal, counts as running. */
@@ -72,6 +75,7 @@ export type Reason =
   | 'NotEnrolled'
   | 'Retired'
   | 'Paused'
+  | NonNullable<Outage['excuse']>
   | 'Running'
   | Withdrawal['reason']
   | 'Denied'
@@ -219,6 +223,7 @@ const decideExecution = (observed: Observed): Decision => {
   if (idle) return idle;
   if (running.length > 0) return wait('Running', `Waiting for ${running.join(' and ')}.`);
   if (paused) return wait('Paused', 'The validator is paused.');
+  if (observed.excuse) return wait(observed.excuse, excuseTexts[observed.excuse]);
   return predatesMove(observed, lease) && !observed.holderDown
     ? wait('JustMoved', 'The new holder was seen signing, and the verdict is older than that.')
     : decideStart(observed, lease);

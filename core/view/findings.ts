@@ -7,10 +7,11 @@ import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
+import { parseCommand, parseEndCode, reportsDistress } from '../compat/legacy-text.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
+import { excuseTexts } from '../watch/excuse.ts';
 import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
@@ -230,6 +231,8 @@ const getMainFinding = (
     const text = ['A failover is running.', wayOut?.text].filter(Boolean).join(' ');
     return warn('failing over', text, wayOut?.command ?? `baton explain ${running}`);
   }
+  const excuse = health === 'failing' && getOngoingOutage(snapshot.outage)?.excuse;
+  if (excuse) return warn('missing signatures', excuseTexts[excuse], `baton status ${validator}`);
   // Its first signature after it has returned to the set settles the term.
   if (health === 'inactive' && lease?.phase === 'RELEASED') return null;
   const isUnfinished = lease && lease.phase !== 'HELD';
@@ -319,7 +322,7 @@ const listNodeFindings = (
   }
   if (!current) return [];
   if (lease && !node.holder) return listStandbyFindings(snapshot, evaluation, { ...node, current });
-  if (current.distress !== null) {
+  if (current.distress !== null && !reportsDistress(current, 'PlannedRestart')) {
     return [
       act(
         'in distress',

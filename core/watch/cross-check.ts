@@ -21,6 +21,8 @@ export interface VantageView {
   readonly lastHead?: number | null;
   /** The newest block, on chains where `head` is the last finalized one. */
   readonly tip?: number;
+  /** The vantage shows this head, but gets no usable response from the validator's own daemon. */
+  readonly unansweredAt?: number;
   /** How long `head` has been unchanged. */
   readonly stillMs: number;
   readonly waitsFor?: WaitsFor;
@@ -35,6 +37,8 @@ export interface VantageView {
 export interface GuardReports {
   readonly holder: NodeReport | undefined;
   readonly standbys: readonly NodeReport[];
+  /** Needed only while the daemon is unanswered. */
+  readonly isHolderSilent?: boolean;
 }
 
 export const noReports: GuardReports = { holder: undefined, standbys: [] };
@@ -63,8 +67,24 @@ export const findNoDuty = (views: readonly VantageView[]): NoDuty | null => {
   return reasons.includes('inactive') ? 'inactive' : null;
 };
 
+/** Some vantage cannot reach the validator's daemon, and none sees it work. */
+export const isUnanswered = (views: readonly VantageView[]): boolean =>
+  views.some(({ unansweredAt }) => unansweredAt !== undefined) &&
+  views.every(({ observation }) => observation !== 'signing');
+
+/** It needs no new block, which may be an hour away. */
+export const countUnansweredAsMissed = (views: readonly VantageView[]): readonly VantageView[] =>
+  isUnanswered(views)
+    ? views.map((view) =>
+        view.unansweredAt === undefined
+          ? view
+          : { ...view, observation: 'failing', head: view.unansweredAt },
+      )
+    : views;
+
 /** False if the guards' reports cannot change the round, as for every healthy validator. */
 export const needsReports = (views: readonly VantageView[]): boolean =>
+  isUnanswered(views) ||
   views.some((view) => isAccusing(view) || view.upgrade === true) ||
   (views.some(isIdle) && views.some(({ head }) => head === null));
 
@@ -207,8 +227,11 @@ export const crossCheck = (
   guards: GuardReports,
   rules: Rules,
 ): CheckedViews => {
-  const current = seen.map((view) =>
-    discardIfBehindNodes(discardIfHung(view, seen), guards, rules),
+  // Beside a guard that finds its daemon healthy, the proxies are what has failed.
+  const isDaemonDown = reportsDown(guards) || guards.isHolderSilent === true;
+  const views = isDaemonDown ? countUnansweredAsMissed(seen) : seen;
+  const current = views.map((view) =>
+    discardIfBehindNodes(discardIfHung(view, views), guards, rules),
   );
   const height = findUpgradeHeight(current, guards);
   const excused =

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { hashJson } from '../canonical.ts';
-import { reportNotes } from '../guard/report-age.ts';
+import { reportNotes, getGuardLiveness, estimateReportAge } from '../guard/report-age.ts';
+import type { NodeReport } from '../safety/report.ts';
 import { type Observation, type StoredVerdictState, verdictStates } from './verdict.ts';
 
 /** What Watch records for operators while a validator is unhealthy. The last outage is kept. */
@@ -28,6 +29,12 @@ export const outage = z.object({
    * first seen signing. Null until then. See recovery.ts.
    */
   recoveries: z.record(z.string(), z.number().nullable()).optional(),
+  /** The newest signature that Watch has seen, before this outage or during it. */
+  lastSigned: z.number().optional(),
+  /** During a hand-over: when the first holder was last seen getting ready. */
+  readyingMs: z.number().optional(),
+  /** Why Watch leaves the holder alone for now. */
+  excuse: z.enum(['HandOver', 'PlannedRestart']).optional(),
   /** The key of the page that Watch sent about it, so that a later watcher can resolve it. */
   page: z.string().max(40).optional(),
   /** The verdict that Watch last paged about. Earlier releases did not record it. */
@@ -46,6 +53,16 @@ export interface OutageRound {
 
 export const getOngoingOutage = (recorded: Outage | undefined): Outage | undefined =>
   recorded?.state === 'healthy' ? undefined : recorded;
+
+/** Whether the holder's guard has not reported for a while during this outage. */
+export const isSilentHolder = (
+  recorded: Outage | undefined,
+  report: NodeReport | undefined,
+  nowMs: number,
+): boolean =>
+  report !== undefined &&
+  recorded?.reports !== undefined &&
+  getGuardLiveness(estimateReportAge(report, [recorded.reports], nowMs), true) === 'silent';
 
 /** The key of the outage's incident. Watch, the workflow and the survey all report under it. */
 export const getOutagePage = (validator: string, { beganMs }: Outage): string =>
@@ -78,12 +95,15 @@ const staysDown = (before: Outage | undefined, { checks }: OutageRound): boolean
   return before?.state === 'failing' && lastConclusive === 'failing';
 };
 
+/** Each round finds these anew. */
+const withoutExcuse = ({ readyingMs: _ms, excuse: _excuse, ...rest }: Outage): Outage => rest;
+
 export const updateOutage = (before: Outage | undefined, round: OutageRound): Outage => {
   const { head, nowMs } = round;
   const state = staysDown(before, round) ? 'failing' : round.state;
   const next: Outage = before
     ? {
-        ...before,
+        ...withoutExcuse(before),
         state,
         head: head ?? before.head,
         checks: [...before.checks, ...round.checks.slice(-1)].slice(-maxChecks),

@@ -1,16 +1,14 @@
-import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { isHolderDown } from './halted-chain.ts';
-import type { Outage } from './outage.ts';
+import { type Outage, isSilentHolder } from './outage.ts';
 
 /**
  * An Ethereum key attests once per epoch, so the chain shows it failing for minutes after its node
  * has recovered. Watch notes when that happened, and Assess requires a later miss.
  */
 
-const claimsToSign = ({ reports }: Outage, report: NodeReport, nowMs: number): boolean =>
-  !isHolderDown({ before: undefined, now: report }) &&
-  getGuardLiveness(estimateReportAge(report, reports ? [reports] : [], nowMs), true) !== 'silent';
+const claimsToSign = (outage: Outage, report: NodeReport, nowMs: number): boolean =>
+  !isHolderDown({ before: undefined, now: report }) && !isSilentHolder(outage, report, nowMs);
 
 /** Only a node's first recovery counts, or one that keeps crashing would never be replaced. */
 export const noteRecoveries = (

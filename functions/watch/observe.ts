@@ -12,6 +12,7 @@ import { getOngoingOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { observeExcuse, type ExcuseFields } from './observe-excuse.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import { hasFewVantages } from './probe-vantages.ts';
 import {
@@ -156,6 +157,7 @@ export interface Observation extends Pick<
   'wokenMs' | 'holder' | 'requested' | 'executions' | 'reports' | 'unsettled' | 'leaseReadMs'
 > {
   readonly observed: Observed;
+  readonly excuseFields: ExcuseFields;
 }
 
 /** Reads the stored state that matters for this verdict. */
@@ -200,8 +202,10 @@ export const observe = async (
   const executions = facts
     ? await checkExecutions(deps, { facts, known: before.executions }, signal)
     : before.executions;
+  const excuseFields = state === 'healthy' ? {} : observeExcuse(options, stored, nowMs);
   const observed: Observed = {
     ...stored,
+    excuse: excuseFields.excuse,
     config,
     verdict: state,
     details: [
@@ -230,5 +234,15 @@ export const observe = async (
       listOpenExecutions(facts).length > 0 ||
       isInheriting(before, monotonicMs));
   const leaseReadMs = lease ? monotonicMs : before.leaseReadMs;
-  return { observed, wokenMs, holder, requested, executions, reports, unsettled, leaseReadMs };
+  return {
+    observed,
+    excuseFields,
+    wokenMs,
+    holder,
+    requested,
+    executions,
+    reports,
+    unsettled,
+    leaseReadMs,
+  };
 };

@@ -1,6 +1,6 @@
 import type { ReportRef } from '../../core/watch/holder-health.ts';
 import type { RoundCache } from '../../chains/queries/index.ts';
-import type { MonitoredConfig } from '../../core/config/config.ts';
+import { type MonitoredConfig, hasNodes } from '../../core/config/config.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import {
@@ -86,8 +86,10 @@ export const probeAgain = async (
 ): Promise<LatestProbe> => {
   const { config, before, probedMs = deps.clock.monotonicMs() } = options;
   const agoMs = before.probedMs === null ? 0 : elapsedMs(before.probedMs, probedMs);
+  // A new watcher would otherwise end each outage after a minute.
+  const ignoresOldWork = hasNodes(config) || before.samples.length > 0;
   const probe = (memories: ProbeMemories, sinceMs: number): Promise<ProbeRound> =>
-    probeAll(deps, config, { memories, agoMs: sinceMs }, signal, options.round);
+    probeAll(deps, config, { memories, agoMs: sinceMs, ignoresOldWork }, signal, options.round);
   let result = await probe(before.memories, agoMs);
   if (before.probedMs === null && result.slashed === null) {
     const inherited = { outage: before.outage?.record, nowMs: deps.clock.epochMs() };

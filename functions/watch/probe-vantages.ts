@@ -1,4 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import type { ProbeReading } from '../../chains/interface/probe.ts';
 import type { RoundCache } from '../../chains/queries/index.ts';
 import { hasNodes, type MonitoredConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
@@ -11,7 +12,8 @@ import {
   isIdle,
   needsReports,
   noReports,
-  type GuardReports,
+  countUnansweredAsMissed,
+  isUnanswered,
 } from '../../core/watch/cross-check.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import { findAgreedCause, type WaitsFor } from '../../core/watch/halted-chain.ts';
@@ -23,13 +25,14 @@ import {
 } from '../../core/watch/verdict.ts';
 import type { ProbeMemories } from '../cache/last-heads.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { readReports } from '../queries/reports.ts';
+import { readGuardReports } from './guard-reports.ts';
 
 /** Without the table there are no guards' reports to compare with, as in `baton watch`. */
 export type ProbeDeps = Pick<Deps, 'chains' | 'clock'> & Partial<Pick<Deps, 'records' | 'lease'>>;
 
 export interface ProbeRound {
   readonly sample: Sample;
+  readonly isUnanswered: boolean;
   /** Vantages that are unobservable only because they have no new block. */
   readonly idle: readonly string[];
   /** Set if no vantage has seen a duty done or missed, and one of them knows why. */
@@ -54,27 +57,11 @@ export interface ProbeRound {
   readonly offences: readonly string[];
 }
 
-const readGuardReports = async (
-  { records, lease: leases }: ProbeDeps,
-  config: MonitoredConfig,
-  signal: AbortSignal,
-): Promise<GuardReports> => {
-  if (!hasNodes(config) || !records || !leases) return noReports;
-  const { id, nodes, custody } = config;
-  const [lease, reports] = await Promise.all([
-    custody === 'release' ? leases.read(id, signal) : undefined,
-    readReports(
-      { records },
-      id,
-      nodes.map((node) => node.id),
-      signal,
-    ),
-  ]);
-  const all = Object.values(reports).filter((report) => report !== undefined);
-  return {
-    holder: lease && reports[lease.holder],
-    standbys: all.filter(({ node }) => node !== lease?.holder),
-  };
+const withoutOldWork = (reading: ProbeReading): ProbeReading => {
+  const { result, memory } = reading;
+  if (!result.mayBeOld) return reading;
+  const unseen = { observation: 'unobservable', noDuty: 'not-due', lastSigned: null } as const;
+  return { result: { ...result, ...unseen }, memory: { ...memory, ...unseen } };
 };
 
 const isNumber = (value: unknown): value is number => typeof value === 'number';
@@ -99,7 +86,11 @@ const listMessages = (
 export const probeAll = async (
   deps: ProbeDeps,
   config: MonitoredConfig,
-  before: { readonly memories: ProbeMemories; readonly agoMs: number },
+  before: {
+    readonly memories: ProbeMemories;
+    readonly agoMs: number;
+    readonly ignoresOldWork?: boolean;
+  },
   signal: AbortSignal,
   round?: RoundCache,
 ): Promise<ProbeRound> => {
@@ -107,8 +98,8 @@ export const probeAll = async (
     config.vantages.map(async ({ name }) => {
       const known = before.memories[name];
       const previous = known === undefined ? null : { memory: known, agoMs: before.agoMs };
-      const { result, memory } = await deps.chains.probe(config, name, previous, signal, round);
-      return { name, result, memory };
+      const reading = await deps.chains.probe(config, name, previous, signal, round);
+      return { name, ...(before.ignoresOldWork ? withoutOldWork(reading) : reading) };
     }),
   );
   const seen = probes.map(({ name, result, memory }) => ({
@@ -118,11 +109,13 @@ export const probeAll = async (
     ...result,
   }));
   const guards = needsReports(seen)
-    ? await readGuardReports(deps, config, signal).catch(
+    ? await readGuardReports(deps, config, seen, signal).catch(
         logAndReturn(`Reading the reports of ${config.id}`, noReports),
       )
     : noReports;
-  const { views: checked, upgradeHeight } = crossCheck(seen, guards, config.policy);
+  // Without nodes there is no guard to ask, and no failover to fear.
+  const counted = hasNodes(config) ? seen : countUnansweredAsMissed(seen);
+  const { views: checked, upgradeHeight } = crossCheck(counted, guards, config.policy);
   const views = hasNodes(config) ? checked : fillInForBlind(checked);
   const heads = views.map(({ head }) => head).filter(isNumber);
   const signed = probes.map(({ result }) => result.lastSigned).filter(isNumber);
@@ -139,6 +132,7 @@ export const probeAll = async (
     sample: {
       observations: Object.fromEntries(views.map((view) => [view.name, view.observation])),
     },
+    isUnanswered: isUnanswered(seen),
     idle: views.filter(isIdle).map(({ name }) => name),
     noDuty: findNoDuty(views),
     duties: probes.flatMap(({ result }) => result.duties ?? []),

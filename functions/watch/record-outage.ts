@@ -29,16 +29,19 @@ export const recordOutage = async (
     record,
     stored,
     paused = false,
+    isUnanswered = false,
   }: TrackedOutage & {
     readonly config: ValidatorConfig;
     readonly vantage: string;
     readonly paused?: boolean;
+    /** The verdict then depends on the age of the holder's report. */
+    readonly isUnanswered?: boolean;
   },
   signal: AbortSignal,
 ): Promise<TrackedOutage | null> => {
   const { state } = record;
   const atMs = deps.clock.epochMs();
-  const isMissingDuties = state === 'failing' || state === 'suspect';
+  const isMissingDuties = state === 'failing' || state === 'suspect' || isUnanswered;
   if (stored?.state === state && (!isMissingDuties || atMs - stored.atMs < writeIntervalMs)) {
     return { record, stored };
   }

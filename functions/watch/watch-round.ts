@@ -4,13 +4,13 @@ import type { RoundCache } from '../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { elapsedMs } from '../../core/safety/time.ts';
-import { decide, type Observed } from '../../core/reconcile/decide.ts';
+import { decide } from '../../core/reconcile/decide.ts';
 import { getOngoingOutage, updateOutage } from '../../core/watch/outage.ts';
 import { evaluateSample, verdictStates } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logger } from '../middleware/log.ts';
 import { act, freezeFleet } from './act.ts';
-import { loadConfig, observe } from './observe.ts';
+import { loadConfig, observe, type Observation } from './observe.ts';
 import { probeAndEvaluate, type ProbeVerdict } from './probe-history.ts';
 import { recordOutage, type TrackedOutage } from './record-outage.ts';
 import {
@@ -25,7 +25,10 @@ import {
 /** Updates the outage that operators are shown. Null if there is none to update. */
 const trackOutage = (
   deps: Pick<Deps, WatchDeps>,
-  options: { vantage: string; before: WatchState; probe: ProbeVerdict; observed: Observed },
+  options: { vantage: string; before: WatchState; probe: ProbeVerdict } & Pick<
+    Observation,
+    'observed' | 'excuseFields'
+  >,
   signal: AbortSignal,
 ): Promise<TrackedOutage | null> | null => {
   const { vantage, before, probe } = options;
@@ -38,11 +41,19 @@ const trackOutage = (
   const checks = samples.map((sample) => evaluateSample(sample, config.policy.verdict));
   const record = {
     ...updateOutage(known, { ...probe.result, state, checks, nowMs }),
+    ...options.excuseFields,
     ...(verdict === 'inactive' && { inactive: true as const }),
   };
   return recordOutage(
     deps,
-    { config, vantage, record, paused, stored: before.outage?.stored ?? null },
+    {
+      config,
+      vantage,
+      record,
+      paused,
+      isUnanswered: probe.result.isUnanswered,
+      stored: before.outage?.stored ?? null,
+    },
     signal,
   );
 };
@@ -137,7 +148,7 @@ export const watchValidator = async (
       const { slashed: evidence, offences } = result;
       await freezeFleet(deps, { validator, vantage, evidence, offences }, signal);
     }
-    const { observed, ...remembered } = await observe(
+    const { observed, excuseFields, ...remembered } = await observe(
       deps,
       { config, vantage, before: { ...before, paged }, probe, episode },
       signal,
@@ -145,9 +156,10 @@ export const watchValidator = async (
     const decision = decide(observed);
     const { reason, message } = decision;
     if (reason !== before.reason) logger.info(message, { validator, reason });
-    after = { ...after, ...remembered, reason, paused: observed.paused && state !== 'healthy' };
+    const paused = (observed.paused || observed.excuse !== undefined) && state !== 'healthy';
+    after = { ...after, ...remembered, reason, paused };
     // Runs in the background, so that starting a failover does not wait for it.
-    outageWrite = trackOutage(deps, { vantage, before, probe, observed }, signal);
+    outageWrite = trackOutage(deps, { vantage, before, probe, observed, excuseFields }, signal);
     const {
       started: name,
       page,

@@ -6,7 +6,7 @@ import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { KeyFolder } from '../../shared/node/key-folder.ts';
 import { LastStop } from '../../shared/node/last-stop.ts';
 import { replaceForUser } from '../../../adapters/os/users-file.ts';
-import type { Activation, Driver, DriverOptions } from '../../interface/node/driver.ts';
+import type { Activation, Driver, DriverOptions, Health } from '../../interface/node/driver.ts';
 import {
   HotDriver,
   type ClientReply,
@@ -27,6 +27,7 @@ import { parseNode, type NearNode } from '../config.ts';
 import { parseSettings, withShutdownAt } from './config-file.ts';
 import { parseStatus, type Status } from '../protocol/node-rpc.ts';
 import { readOwnKey } from '../keys/own-key.ts';
+import { PlannedRestart } from './planned-restart.ts';
 import { checkShardTracking } from './shard-tracking.ts';
 import { fetchMaintenanceWindows } from '../protocol/windows.ts';
 
@@ -89,6 +90,7 @@ export class NearDriver extends HotDriver<NearNode, StatusReply> {
   readonly #hangUp: NearOptions['hangUp'];
   readonly #restartWatermark = new RestartWatermark(marginBlocks);
   readonly #lastStop: LastStop;
+  readonly #plannedRestart: PlannedRestart;
 
   constructor(options: NearOptions) {
     super(options);
@@ -96,6 +98,10 @@ export class NearDriver extends HotDriver<NearNode, StatusReply> {
     this.keyFolder = new KeyFolder(options.paths);
     const { clock, paths } = options;
     this.#lastStop = new LastStop({ clock, minBlockMs, stateDir: paths.stateDir });
+    this.#plannedRestart = new PlannedRestart(
+      clock,
+      () => this.#readSettings()['expected_shutdown'],
+    );
   }
 
   protected async loadKey(activation: Activation, signal: AbortSignal): Promise<void> {
@@ -238,6 +244,12 @@ export class NearDriver extends HotDriver<NearNode, StatusReply> {
     return { synced, height, obstacle };
   }
 
+  override async health(isOpen: boolean, signal: AbortSignal): Promise<Health> {
+    const health = await super.health(isOpen, signal);
+    const planned = isOpen ? this.#plannedRestart.follow(health) : null;
+    return planned ? { ...health, distress: planned } : health;
+  }
+
   /**
    * Schedules neard to exit at the start of this epoch's longest window without blocks or chunks to
    * produce. The guard then starts it again.
@@ -259,7 +271,7 @@ export class NearDriver extends HotDriver<NearNode, StatusReply> {
       );
     }
     await this.#expectShutdown(best.start);
-    return `neard will shut down at height ${best.start} (head ${head}), where it has no duty for ${length} blocks. The guard will start it again.`;
+    return `neard will shut down at height ${best.start} (head ${head}), where it produces nothing for ${length} blocks. The guard will start it again. It misses endorsements meanwhile, which a switchover would avoid.`;
   }
 
   /** @throws Error if config.json is invalid, or neard could not be signalled. */
@@ -292,6 +304,7 @@ export class NearDriver extends HotDriver<NearNode, StatusReply> {
 
   override start(): Promise<void> {
     this.#clearShutdown();
+    this.#plannedRestart.onStart();
     return super.start();
   }
 }

@@ -1,10 +1,14 @@
-import { logAndReturn, logFailure } from '../../../adapters/os/failure-log.ts';
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import {
   advancedHead,
   unchangedHead,
   probeFailed,
   type ChainProbe,
+  unobservable,
+  describeVantageError,
+  type PreviousProbe,
+  type ProbeReading,
 } from '../../interface/probe.ts';
 import { fetchJson, type Endpoint } from '../../shared/rpc/round-cache.ts';
 import { parseConfig } from '../config.ts';
@@ -47,40 +51,60 @@ const readProgress = (config: MonitoredConfig, endpoint: Endpoint): Promise<numb
   return readNumber(endpoint, progressPath, progressPointer);
 };
 
+/** The daemon or the way to it has failed. Only its guard can tell which: see cross-check.ts. */
+const unanswered = (head: number, error: unknown): ProbeReading => {
+  const message = `The head is ${head}, but the daemon's progress cannot be read: ${describeVantageError(error)}`;
+  const { result, memory } = unobservable(message, null);
+  return { result: { ...result, unansweredAt: head }, memory };
+};
+
+const evaluate = (
+  { policy }: MonitoredConfig,
+  { head, progress }: { readonly head: number; readonly progress: number },
+  previous: PreviousProbe | null,
+): ProbeReading => {
+  const previousHead = previous?.memory.head ?? null;
+  const previousDuty = previous?.memory.lastSigned ?? null;
+  const isSigning = previousDuty === null ? head - progress <= 2 : progress > previousDuty;
+  if (previous !== null && previousHead !== null && head <= previousHead) {
+    // The daemon may get a block after the vantage, and the next one may be an hour away.
+    const caughtUp = isSigning && ({ observation: 'signing', lastSigned: progress } as const);
+    const memory = { ...previous.memory, ...caughtUp };
+    return unchangedHead({ ...previous, memory }, previousHead, policy.haltAfterMs);
+  }
+  const message =
+    isSigning || previousDuty === null
+      ? `Last duty ${progress}, head ${head}.`
+      : `No duty since ${previousDuty}, head ${head}.`;
+  const { result, memory } = advancedHead(head, progress, isSigning, message);
+  // The daemon publishes only its last duty, so each probe that finds a new head is one sample.
+  const done = isSigning ? 1 : 0;
+  return {
+    result: { ...result, duties: [{ kind: 'block', at: head, done, missed: 1 - done }] },
+    memory,
+  };
+};
+
 export const systemdProbe: ChainProbe = {
   observe: async (config, endpoint, previous) => {
     try {
       const head = await readHead(config, endpoint);
-      const progress = await readProgress(config, endpoint);
-      const previousHead = previous?.memory.head ?? null;
-      if (previous !== null && previousHead !== null && head <= previousHead) {
-        return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
-      }
-      const previousDuty = previous?.memory.lastSigned ?? null;
-      const isSigning = previousDuty === null ? head - progress <= 2 : progress > previousDuty;
-      const message =
-        isSigning || previousDuty === null
-          ? `Last duty ${progress}, head ${head}.`
-          : `No duty since ${previousDuty}, head ${head}.`;
-      const { result, memory } = advancedHead(head, progress, isSigning, message);
-      // The daemon publishes only its last duty, so each probe that finds a new head is one sample.
-      const done = isSigning ? 1 : 0;
-      return {
-        result: { ...result, duties: [{ kind: 'block', at: head, done, missed: 1 - done }] },
-        memory,
-      };
+      return await readProgress(config, endpoint).then(
+        (progress) => evaluate(config, { head, progress }, previous),
+        (error: unknown) => unanswered(head, error),
+      );
     } catch (error) {
       return probeFailed(error, previous);
     }
   },
   findSignature: async (config, endpoint, above) => {
-    try {
-      const progress = await readProgress(config, endpoint);
-      return { signed: progress > above, head: await readHead(config, endpoint), whole: true };
-    } catch (error) {
-      logFailure('Searching for a signature', error);
-      return { signed: false, head: null, whole: false };
-    }
+    const progress = await readProgress(config, endpoint).catch(
+      logAndReturn("Reading the daemon's progress", null),
+    );
+    const head = await systemdProbe.getHead(config, endpoint);
+    if (progress !== null && head !== null) return { signed: progress > above, head, whole: true };
+    // A head above that height would dispute a signature that the other vantages show.
+    return { signed: false, head: head !== null && head <= above ? head : null, whole: false };
   },
   getHead: (config, endpoint) =>
     readHead(config, endpoint).catch(logAndReturn('Reading the head', null)),

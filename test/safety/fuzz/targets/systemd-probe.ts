@@ -93,7 +93,7 @@ export const systemdProbe = target<Input>({
     ensureEqual(
       await chains.findSignature(config, 'east', 3, never),
       duty === null || top === null
-        ? { signed: false, head: null, whole: false }
+        ? { signed: false, head: top !== null && top <= 3 ? top : null, whole: false }
         : { signed: duty > 3, head: top, whole: true },
       'landed',
     );

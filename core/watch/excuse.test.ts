@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import { makeLease, makeReport, proof, t } from '../../test/support/core.ts';
+import { noteReports } from '../guard/report-age.ts';
+import { findExcuse, type ExcuseFacts } from './excuse.ts';
+import { updateOutage } from './outage.ts';
+
+const nowMs = 600_000;
+const starting = makeReport({ signing: false, distress: 'Starting: it loads.' });
+const ready = makeReport({ signing: true });
+const outage = updateOutage(undefined, {
+  state: 'failing',
+  checks: ['failing'],
+  head: 5,
+  lastSigned: null,
+  nowMs: 50_000,
+});
+const lease = makeLease({ evidence: proof({ atMs: 0 }) });
+const handOver = {
+  outage,
+  lease,
+  holder: starting,
+  hasSigned: false,
+  isBelowWatermark: false,
+  signatureMs: 120_000,
+  nowMs,
+};
+const down = (downKind: 'other' | 'crash-loop' | 'dead' | 'interrupted') => ({
+  holder: makeReport({ distress: 'ValidatorDown: no response.', downKind }),
+});
+
+test.each<[string, Partial<ExcuseFacts>, boolean]>([
+  ['is starting', {}, true],
+  ['does not respond yet', down('other'), true],
+  ['is catching up', { holder: { ...ready, synced: false } }, true],
+  ['waits for its watermark', { holder: ready, isBelowWatermark: true }, true],
+  ['has just become ready', { holder: ready, outage: { ...outage, readyingMs: 500_000 } }, true],
+  ['has long been ready', { holder: ready, outage: { ...outage, readyingMs: 480_000 } }, false],
+  ['was ready from the start', { holder: ready }, false],
+  ['keeps crashing', { ...down('crash-loop'), isBelowWatermark: true }, false],
+  ['is dead', down('dead'), false],
+  ['was stopped', down('interrupted'), false],
+  ['has never reported', { holder: undefined }, false],
+  [
+    'is silent',
+    { outage: { ...outage, reports: noteReports(undefined, { [starting.node]: starting }, 0) } },
+    false,
+  ],
+  ['has signed', { hasSigned: true }, false],
+  ['failed later', { outage: { ...outage, beganMs: 500_000 } }, false],
+  ['has had half an hour', { nowMs: 1_800_000 }, false],
+  ['is not the first', { lease: { ...lease, term: t(2) } }, false],
+])('after the enrolment, a holder that %s', (_, facts, isExcused) => {
+  expect(findExcuse({ ...handOver, ...facts }).excuse).toBe(isExcused ? 'HandOver' : undefined);
+});

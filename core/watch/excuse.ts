@@ -1,0 +1,61 @@
+import { getDownKind } from '../compat/down-kind.ts';
+import { parseDistressCode, reportsDistress, reportsNodeFault } from '../compat/legacy-text.ts';
+import type { Lease } from '../safety/lease.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { isSilentHolder, type Outage } from './outage.ts';
+
+/** Finds the outages that an operator has planned. While one goes as planned, it starts no failover. */
+
+export interface ExcuseFacts {
+  /** Undefined in its first round. */
+  readonly outage: Outage | undefined;
+  readonly lease: Lease;
+  readonly holder: NodeReport | undefined;
+  /** Watch has seen a signature of this term. */
+  readonly hasSigned: boolean;
+  readonly isBelowWatermark: boolean;
+  /** How long a holder that is ready may need until the chain shows its signature. */
+  readonly signatureMs: number;
+  readonly nowMs: number;
+}
+
+/** The next watcher finds a new validator within a minute, and may need another to see its misses. */
+const firstProbesMs = 150_000;
+const maxHandOverMs = 30 * 60_000;
+
+export const excuseTexts: Readonly<Record<NonNullable<Outage['excuse']>, string>> = {
+  HandOver: `The holder is getting ready for its first signature, and has up to ${maxHandOverMs / 60_000} minutes from the enrolment.`,
+  PlannedRestart: 'Its client is in a planned restart, which starts no failover unless it fails.',
+};
+
+/**
+ * A guard that is the signer reports a client that loads as down. A report without a code names what
+ * an activation waits for.
+ */
+const isGettingReady = (report: NodeReport): boolean =>
+  reportsDistress(report, 'Starting') ||
+  getDownKind(report) === 'other' ||
+  (parseDistressCode(report) === null && !(report.signing && report.synced));
+
+const isSinceEnrolment = ({ outage, lease, hasSigned, nowMs }: ExcuseFacts): boolean => {
+  const enrolledMs = lease.evidence?.atMs ?? -Infinity;
+  return (
+    lease.term === 1 &&
+    !hasSigned &&
+    (outage?.beganMs ?? nowMs) - enrolledMs < firstProbesMs &&
+    nowMs - enrolledMs < maxHandOverMs
+  );
+};
+
+/** @returns the fields of the outage for this round. */
+export const findExcuse = (facts: ExcuseFacts): Pick<Outage, 'excuse' | 'readyingMs'> => {
+  const { outage, lease, holder, nowMs } = facts;
+  if (lease.phase !== 'HELD' || !holder || isSilentHolder(outage, holder, nowMs)) return {};
+  if (reportsDistress(holder, 'PlannedRestart')) return { excuse: 'PlannedRestart' };
+  if (!isSinceEnrolment(facts)) return {};
+  if (isGettingReady(holder)) return { excuse: 'HandOver', readyingMs: nowMs };
+  if (reportsNodeFault(holder)) return {};
+  const readyingMs = facts.isBelowWatermark ? nowMs : outage?.readyingMs;
+  const isDue = readyingMs === undefined || nowMs - readyingMs >= facts.signatureMs;
+  return isDue ? {} : { excuse: 'HandOver', readyingMs };
+};
