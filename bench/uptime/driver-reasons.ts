@@ -33,7 +33,7 @@ export const reasons: readonly Reason[] = [
     text: 'The watermark covers all keys, and does not show which have attested. So the new holder begins with the next epoch, and a move with the default timing waits for the end of one.',
   },
   {
-    drivers: /systemd/,
+    drivers: /systemd|lightning/,
     events: /^move/,
     text: 'The daemon cannot run without the key, so it begins to load only after the fence.',
   },

@@ -33,6 +33,8 @@ export interface Enrolment {
   /** Needed if a release compares it with the guard's file. */
   readonly publicKey?: string | undefined;
   readonly watermark: Watermark;
+  /** By default, long ago. */
+  readonly enrolledMs?: number;
 }
 
 export const getTestKey = (id: string, keyFile?: Buffer): TestKey => {
@@ -104,6 +106,7 @@ const enrolValidator = (
         kind: 'attested',
         node: holder,
         term: t(1),
+        atMs: enrolment?.enrolledMs ?? 1,
         how: 'No other copy of the key can sign.',
       }),
       attempt: attemptId.parse('enrol'),

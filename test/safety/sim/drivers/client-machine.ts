@@ -31,6 +31,7 @@ import type { UnitDefinition } from '../../../../local/systemd/definition.ts';
 export interface ClientOptions {
   readonly network: Network;
   readonly folder: string;
+  readonly unitSettings: string;
   /** Absent without Baton. */
   readonly createDriver: CreateDriver | undefined;
   readonly onSigned: (machine: ClientMachine, isCurrent: boolean) => void;
@@ -85,7 +86,7 @@ export class ClientMachine extends Machine implements Daemon {
         }),
     });
     const kind = hasOwnKey ? null : options.config.chain.kind;
-    this.#definition = defineValidator(this.process, kind, ownUnit);
+    this.#definition = defineValidator(this.process, kind, `${ownUnit}\n${client.unitSettings}`);
     this.#isAfterGuard = this.#definition
       .list('After')
       .some((unit) => unit.startsWith('baton-guard@'));
@@ -156,7 +157,8 @@ export class ClientMachine extends Machine implements Daemon {
   }
 
   #serve({ origin }: URL, request: Request): ReturnType<Handler> {
-    const { isServing, client } = this.process;
+    const { stage, isServing, client } = this.process;
+    if (origin === clientUrl && stage === 'hung') return this.process.admin(() => null);
     if (origin === clientUrl) return isServing && client.serve ? client.serve(request) : null;
     const isUp = origin === publicUrl || (origin === beaconUrl && !this.isBeaconDown);
     return isUp ? this.#client.network.serve(request) : null;

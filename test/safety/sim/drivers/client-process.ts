@@ -4,8 +4,11 @@ import type { After, ExitStatus, Signal } from '../../../../local/systemd/host.t
 
 /** The life of any client's process: a start in stages, slow calls, a slow stop, and a crash. */
 
-/** While it is `loading`, its RPC is closed. While it is `replaying`, its head stands still. */
-export type Stage = 'down' | 'loading' | 'replaying' | 'running';
+/**
+ * While it is `loading`, its RPC is closed. While it is `replaying`, its head stands still. Once it
+ * is `hung`, it accepts requests, answers none, and ends only on SIGKILL.
+ */
+export type Stage = 'down' | 'loading' | 'replaying' | 'running' | 'hung';
 /** A crash loses what the process had queued, and a power cut also what the kernel had. */
 export type Ending = 'orderly' | 'crash' | 'power cut';
 
@@ -22,6 +25,7 @@ export const instantPace: Pace = { loadMs: 0, replayMs: 0, stopMs: 0, adminMs: 0
 /** The kernel frees a killed process's memory before systemd sees it exit. */
 const reapMs = 100;
 const hangPollMs = 250;
+const failedStartMs = 500;
 
 export class ClientProcess implements MainProcess {
   readonly client: Client;
@@ -31,6 +35,8 @@ export class ClientProcess implements MainProcess {
   starts = 0;
   pid = 0;
   isStopping = false;
+  /** Each start ends at once, as with a corrupt database. */
+  isBroken = false;
   #hangs = 0;
   #onExit: (status: ExitStatus) => void = () => undefined;
   readonly #after: After;
@@ -77,6 +83,7 @@ export class ClientProcess implements MainProcess {
     this.pid += 1;
     this.#hangs = 0;
     this.#enter('loading');
+    if (this.isBroken) return this.#later(failedStartMs, () => this.end('orderly', 1));
     this.#later(loadMs, () => {
       this.#enter('replaying');
       onReady();
@@ -85,7 +92,7 @@ export class ClientProcess implements MainProcess {
   }
 
   signal(name: Signal): void {
-    if (this.stage === 'down') return;
+    if (this.stage === 'down' || (this.stage === 'hung' && name !== 'SIGKILL')) return;
     if (name === 'SIGKILL') this.end('crash', name);
     // A client installs its signal handlers only when it has loaded.
     else if (this.stage === 'loading') this.end('orderly', name);
@@ -105,6 +112,11 @@ export class ClientProcess implements MainProcess {
     this.client.onExit(ending);
     for (const endCall of this.#calls) endCall(false);
     this.#after(reapMs, () => this.#onExit(status));
+  }
+
+  freeze(): void {
+    this.#hangs += 1;
+    this.#enter('hung');
   }
 
   /** Admin calls wait for this long, or until the process ends. */

@@ -13,6 +13,7 @@ import { homeVantage } from '../../../../core/watch/shard.ts';
 import { yaml } from '../../../support/core.ts';
 import type { Caller } from '../cloud/network.ts';
 import type { CreateDriver } from '../node/guard-run.ts';
+import { epochAtStartMs } from '../node/proc.ts';
 import type { MachineSystemd } from '../operator/systemd.ts';
 import { getScenario } from '../scenarios.ts';
 import type { ApproverKind } from '../setup.ts';
@@ -65,6 +66,8 @@ export class Deployment {
   readonly keptDown = new Set<MachineSystemd>();
   /** When an operator's last `systemctl start` or `restart` returned. */
   startedByHandMs = -Infinity;
+  /** As the chain shows it. */
+  lastSigner: ClientMachine | undefined;
   #lastDutyMs = -Infinity;
   readonly #approvers: ApproverKind[];
 
@@ -78,8 +81,14 @@ export class Deployment {
     const mode = setup === 'auto' ? 'auto' : 'approve';
     const file = yaml({
       chain: network.chain,
-      policy: { mode, approvers: ['role/approver'], onControlPlaneLoss: policy, powerOn: true },
-      timing: { quietWaitMs: 0 },
+      policy: {
+        ...model.policy,
+        mode,
+        approvers: ['role/approver'],
+        onControlPlaneLoss: policy,
+        powerOn: true,
+      },
+      timing: { ...model.timing, quietWaitMs: 0 },
     });
     const [parsed] = parseValidatorsFile(file, registry).validators;
     if (!parsed) throw new TypeError('the file has no validator');
@@ -93,11 +102,13 @@ export class Deployment {
         key: network.key,
         publicKey: network.publicKey,
         watermark: network.watermark,
+        enrolledMs: epochAtStartMs,
         getProbes: (caller) => this.#getProbes(caller),
         createMachine: (options) =>
           new ClientMachine(options, {
             network,
             folder,
+            unitSettings: model.unitSettings ?? '',
             createDriver: this.hasBaton ? createDriver : undefined,
             onSigned: (machine, isCurrent) => this.#onSigned(machine, isCurrent),
             onUnknownProgram: (line) => this.world.checker.violate(`${line} is not simulated`),
@@ -119,12 +130,15 @@ export class Deployment {
             kind: 'staleRead',
             signal,
             effect: () =>
-              this.network.serve({
-                method: body === undefined ? 'GET' : 'POST',
-                url: url.pathname + url.search,
-                headers: {},
-                body: body === undefined ? '' : JSON.stringify(body),
-              }),
+              this.network.serve(
+                {
+                  method: body === undefined ? 'GET' : 'POST',
+                  url: url.pathname + url.search,
+                  headers: {},
+                  body: body === undefined ? '' : JSON.stringify(body),
+                },
+                name,
+              ),
           }) as Promise<Response>,
     );
     // Duty health has its own simulation, in test/system/watch/.
@@ -187,7 +201,10 @@ export class Deployment {
 
   #onSigned(machine: ClientMachine, isCurrent: boolean): void {
     if (isCurrent && !this.#isSigning) this.world.log(`${machine.name} signs.`);
-    if (isCurrent) this.#lastDutyMs = this.nowMs;
+    if (isCurrent) {
+      this.#lastDutyMs = this.nowMs;
+      this.lastSigner = machine;
+    }
     // With distinct keys the stash decides who signs, and the lease follows.
     if (this.model.hasDistinctKeys && machine !== this.holder) return;
     this.world.checker.onDuty(machine, 'a duty');

@@ -1,6 +1,7 @@
 import { cometbft } from './clients/cometbft.ts';
 import { daemon } from './clients/daemon.ts';
 import { ethereum } from './clients/ethereum.ts';
+import { lightning } from './clients/lightning.ts';
 import { near } from './clients/near.ts';
 import { polkadot } from './clients/polkadot.ts';
 import { solana } from './clients/solana.ts';
@@ -12,10 +13,12 @@ export const models = {
   'solana-alpenglow': solana('alpenglow'),
   'polkadot-insert-key': polkadot('insert-key'),
   'polkadot-distinct-keys': polkadot('distinct-keys'),
-  near,
+  near: near('producer'),
+  'near-endorser': near('endorser'),
   'ethereum-keymanager': ethereum('keymanager'),
   'ethereum-signer': ethereum('signer'),
   systemd: daemon,
+  lightning,
 };
 
 export type DriverName = keyof typeof models;

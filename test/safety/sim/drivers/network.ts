@@ -47,7 +47,11 @@ export interface Network extends Enrolment {
   createClient(site: Site): Client;
   tick(): void;
   /** A healthy node of somebody else. */
-  serve(request: Request): Response;
+  serve(request: Request, vantage?: string): Response;
+  /** Where each vantage is a proxy to the client: those that cannot reach it. */
+  readonly brokenProxies?: Set<string>;
+  /** What `--restart quietly` does on this node. */
+  planRestart?(node: string): void;
   /** Signatures that this chain would punish. */
   countConflicts(): number;
   stallFinality?(isStalled: boolean): void;
@@ -66,5 +70,10 @@ export interface DriverModel {
   readonly allowsAuto: boolean;
   /** No key moves: each node has its own, and the stash chooses on chain. */
   readonly hasDistinctKeys?: boolean;
+  /** Lines for `[Service]`, from the unit that the client ships. */
+  readonly unitSettings?: string;
+  /** What the client's guide sets in validators.yaml. */
+  readonly policy?: object;
+  readonly timing?: object;
   createNetwork(folder: string, random: Prng): Network;
 }

@@ -47,7 +47,7 @@ const isInLoop = ({ machines, extraStarts }: Deployment): boolean =>
   machines.some(({ process }) => process.starts >= loopStarts + extraStarts);
 
 /** Waits until all has been well for a while. Resolves with false if that does not happen. */
-const settle = async (deployment: Deployment): Promise<boolean> => {
+export const settle = async (deployment: Deployment): Promise<boolean> => {
   const { world } = deployment;
   const fromMs = deployment.nowMs;
   const since = (atMs: number): number => deployment.nowMs - Math.max(atMs, deployment.busyUntilMs);
@@ -123,7 +123,11 @@ const listFindings = (deployment: Deployment, { steps }: Plan): Finding[] => {
   return [...findings, { code: 'NotPaged', detail: `${exemption}: ${problem.detail}` }];
 };
 
-export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
+/** The machines have not booted yet. */
+export const withDeployment = async <T>(
+  plan: Plan,
+  use: (deployment: Deployment) => Promise<T>,
+): Promise<T> => {
   const { model, seed, setup, policy, hosting, attester, pace } = plan;
   const createDriver = await getNodeCode(model).driver();
   // A run never yields to the event loop, which frees what the previous one left behind.
@@ -132,8 +136,15 @@ export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
   return inDriverSandbox(random, async (folder) => {
     const network = model.createNetwork(folder, random);
     const deployment = new Deployment({ plan, network, folder, createDriver });
-    const { world, machines } = deployment;
+    const { world } = deployment;
     world.log(`Plan: ${JSON.stringify({ setup, policy, hosting, attester, pace })}.`);
+    return use(deployment).finally(() => world.scheduler.end());
+  });
+};
+
+export const simulateDriver = (plan: Plan): Promise<DriverOutcome> =>
+  withDeployment(plan, async (deployment) => {
+    const { world, machines } = deployment;
     const proofs = new Map<number, string>();
     world.writeListeners.push(({ pk }) => {
       if (pk !== itemKeys.lease(world.config.id)) return;
@@ -141,7 +152,6 @@ export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
       if (phase === 'FENCED' && evidence) proofs.set(term, evidence.kind);
     });
     await runSteps(deployment, plan);
-    world.scheduler.end();
     const ends = listAttempts(world).map(
       ({ execution, end }) => `${execution}: ${end?.what ?? 'no end recorded'}`,
     );
@@ -156,4 +166,3 @@ export const simulateDriver = async (plan: Plan): Promise<DriverOutcome> => {
       lines: [...world.lines.filter((line) => !/ Execution \S+ enters /.test(line)), ...ends],
     };
   });
-};

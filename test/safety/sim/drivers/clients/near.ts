@@ -1,5 +1,6 @@
-import { writeFileSync } from 'node:fs';
+import { writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { withShutdownAt } from '../../../../../chains/near/node/config-file.ts';
 import { FakeNear, FakeNearNode } from '../../../../system/chains/fakes/near/server.ts';
 import { replyTo } from '../../../../system/chains/fakes/rpc-server.ts';
 import type { Prng } from '../../prng.ts';
@@ -8,6 +9,7 @@ import { clientUrl, type Client, type DriverModel, type Site } from '../network.
 
 /** The driver assumes that a power cut loses fewer than 30. */
 const unsyncedBlocks = 25;
+const blocksUntilWindow = 100;
 const syncingLag = 2;
 const catchUp = { waits: 15, speed: 4 };
 
@@ -49,14 +51,15 @@ const createClient = (chain: FakeNear, site: Site, random: Prng): Client => {
   };
 };
 
-export const near: DriverModel = {
+export const near = (role: 'producer' | 'endorser'): DriverModel => ({
   kind: 'near',
   tickMs: 600,
-  dutyMs: 1_200,
+  dutyMs: 600,
   pace: { loadMs: 120_000, replayMs: 0, stopMs: 10_000, adminMs: 100 },
   allowsAuto: true,
   createNetwork: (folder, random) => {
     const chain = new FakeNear();
+    chain.onlyEndorses = role === 'endorser';
     const vantage = new FakeNearNode(chain, { name: 'vantage', home: folder });
     const sites = new Map<string, Site>();
     return {
@@ -73,13 +76,23 @@ export const near: DriverModel = {
         for (const node of chain.nodes) {
           node.syncing = chain.height - node.head.at(chain.height) > syncingLag;
         }
+        const running = chain.nodes.filter(({ up }) => up);
         void chain.tick();
+        // It has reached `expected_shutdown`.
+        for (const { name, up } of running) if (!up) sites.get(name)?.process.end('orderly', 0);
         for (const { node, height } of chain.produced.slice(known)) {
           sites.get(node)?.onSigned(height === chain.height);
         }
       },
       serve: (request) => serve(chain, vantage, request),
+      planRestart: (name) => {
+        const file = join(sites.get(name)?.home ?? '', 'config.json');
+        writeFileSync(
+          file,
+          withShutdownAt(readFileSync(file, 'utf8'), chain.height + blocksUntilWindow),
+        );
+      },
       countConflicts: () => chain.doubles,
     };
   },
-};
+});
