@@ -56,7 +56,7 @@ test.each(['full', 'essential'])('passes on a new stack with %s monitoring', asy
   const { exitCode, stdout, stderr } = await aws.baton('doctor', '--self-test');
   expect(stdout).toMatch(/^CHECK +RESULT +TIME +DETAILS\n/);
   const [, ...problemCounts] = stdout.trimEnd().split('\n').at(-1)?.match(/\d+/g) ?? [];
-  expect(problemCounts).toEqual(['0', '0', '0', '0']);
+  expect(problemCounts, stdout).toEqual(['0', '0', '0', '0']);
   expect(stderr).toContain('baton');
   expect(exitCode).toBe(0);
   expect([...aws.court.refused].filter((line) => !line.includes('kms:Decrypt'))).toEqual([]);

@@ -49,14 +49,8 @@ export const daemon: readonly RigScenario[] = [
     chain: 'ticker',
     by: 'person',
     fault: async (world) => {
-      await overrideDaemonUnit(
-        world,
-        '[Service]\nTimeoutStopSec=90\nExecStart=\nExecStart=/bin/sh -c "trap \\"\\" TERM; exec /usr/bin/node /usr/local/lib/tickd.mjs"\n',
-      );
-      await world.amber.must(
-        `systemctl restart ${world.view.unitName}
-        until systemctl is-active ${world.view.unitName}; do sleep 0.2; done`,
-      );
+      // A harmless signal has the same effect, and needs no restart, which would start a failover.
+      await overrideDaemonUnit(world, '[Service]\nTimeoutStopSec=90\nKillSignal=SIGCONT\n');
       await tickerSignsOn(world);
     },
     after: operatorStarts,
