@@ -23,7 +23,7 @@ import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { Signer } from './privval/signer.ts';
 import { toAddress } from '../protocol/identity.ts';
 import { UnappliedBlock } from './unapplied-block.ts';
-import { UnsupportedRequests } from './unsupported-requests.ts';
+import { UnsupportedRequests } from '../../shared/signer/unsupported-requests.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 /**

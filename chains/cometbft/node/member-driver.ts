@@ -13,7 +13,7 @@ import { NodeHealth } from './node-health.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { MemberSigner } from './privval/member-signer.ts';
 import { toAddress } from '../protocol/identity.ts';
-import { UnsupportedRequests } from './unsupported-requests.ts';
+import { UnsupportedRequests } from '../../shared/signer/unsupported-requests.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 /**
