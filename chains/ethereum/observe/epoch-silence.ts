@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { beacon, readSync, type AttesterDuty } from '../protocol/beacon.ts';
+import { readCurrentSlot } from '../protocol/current-slot.ts';
 import { parseConfig } from '../config.ts';
 import { findLastSigned, inclusionDelay, inclusionSlots } from './inclusion.ts';
 import { hasExited, isActive } from './key-status.ts';
@@ -116,7 +117,8 @@ const evaluate = async (
 ): Promise<EpochSilence> => {
   const chain = parseConfig(config.chain);
   const { publicKeys, slotsPerEpoch } = chain;
-  const { headSlot: head, nowSlot } = await readSync(chain, endpoint);
+  const sync = await readSync(chain, endpoint);
+  const head = sync.headSlot;
   const validators = await beacon.validators(endpoint, publicKeys);
   const indices = validators.filter(isActive).map(({ index }) => index);
   if (indices.length === 0) {
@@ -132,6 +134,7 @@ const evaluate = async (
     return { state: 'signs', reason: `At least one of its keys signed for slot ${signedSlot}.` };
   }
   if (error) throw error;
+  const nowSlot = await readCurrentSlot(endpoint, sync);
   if (nowSlot - head > inclusionSlots) {
     return { state: 'unknown', reason: `The newest block is ${nowSlot - head} slots old.` };
   }

@@ -10,7 +10,7 @@ import { checkAttestations } from './monitor/attestations.ts';
 import { getEpochMs, type CheckContext, type SpecContext } from './monitor/check.ts';
 import { findValidator } from './monitor/find-validator.ts';
 import { checkProposals } from './monitor/proposals.ts';
-import { fetchSpec } from './monitor/queries.ts';
+import { fetchSpec } from '../protocol/spec.ts';
 import { checkExits, checkSlashings, checkStatus } from './monitor/statuses.ts';
 import { checkSyncDuties } from './monitor/sync-duties.ts';
 import { toEpoch } from '../protocol/watermark.ts';

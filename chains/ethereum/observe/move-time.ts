@@ -3,9 +3,11 @@ import type { DurationMs } from '../../../core/safety/time.ts';
 import { formatDuration, pluralize } from '../../../core/format.ts';
 import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { beacon, readSync } from '../protocol/beacon.ts';
+import { readCurrentSlot } from '../protocol/current-slot.ts';
 import type { EthereumConfig } from '../config.ts';
 import { formatSome, isEarning } from './key-status.ts';
-import { fetchProposers, fetchSpec, fetchSyncCommittee } from './monitor/queries.ts';
+import { fetchProposers, fetchSyncCommittee } from './monitor/queries.ts';
+import { fetchSpec } from '../protocol/spec.ts';
 import { toEpoch } from '../protocol/watermark.ts';
 
 /**
@@ -39,8 +41,8 @@ const listSlots = (from: number, to: number): number[] =>
   Array.from({ length: Math.max(0, to - from) }, (_, offset) => from + offset);
 
 const readSchedule = async (config: EthereumConfig, endpoint: Endpoint): Promise<Schedule> => {
-  const [{ nowSlot }, { slotMs, slotsPerEpoch, syncPeriodEpochs }, keys] = await Promise.all([
-    readSync(config, endpoint),
+  const [nowSlot, { slotMs, slotsPerEpoch, syncPeriodEpochs }, keys] = await Promise.all([
+    readSync(config, endpoint).then((sync) => readCurrentSlot(endpoint, sync)),
     fetchSpec(endpoint),
     beacon.validators(endpoint, config.publicKeys),
   ]);

@@ -14,6 +14,7 @@ import {
 } from '../../interface/probe.ts';
 import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { beacon, readSync, type Sync, type Validator } from '../protocol/beacon.ts';
+import { readCurrentSlot } from '../protocol/current-slot.ts';
 import { parseConfig, type EthereumConfig } from '../config.ts';
 import { describeKeys, isEarning, listSlashed } from './key-status.ts';
 import { evaluateLatestDuties, type DutyFinding } from './latest-duties.ts';
@@ -163,7 +164,7 @@ export const ethereumProbe: ChainProbe = {
   // The current slot, not the latest block's, because a vote is signed for it either way.
   getHead: (config, endpoint) =>
     readSync(parseConfig(config.chain), endpoint)
-      .then(({ nowSlot }) => nowSlot)
+      .then((sync) => readCurrentSlot(endpoint, sync))
       .catch(logAndReturn('Reading the head', null)),
   getQuietDelay: (config, endpoint, withinMs) =>
     getQuietDelay(parseConfig(config.chain), endpoint, withinMs).catch(

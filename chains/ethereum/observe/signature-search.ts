@@ -1,6 +1,7 @@
 import type { SignatureSearch } from '../../interface/probe.ts';
 import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { beacon, readSync, type AttesterDuty } from '../protocol/beacon.ts';
+import { readCurrentSlot } from '../protocol/current-slot.ts';
 import type { EthereumConfig } from '../config.ts';
 import { findLastSigned, inclusionDelay, inclusionSlots } from './inclusion.ts';
 import { isActive } from './key-status.ts';
@@ -22,7 +23,9 @@ export const searchSignature = async (
   above: number,
 ): Promise<SignatureSearch> => {
   const { slotsPerEpoch } = chain;
-  const { headSlot, nowSlot: head } = await readSync(chain, endpoint);
+  const sync = await readSync(chain, endpoint);
+  const { headSlot } = sync;
+  const head = await readCurrentSlot(endpoint, sync);
   if (headSlot <= above) return { signed: false, head, whole: true, isEarly: true };
   const keys = await beacon.validators(endpoint, chain.publicKeys);
   const indices = keys.filter(isActive).map(({ index }) => index);

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
-import { durationMs } from '../../../core/safety/time.ts';
-import { parseJsonResponse, joinUrl, type HttpLimits } from '../../shared/rpc/http.ts';
+import { durationMs, type EpochMs } from '../../../core/safety/time.ts';
+import { parseJsonResponse, joinUrl, type HttpLimits, type Reply } from '../../shared/rpc/http.ts';
 import { describeVantageError } from '../../interface/probe.ts';
 import { fetchJson, type Endpoint } from '../../shared/rpc/round-cache.ts';
 import { loadBatched, loadInChunks } from './batch.ts';
@@ -115,9 +115,10 @@ const rewards = z.object({
 export interface Sync {
   /** Slot of the latest block. */
   readonly headSlot: number;
-  /** The current slot by this node's clock. Duties belong to it, whether or not it has a block. */
+  /** The current slot as the node reports it, which may be too low: see `readCurrentSlot`. */
   readonly nowSlot: number;
   readonly synced: boolean;
+  readonly receivedMs?: EpochMs | undefined;
 }
 export type AttesterDuty = z.infer<typeof duties>['data'][number];
 export type BeaconBlock = z.infer<typeof block>['data']['message'];
@@ -137,11 +138,6 @@ export interface AttestationReward {
 export interface EpochQuery {
   readonly epoch: number;
   readonly indices: readonly number[];
-}
-
-interface Reply {
-  readonly status: number;
-  readonly text: string;
 }
 
 const limits = { requestMs: durationMs(4_000), maxBytes: 8_000_000 };
@@ -255,13 +251,23 @@ const fetchBlock = async (endpoint: Endpoint, slot: number): Promise<BeaconBlock
   });
 };
 
+const syncPath = '/eth/v1/node/syncing';
+
+const fetchSync = async ({ url, request, signal }: Endpoint): Promise<Sync> => {
+  const reply = await request(joinUrl(url, syncPath), {}, signal);
+  const { data } = syncing.parse(parseJsonResponse(reply));
+  return {
+    headSlot: data.head_slot,
+    nowSlot: data.head_slot + data.sync_distance,
+    synced: !data.is_syncing && data.is_optimistic !== true && data.el_offline !== true,
+    receivedMs: reply.receivedMs,
+  };
+};
+
 export const beacon = {
   /** @throws Error on any failure, as do the other queries. */
-  sync: async (endpoint: Endpoint): Promise<Sync> => {
-    const { data } = await fetchCached(endpoint, '/eth/v1/node/syncing', syncing);
-    const synced = !data.is_syncing && data.is_optimistic !== true && data.el_offline !== true;
-    return { headSlot: data.head_slot, nowSlot: data.head_slot + data.sync_distance, synced };
-  },
+  sync: (endpoint: Endpoint): Promise<Sync> =>
+    endpoint.cache.once(syncPath, () => namePath(syncPath, () => fetchSync(endpoint))),
   /** 200 if the node is healthy. A syncing node returns 206. */
   healthStatus: async (endpoint: Endpoint): Promise<number> =>
     (await endpoint.cache.once('health', () => send(endpoint, '/eth/v1/node/health'))).status,

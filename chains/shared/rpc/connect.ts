@@ -73,7 +73,7 @@ export const createConnect = (options: ConnectOptions): Connect => {
           const timed = { ...request, timeoutMs: timeoutMs + extraMs };
           const { status, text, retryAfter } = await send(timed, signal);
           backoff.record(status, retryAfter);
-          return { status, text: redactResponse(text, credentials) };
+          return { status, text: redactResponse(text, credentials), receivedMs: clock.epochMs() };
         } finally {
           release();
         }

@@ -1,5 +1,5 @@
 import { defaultTimeoutMs } from '../../../core/config/vantage.ts';
-import type { DurationMs } from '../../../core/safety/time.ts';
+import type { DurationMs, EpochMs } from '../../../core/safety/time.ts';
 import { FairLimiter } from '../../../adapters/os/fair-limiter.ts';
 import { createSender, type OutgoingRequest } from '../../../adapters/os/http-client.ts';
 
@@ -24,11 +24,18 @@ export interface HttpLimits {
 export const joinUrl = (base: string, path: string): URL =>
   new URL(path.replace(/^\//, ''), base.endsWith('/') ? base : `${base}/`);
 
+export interface Reply {
+  readonly status: number;
+  readonly text: string;
+  /** By the caller's clock. Only a connection to a vantage has one. */
+  readonly receivedMs?: EpochMs;
+}
+
 export type HttpRequest = (
   url: URL,
   options: { readonly body?: unknown; readonly limits?: HttpLimits },
   signal: AbortSignal,
-) => Promise<{ status: number; text: string }>;
+) => Promise<Reply>;
 
 export const buildRequest = (
   url: URL,

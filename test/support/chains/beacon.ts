@@ -29,6 +29,11 @@ export interface BeaconState {
   head: number;
   /** The number of slots since the head. */
   behind: number;
+  /**
+   * For a test whose clock matches the chain's. The node then has a whole specification with slots
+   * of 12 s, and reports no sync distance, as a synced Teku or Lodestar does.
+   */
+  genesisSeconds?: number;
   syncing: boolean;
   optimistic: boolean;
   health: number;
@@ -154,6 +159,17 @@ const buildDuties = (world: BeaconState, epoch: number, indices: readonly string
 
 const members = (count: number): string[] => Array.from({ length: count }, (_, at) => String(at));
 
+const buildSpec = (world: BeaconState): object => ({
+  CAPELLA_FORK_VERSION: '0x03000001',
+  ...(world.genesisSeconds !== undefined && {
+    SLOTS_PER_EPOCH: String(world.slotsPerEpoch),
+    SECONDS_PER_SLOT: '12',
+    EPOCHS_PER_SLASHINGS_VECTOR: '64',
+    EPOCHS_PER_SYNC_COMMITTEE_PERIOD: '8',
+    MIN_EPOCHS_TO_INACTIVITY_PENALTY: '4',
+  }),
+});
+
 /** Null for a 404. */
 export const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
   const { pathname: path, searchParams: query } = url;
@@ -161,17 +177,17 @@ export const buildReply = (world: BeaconState, url: URL, body: string): unknown 
     return {
       data: {
         genesis_validators_root: world.chain,
-        genesis_time: '1',
+        genesis_time: String(world.genesisSeconds ?? 1),
         genesis_fork_version: '0x00000001',
       },
     };
   }
-  if (path === '/eth/v1/config/spec') return { data: { CAPELLA_FORK_VERSION: '0x03000001' } };
+  if (path === '/eth/v1/config/spec') return { data: buildSpec(world) };
   if (path === '/eth/v1/node/syncing') {
     return {
       data: {
         head_slot: String(world.head),
-        sync_distance: String(world.behind),
+        sync_distance: String(world.genesisSeconds === undefined ? world.behind : 0),
         is_syncing: world.syncing,
         is_optimistic: world.optimistic,
       },

@@ -2,7 +2,7 @@ import type { ConditionType } from '../../../../core/config/health.ts';
 import type { HealthMemory } from '../../../../core/health/reading.ts';
 import type { Endpoint } from '../../../shared/rpc/round-cache.ts';
 import type { Validator } from '../../protocol/beacon.ts';
-import type { Spec } from './queries.ts';
+import type { Spec } from '../../protocol/spec.ts';
 
 /** What the checks of one reading share. */
 export interface CheckContext {

@@ -5,7 +5,7 @@ import type { Endpoint } from '../../../shared/rpc/round-cache.ts';
 import { beacon, fetchValidators, send } from '../../protocol/beacon.ts';
 import { maxKeys } from '../../config.ts';
 import { formatSome, shortenKey } from '../key-status.ts';
-import { fetchSpec } from './queries.ts';
+import { fetchSpec } from '../../protocol/spec.ts';
 
 /** Turns what an operator pastes into a set of keys. */
 

@@ -5,30 +5,6 @@ import { count, fetchCached, namePath, root, send } from '../../protocol/beacon.
 
 /** The queries of duty health and planned moves. All validators of a chain share the responses. */
 
-const positive = count.pipe(z.number().min(1));
-const spec = z.object({
-  data: z
-    .object({
-      SLOTS_PER_EPOCH: positive,
-      SECONDS_PER_SLOT: positive.optional(),
-      SLOT_DURATION_MS: positive.optional(),
-      EPOCHS_PER_SLASHINGS_VECTOR: positive,
-      EPOCHS_PER_SYNC_COMMITTEE_PERIOD: positive,
-      MIN_EPOCHS_TO_INACTIVITY_PENALTY: positive,
-    })
-    .transform((data) => ({
-      slotsPerEpoch: data.SLOTS_PER_EPOCH,
-      slotMs: data.SLOT_DURATION_MS ?? (data.SECONDS_PER_SLOT ?? 0) * 1_000,
-      /** How long after its slashing a key can be withdrawn. */
-      slashingEpochs: data.EPOCHS_PER_SLASHINGS_VECTOR,
-      syncPeriodEpochs: data.EPOCHS_PER_SYNC_COMMITTEE_PERIOD,
-      /** The inactivity leak begins when finality lags by more than this. */
-      leakEpochs: data.MIN_EPOCHS_TO_INACTIVITY_PENALTY,
-    }))
-    .refine(({ slotMs }) => slotMs > 0, 'expected the duration of a slot'),
-});
-export type Spec = z.output<typeof spec>['data'];
-
 const proposers = z.object({
   data: z.array(z.object({ validator_index: count, slot: count })).max(1_024),
 });
@@ -40,9 +16,6 @@ const header = z.object({
 type Header = z.infer<typeof header>['data']['header']['message'];
 
 const syncCommittee = z.object({ data: z.object({ validators: z.array(count).max(4_096) }) });
-
-export const fetchSpec = async (endpoint: Endpoint): Promise<Spec> =>
-  (await fetchCached(endpoint, '/eth/v1/config/spec', spec)).data;
 
 /** Version 1 is deprecated, but Prysm 7.1.2 has no other. */
 export const fetchProposers = (endpoint: Endpoint, epoch: number): Promise<ProposerDuty[]> =>
