@@ -400,6 +400,33 @@ const hashObject = (request: SigningRequest, toEpoch: (slot: number) => number):
   }
 };
 
+const knownForks = /^(phase0|altair|bellatrix|capella|deneb|electra|fulu|gloas)$/i;
+
+/**
+ * What a request may mean. Teku and Lighthouse name no fork in an aggregate, so the client's signing
+ * root selects its hashing. Both roots are in the aggregates' domain, and neither can be slashed.
+ * @throws RangeError if nothing shows how an unknown fork hashes it.
+ */
+export const listInterpretations = (
+  request: SigningRequest,
+  hasRoot: boolean,
+): SigningRequest[] => {
+  const type = 'AGGREGATE_AND_PROOF_V2';
+  if (request.type !== type && request.type !== 'AGGREGATE_AND_PROOF') return [request];
+  const { data, version: fork } =
+    request.type === type
+      ? request.aggregate_and_proof
+      : { data: request.aggregate_and_proof, version: undefined };
+  if (!hasRoot && fork !== undefined && !knownForks.test(fork)) {
+    throw new RangeError('an aggregate of an unknown fork needs a signingRoot');
+  }
+  if (!hasRoot || data.aggregate.committee_bits === undefined) return [request];
+  return ['electra', 'gloas'].map((name) => ({
+    type,
+    aggregate_and_proof: { version: name, data },
+  }));
+};
+
 export const hashDuty = (
   request: SigningRequest,
   toEpoch: (slot: number) => number,

@@ -2,7 +2,8 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { formatDistress } from '../../../../core/guard/distress.ts';
+import { collectFailures } from '../../../../adapters/os/failure-log.ts';
+import { formatDistress, maxDistressLength } from '../../../../core/guard/distress.ts';
 import { freePort } from '../../../../local/loopback.ts';
 import { systemClock } from '../../../../adapters/os/clock.ts';
 import { parseOwners } from '../../../../adapters/os/socket-owner.ts';
@@ -45,6 +46,21 @@ const withRoot = (type: string): object => {
   const found = oracle.cases.find(({ request }) => request.type === type);
   return { ...found?.request, fork_info: fork, signingRoot: found?.root };
 };
+
+const gloasAggregate = withRoot('AGGREGATE_AND_PROOF_V2') as {
+  aggregate_and_proof: { data: object };
+};
+const { data: aggregate } = gloasAggregate.aggregate_and_proof;
+const plainAggregate = {
+  ...gloasAggregate,
+  type: 'AGGREGATE_AND_PROOF',
+  aggregate_and_proof: aggregate,
+};
+const laterAggregate = {
+  ...gloasAggregate,
+  aggregate_and_proof: { version: 'HEZE', data: aggregate },
+};
+const otherRoot = { signingRoot: `0x${'77'.repeat(32)}` };
 
 describe.each(['release', 'gate'])('custody %s', (custody) => {
   const opened = async (
@@ -90,9 +106,72 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     return {
       signerPort,
       sign,
-      distress: async () => formatDistress((await driver.health(true, stop.signal)).distress),
+      url,
+      driver,
+      distress: async (isHolder = true) =>
+        formatDistress((await driver.health(isHolder, stop.signal)).distress),
     };
   };
+
+  test("an aggregate with Gloas's root is signed, whichever fork it names", async () => {
+    const { sign, distress } = await opened();
+    expect([await sign(plainAggregate), await sign(laterAggregate)]).toEqual([200, 200]);
+    expect(await distress()).toBe(null);
+  });
+
+  test.each([
+    ['an unknown type', { type: 'INCLUSION_LIST', fork_info: fork }],
+    ['an aggregate with a third root', { ...plainAggregate, ...otherRoot }],
+    ["an unknown fork's aggregate without a root", { ...laterAggregate, signingRoot: undefined }],
+    ['a block that is hashed differently', { ...makeBlockRequest(41), ...otherRoot }],
+    ['a block in another form', { ...makeBlockRequest(41), beacon_block: { version: 'HEZE' } }],
+    ['a body that is no object', null],
+    ['a body that is no JSON', undefined],
+  ])('%s is reported by the node that signs', async (_, request) => {
+    const { sign, distress } = await opened();
+    expect([await sign(request), await sign(makeVoteRequest(4, 5))]).toEqual([400, 200]);
+    expect(await distress()).toMatch(/^RequestUnsupported: /);
+    expect(await distress(false)).toBe(null);
+  });
+
+  test.each([
+    ['an unknown signing route', 'v2', '{}'],
+    ['an oversized body', 'v1', ' '.repeat(8_000_001)],
+  ])('%s is reported', async (_, version, body) => {
+    const { url, distress } = await opened();
+    await Promise.allSettled([fetch(url.replace('v1', version), { method: 'POST', body })]);
+    expect(await distress()).toMatch(/^RequestUnsupported: /);
+  });
+
+  test('many unknown requests make one steady report, and few lines of log', async () => {
+    const { sign, distress } = await opened();
+    const failures = collectFailures();
+    onTestFinished(() => failures.stop());
+    const reports = new Set<string | null>();
+    for (let index = 0; index < 20; index += 1) {
+      await sign({ type: `NEW_${index % 10}`.padEnd(40, 'X'), fork_info: fork });
+      reports.add(await distress());
+    }
+    expect([reports.size, failures.errors.length]).toEqual([4, 4]);
+    expect((await distress())?.length).toBeLessThan(maxDistressLength);
+  });
+
+  test('a standby that could not sign the votes either is not ready', async () => {
+    const { driver, sign, distress } = await opened();
+    await driver.demote();
+    expect(await sign({ ...makeVoteRequest(4, 5), ...otherRoot })).toBe(400);
+    expect(await distress(false)).toMatch(/^VotesUnsupported: /);
+    expect(await sign(makeVoteRequest(4, 5))).toBe(412);
+    expect(await distress(false)).toBe(null);
+  });
+
+  test("a slashable vote and an operator's wrong exit are not reported", async () => {
+    const { sign, distress } = await opened({ exitKeys: [publicKeys[0]] });
+    expect(await sign({ ...withRoot('VOLUNTARY_EXIT'), ...otherRoot })).toBe(400);
+    await sign(makeVoteRequest(4, 5));
+    expect(await sign(makeVoteRequest(4, 5, '09'))).toBe(412);
+    expect(await distress()).toBe(null);
+  });
 
   test('duties far ahead are refused, and block no honest duty', async () => {
     const { sign } = await opened();

@@ -7,6 +7,7 @@ import { Horizon } from '../../../shared/signer/horizon.ts';
 import { createEndpoint, type Endpoint } from '../../../shared/rpc/round-cache.ts';
 import type { SignState, StateFile } from '../../../shared/signer/watermark-file.ts';
 import { beacon } from '../../protocol/beacon.ts';
+import { readLocalSlot } from '../../protocol/current-slot.ts';
 import { readCarriedWatermark } from '../carried-state.ts';
 import type { EthereumNode } from '../../config.ts';
 import { beaconDown, checkBeaconHealth } from '../health.ts';
@@ -14,6 +15,7 @@ import { toEthereumWatermark, type EthereumWatermark } from '../../protocol/wate
 import { Callers } from './callers.ts';
 import { getFeeRecipient, isForBuilders, signRequest } from './duties.ts';
 import { HistoryShrinker } from './history-shrinker.ts';
+import { Refusals } from './refusals.ts';
 import { serveSigner, type SignerService } from './server.ts';
 import { EthereumSigner, getSlashablePosition } from './signer.ts';
 import { HistoryStore } from './store.ts';
@@ -37,6 +39,7 @@ export class SignerHost {
   #capellaVersion: string | undefined;
   readonly #horizon: Horizon;
   readonly #callers: Callers;
+  readonly #refusals: Refusals;
   #isServing = false;
 
   /**
@@ -55,6 +58,7 @@ export class SignerHost {
     const { chain, stateDir, state, isOpen } = options;
     this.#chain = chain;
     this.#clock = options.clock;
+    this.#refusals = new Refusals(options.clock);
     this.#forkVersion = chain.genesisForkVersion;
     const { unitUid = async () => process.getuid?.() ?? null } = options;
     const { clientUid } = chain;
@@ -68,7 +72,7 @@ export class SignerHost {
       slack: chain.slotsPerEpoch,
       minBlockMs: 4_000,
       passesWithoutBlocks: true,
-      readHead: async (signal) => (await beacon.sync(createEndpoint(chain.beacon, signal))).nowSlot,
+      readHead: (signal) => readLocalSlot(chain.beacon, options.clock, signal),
       signed: () => this.#toSlot(this.signer.watermark()),
     });
     this.store = new HistoryStore({
@@ -137,6 +141,12 @@ export class SignerHost {
     return position ? this.#horizon.check(this.#toSlot(position)) : null;
   }
 
+  /** Such a request is refused only until the beacon node responds. */
+  #lacksForkVersion(body: unknown): boolean {
+    const duty = this.#forkVersion === undefined ? signRequest.safeParse(body).data : undefined;
+    return duty !== undefined && isForBuilders(duty);
+  }
+
   /** Serves until the signal aborts. */
   async run(sign: SignerService['sign'], signal: AbortSignal): Promise<void> {
     const { signerPort: port } = this.#chain;
@@ -148,8 +158,12 @@ export class SignerHost {
         admits: (caller) => this.#callers.admits(caller),
         sign: async (publicKey, body) => {
           const reason = await this.#checkPolicy(publicKey, body);
-          return reason === null ? sign(publicKey, body) : { ok: false, status: 412, reason };
+          if (reason !== null) return { ok: false, status: 412, reason };
+          const outcome = await sign(publicKey, body);
+          if (outcome.ok || !this.#lacksForkVersion(body)) this.#refusals.onOutcome(body, outcome);
+          return outcome;
         },
+        onUnreadable: (kind, reason) => this.#refusals.record(kind, reason),
       },
       port,
       signal,
@@ -198,7 +212,9 @@ export class SignerHost {
         status.fault ??
         this.shrinker.distress ??
         this.#callers.fault ??
-        (isReachable ? null : beaconDown(this.#chain.beacon)),
+        (isReachable
+          ? this.#refusals.getDistress(status.isActivated)
+          : beaconDown(this.#chain.beacon)),
     };
   }
 }

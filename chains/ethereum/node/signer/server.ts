@@ -16,7 +16,7 @@ const readBody = async (request: IncomingMessage): Promise<unknown> => {
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > maxBodyBytes) throw new Error('too large');
+    if (size > maxBodyBytes) throw new RangeError(`the body is larger than ${maxBodyBytes} bytes`);
     chunks.push(chunk);
   }
   return JSON.parse(Buffer.concat(chunks).toString('utf8'));
@@ -35,6 +35,8 @@ export interface SignerService {
   readonly publicKeys: readonly string[];
   readonly admits: (caller: Socket) => Promise<boolean>;
   readonly sign: (publicKey: string, body: unknown) => BlsOutcome | Promise<BlsOutcome>;
+  /** The client has sent a signing request that does not get as far as `sign`. */
+  readonly onUnreadable?: (kind: string, reason: string) => void;
 }
 
 const handleRequest = async (
@@ -57,6 +59,10 @@ const handleRequest = async (
   }
   const key = signPath.exec(path)?.[1];
   if (request.method !== 'POST' || key === undefined) {
+    const isForSigning = request.method === 'POST' && path.includes('/sign');
+    if (isForSigning && (await signer.admits(request.socket))) {
+      signer.onUnreadable?.('a request to an unknown route', path);
+    }
     reply(response, 404, { message: 'no such path' });
     return;
   }
@@ -69,8 +75,14 @@ const handleRequest = async (
   let body: unknown;
   try {
     body = await readBody(request);
-  } catch {
-    reply(response, 400, { message: 'the body is not a signing request in JSON' });
+  } catch (error) {
+    const message =
+      error instanceof RangeError ? error.message : 'the body is not a signing request in JSON';
+    // Any other error is a lost connection.
+    if (error instanceof RangeError || error instanceof SyntaxError) {
+      signer.onUnreadable?.('an unreadable request', message);
+    }
+    reply(response, 400, { message });
     return;
   }
   const outcome = await signer.sign(key, body);

@@ -13,6 +13,7 @@ import type { BlsKey } from '../../keys/bls.ts';
 import {
   isForBuilders,
   hashDuty,
+  listInterpretations,
   signRequest,
   computeSigningRoot,
   type SigningRequest,
@@ -206,21 +207,24 @@ export class EthereumSigner {
     ) {
       return refused(400, 'cannot be verified: the slot of the vote is not in its target epoch');
     }
-    let root: Buffer;
+    const claimedRoot = (request.signingRoot ?? request.signing_root)?.toLowerCase();
+    let roots: Buffer[];
     try {
-      root = computeSigningRoot({
-        duty: hashDuty(request, (slot) => toEpoch(slot, slotsPerEpoch)),
-        fork,
-        genesisForkVersion: genesisForkVersion(),
-        capellaForkVersion: this.#options.capellaForkVersion?.(),
-      });
+      roots = listInterpretations(request, claimedRoot !== undefined).map((duty) =>
+        computeSigningRoot({
+          duty: hashDuty(duty, (slot) => toEpoch(slot, slotsPerEpoch)),
+          fork,
+          genesisForkVersion: genesisForkVersion(),
+          capellaForkVersion: this.#options.capellaForkVersion?.(),
+        }),
+      );
     } catch (error) {
       return refused(400, `cannot be verified: ${(error as Error).message}`);
     }
-    const claimedRoot = request.signingRoot ?? request.signing_root;
-    return claimedRoot === undefined || claimedRoot.toLowerCase() === toHex(root)
-      ? root
-      : refused(400, `the signing root is ${toHex(root)}, not ${claimedRoot}`);
+    return (
+      roots.find((root) => claimedRoot === undefined || claimedRoot === toHex(root)) ??
+      refused(400, `the signing root is ${roots.map(toHex).join(' or ')}, not ${claimedRoot}`)
+    );
   }
 
   #signOnce(options: {
