@@ -210,7 +210,7 @@ export const createAnswersSource = (
     return found;
   };
   return {
-    withMode: async (entry) => withMode(entry, answers),
+    withMode: (entry) => withMode(entry, answers),
     getMachines: async (entry) => {
       const given = requireNodes(entry, answers);
       const vantages = addVantages(entry, answers.vantages);

@@ -5,12 +5,7 @@ import { prompt, promptYesNo, withBackNavigation, type Terminal } from '../../io
 import type { Context } from '../../operations/context.ts';
 import { promptGuards, promptUnit } from '../../operations/init/guard-prompts.ts';
 import { printEntry } from '../../operations/init/init.ts';
-import {
-  promptApproval,
-  promptMachines,
-  withMode,
-  type PromptDeps,
-} from '../../operations/init/prompts.ts';
+import { promptApproval, promptMachines, type PromptDeps } from '../../operations/init/prompts.ts';
 import { sshDestination } from '../../operations/ssh/host.ts';
 import type { DescribeSource } from './describe-source.ts';
 import {
@@ -66,7 +61,7 @@ const withHeading = (terminal: Terminal, heading: string): Terminal => {
 const createInspect = (context: Context, openHost: OpenHost): Inspect => {
   const results = new Map<string, Inspection>();
   return async (node, chain, destination) => {
-    const key = JSON.stringify([node, destination, chain['mode']]);
+    const key = JSON.stringify([node, destination]);
     const host = openHost(node, destination);
     const found = results.get(key) ?? (await inspectHost(context, host, chain));
     // The operator may fix the cause of a failure, and type the same destination again.
@@ -104,7 +99,6 @@ const createSource = (terminal: Terminal, deps: PromptDeps, inspect: Inspect): D
   };
   return {
     ...promptApproval(terminal),
-    withMode: (entry) => withMode(terminal, entry),
     getMachines: (entry) =>
       promptMachines(terminal, deps, entry, (node) => survey(node, entry.chain)),
     getInstall: async (node, subject) => {

@@ -5,8 +5,8 @@ import type { ApprovalSource, Entry, Machines } from '../../operations/init/prom
 
 /** Where the description of the nodes comes from: the terminal, or an answers file. */
 export interface DescribeSource extends ApprovalSource {
-  /** On Ethereum, sets how the keys shall be held. */
-  readonly withMode: (entry: Entry) => Promise<Entry>;
+  /** On Ethereum, an answers file may override how the keys are held. */
+  readonly withMode?: (entry: Entry) => Entry;
   readonly getMachines: (entry: Entry) => Promise<Machines>;
   readonly getInstall: (node: string, subject: GuardSubject) => Promise<InstallAnswers>;
   readonly confirm: (draft: Draft, validator: string, file: string) => Promise<boolean>;

@@ -76,7 +76,8 @@ const requireComplete = (config: ValidatorConfig, node: NodeConfig, { guard }: N
 };
 
 const draftEntry = async (source: DescribeSource, task: Task): Promise<Draft> => {
-  const entry = await source.withMode(task.fleet.readEntry(task.validator));
+  const watched = task.fleet.readEntry(task.validator);
+  const entry = source.withMode?.(watched) ?? watched;
   requireSignable(entry);
   const machines = await source.getMachines(entry);
   const { proposed } = await choosePolicy(source, task, entry, machines);

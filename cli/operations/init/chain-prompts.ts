@@ -11,19 +11,6 @@ const parsers: Readonly<Record<string, (text: string) => unknown>> = {
   number: Number,
 };
 
-export const promptEthereumMode = (terminal: Terminal, fallback = 'signer'): Promise<string> =>
-  prompt(terminal, {
-    field: 'chain.mode',
-    help: [
-      'signer: your validator client uses Baton as its remote signer (Web3Signer API), and never holds the keys.',
-      'keymanager: Baton imports the keys into the client and deletes them again. A crash then costs two epochs.',
-    ].join('\n'),
-    text: 'Mode, signer or keymanager',
-    schema: z.enum(['signer', 'keymanager']),
-    fallback,
-    read: (line) => line.toLowerCase(),
-  });
-
 /** A kind comes first, because `polkadot` also stands for other chains with BABE. */
 const promptNetwork = async (terminal: Terminal): Promise<ChainConfig> => {
   const kinds = Object.keys(registry);
@@ -51,7 +38,7 @@ export const promptChain = async (terminal: Terminal): Promise<ChainConfig> => {
   for (const [field, schema] of Object.entries<z.ZodType>(fields)) {
     if (field in given || schema.safeParse(undefined).success) continue;
     if (kind === 'ethereum' && field === 'mode') {
-      given[field] = await promptEthereumMode(terminal);
+      given[field] = 'signer';
       continue;
     }
     const parse = parsers[schema.type] ?? String;

@@ -14,7 +14,7 @@ import { checkNetwork } from '../discovery/discover.ts';
 import { toUniqueName, toVantages } from '../discovery/endpoint.ts';
 import type { InitAnswers } from '../draft/answers.ts';
 import { withAttestation } from '../draft/attestation.ts';
-import { promptChain, promptEthereumMode } from './chain-prompts.ts';
+import { promptChain } from './chain-prompts.ts';
 import { promptGuards, type GuardSubject } from './guard-prompts.ts';
 import {
   printEndpointWarnings,
@@ -233,14 +233,6 @@ const promptProtection = async (
   return { validator: { id, chain, ...machines, ...choices }, ...install, singleOperator };
 };
 
-/** An endpoint cannot tell how the keys shall be held. */
-export const withMode = async (terminal: Terminal, entry: Entry): Promise<Entry> => {
-  const { chain } = entry;
-  if (chain.kind !== 'ethereum') return entry;
-  const mode = await promptEthereumMode(terminal, String(chain['mode']));
-  return { ...entry, chain: { ...chain, mode } };
-};
-
 const promptNodeFor = async (
   terminal: Terminal,
   { lookup, fleet }: PromptDeps,
@@ -273,7 +265,7 @@ const promptFor = async (
 ): Promise<InitAnswers> => {
   const config = deps.fleet.validators.find((known) => known.id === id);
   if (config) return promptNodeFor(terminal, deps, config);
-  return promptProtection(terminal, deps, await withMode(terminal, deps.fleet.readEntry(id)));
+  return promptProtection(terminal, deps, deps.fleet.readEntry(id));
 };
 
 const listKeys = (chain: ChainConfig): readonly string[] =>
@@ -302,7 +294,7 @@ const promptNewValidator = async (terminal: Terminal, deps: PromptDeps): Promise
     fallback: found && toUniqueName(found.id, ids, found.id),
   });
   const entry = { id, chain, vantages: found?.vantages ?? [] };
-  return promptProtection(terminal, deps, found ? await withMode(terminal, entry) : entry);
+  return promptProtection(terminal, deps, entry);
 };
 
 /** @throws BatonError InputInvalid after twenty invalid answers to one prompt. */

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { stringify } from 'yaml';
 import type { Connect } from '../../../chains/queries/index.ts';
 import { registry } from '../../../chains/registries/chains.ts';
 import { init, type InitOptions } from '../../../cli/operations/init/init.ts';
@@ -240,15 +241,30 @@ describe('offline', () => {
   });
 
   const ethereum = { ...offline, network: 'hoodi', 'chain.publicKeys': blsKey };
+  test('a new Ethereum validator gets mode signer without a question', async () => {
+    const { fields } = await run({ ...ethereum, feeRecipients: recipient });
+    expect(fields).not.toContain('chain.mode');
+    expect(read().chain['mode']).toBe('signer');
+  });
   test('mode keymanager asks for the client’s API, and sets the fee recipient and the stop time', async () => {
-    const { printed } = await run({
-      ...ethereum,
-      'chain.mode': 'keymanager',
-      'keymanager.proposers.default.feeRecipient': recipient,
-      'keymanager.tokenFile': 'none',
-      'keymanager.keystoreDirs': '/var/lib/vc/keys, /var/lib/vc/secrets',
-    });
-    expect(linesWith(printed, /^keymanager: /)).toMatchSnapshot();
+    const chain = {
+      kind: 'ethereum',
+      mode: 'keymanager',
+      publicKeys: [blsKey],
+      genesisValidatorsRoot: `0x${'b'.repeat(64)}`,
+    };
+    const vantages = ['east', 'west'].map((name) => ({ name, url: `https://${name}.example` }));
+    writeFileSync(out, stringify({ version: 1, validators: [{ id: 'pool-1', chain, vantages }] }));
+    await run(
+      {
+        ...nodes,
+        vantages: [],
+        'keymanager.proposers.default.feeRecipient': recipient,
+        'keymanager.tokenFile': 'none',
+        'keymanager.keystoreDirs': '/var/lib/vc/keys, /var/lib/vc/secrets',
+      },
+      { add: true },
+    );
     expect(readGuard('amber')).toMatchObject({
       timing: { stopMs: 7_000 },
       chain: {
