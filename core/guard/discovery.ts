@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { accountId, regionName } from '../config/site.ts';
 import { nodeId } from '../safety/ids.ts';
+import { unsupportedSetup } from './unsupported-setups.ts';
 
 /**
  * What a machine tells `baton protect`. Command lines, variables and configuration files may hold
@@ -55,6 +56,7 @@ const discoveredUnit = discoveredClient.extend({
   user: orUnknown(name),
   isRunning: z.boolean(),
   isInContainer: z.boolean(),
+  unsupported: unsupportedSetup.optional(),
 });
 export type DiscoveredUnit = z.infer<typeof discoveredUnit>;
 

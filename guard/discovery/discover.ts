@@ -82,7 +82,8 @@ const findUnits = async (
     const { unit, isActive } = service;
     try {
       const client = findClient(service, discoverClient, { chain, neighbours });
-      if (client) units.push(client);
+      const unsupported = getNodeCode(chain).handOver.findUnsupported?.(service.launch);
+      if (client) units.push({ ...client, ...(unsupported && { unsupported }) });
       else if (mayHideClient(service)) unreadUnits.push({ unit, isActive });
     } catch {
       // The error may quote the client's file, so it must not leave the machine.

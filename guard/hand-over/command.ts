@@ -9,6 +9,7 @@ import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { ensureStopped } from '../../chains/shared/node/node.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { UnsupportedSetup } from '../../core/guard/unsupported-setups.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { connectToAws, requireRegion } from '../aws/aws-connection.ts';
 import type { GuardConfig } from '../config/config.ts';
@@ -85,6 +86,7 @@ export interface FirstInventory {
   /** `distinct` keys are the node's own, and no other node has them. */
   readonly keys: Inventory['state'] | 'distinct';
   readonly text: string;
+  readonly unsupported?: UnsupportedSetup | undefined;
 }
 
 /** The inventory of a unit that has no guard yet. */
@@ -94,8 +96,10 @@ export const takeFirstInventory = async (
 ): Promise<FirstInventory> => {
   const machine = createMachine(config);
   const inventory = await takeInventory(machine, { ...resolvePaths(options), stage: 'unbound' });
-  const keys = getHandOverRules(config.chain).keepsOwnKeys?.(config) ? 'distinct' : inventory.state;
-  return { keys, text: describeInventory(config, inventory) };
+  const rules = getHandOverRules(config.chain);
+  const unsupported = rules.findUnsupported?.(inventory.context.launch);
+  const keys = rules.keepsOwnKeys?.(config) ? 'distinct' : inventory.state;
+  return { keys, text: describeInventory(config, inventory), unsupported };
 };
 
 const printInventory = async ({ config }: NodeMachine, options: HandOptions): Promise<void> => {

@@ -5,6 +5,7 @@ import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { enrolmentAdvice, formatInstallerCommand } from '../../core/guard/key-files.ts';
+import { explainUnsupported } from '../../core/guard/unsupported-setups.ts';
 import { isGuardSigner, getGuardUnit } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
 import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';
@@ -74,6 +75,16 @@ const requireNamedPaths = ({ config }: NodeMachine, { keyFiles, home }: HandOpti
     if (known.includes(path) || lstatSync(path, { throwIfNoEntry: false })) continue;
     throw refuse(`${path} does not exist`, `Correct ${path === home ? '--home' : '--key-file'}.`);
   }
+};
+
+/** A node that an earlier release has bound must still be able to give up a key that has returned. */
+const requireSupported = ({ config }: NodeMachine, { context }: Inventory): void => {
+  const { stateDir } = config.paths;
+  if (readRecord(stateDir) !== null || readMarker(stateDir) === null) return;
+  const setup = getHandOverRules(config.chain).findUnsupported?.(context.launch);
+  if (setup === undefined) return;
+  const { cause, fix } = explainUnsupported(setup, config.unit);
+  throw refuse(cause, fix);
 };
 
 const requireNoObstacle = async (
@@ -277,6 +288,7 @@ export const handOver = async (machine: NodeMachine, options: HandOptions): Prom
   requireNamedPaths(machine, options);
   await machine.systemctl('daemon-reload');
   const inventory = await takeInventory(machine, options);
+  requireSupported(machine, inventory);
   const search = await findCopies(config, inventory, machine.clock.timeout(searchLimitMs));
   // Before the enrolment, a node cannot know that it is a standby.
   if (!lease || lease.holder === config.node) {

@@ -263,3 +263,33 @@ test("eth-docker's import folder alone does not make a client the holder's", asy
   await handOver(machine, { keyFiles: [source] });
   expect(readdirSync(source)).toEqual([]);
 });
+
+describe.each(['signer', 'keymanager'] as const)('Rocket Pool in mode %s', (mode) => {
+  const underRocketPool = (
+    { machine }: ClientNode,
+    environment: Record<string, string>,
+    files: string[] = [],
+  ): NodeMachine => ({
+    ...machine,
+    launch: async () => {
+      const launch = await machine.launch();
+      const next = launch.next.map((program) => ({ ...program, environment }));
+      return { ...launch, next, files: [...launch.files, ...files] };
+    },
+  });
+
+  test.each<[string, Record<string, string>, string[]]>([
+    ['its version', { ROCKET_POOL_VERSION: 'v1.17.0' }, []],
+    ["its script's variables", { CC_CLIENT: 'prysm', VC_ADDITIONAL_FLAGS: '' }, []],
+    ["native mode's file", {}, ['/srv/rocketpool/data/validators/rp-fee-recipient-env.txt']],
+  ])('is recognized by %s, and refused', async (_, environment, files) => {
+    const node = await createClientNode(ethereumClient('Lighthouse', mode), 'validator');
+    await expectRefusal(node, 'Rocket Pool', underRocketPool(node, environment, files));
+  });
+
+  test('can repeat a hand-over that an earlier release has made', async () => {
+    const node = await createClientNode(ethereumClient('Lighthouse', mode), 'nobody');
+    await expectHandOver(node);
+    await expectHandOver(node, underRocketPool(node, { ROCKET_POOL_VERSION: 'v1.17.0' }));
+  });
+});

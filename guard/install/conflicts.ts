@@ -11,6 +11,7 @@ export interface Conflict {
     | 'CompanionIsValidator'
     | 'CompanionTaken'
     | 'BindingOverridden'
+    | 'SetupUnsupported'
     | 'SocketTaken';
   readonly message: string;
 }

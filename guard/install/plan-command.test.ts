@@ -94,6 +94,7 @@ test.each<[string, Node, Conflict['code']]>([
   ['a later drop-in', dropIn(restarts), 'BindingOverridden'],
   ["a package's drop-in", dropIn(' KillMode = none', 'z.conf', '/usr/lib'), 'BindingOverridden'],
   ['a reset of the assertions', dropIn('AssertHost=\r', 'z.conf', '/run'), 'BindingOverridden'],
+  ['an unsupported set-up', { inventory: { unsupported: 'RocketPool' } }, 'SetupUnsupported'],
   ['a connected signer', withSocket('03'), 'SocketTaken'],
 ])('%s is a conflict', async (_, node, code) => {
   const { message, ...fields } = await plan(node);

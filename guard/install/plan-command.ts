@@ -2,6 +2,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node
 import { join } from 'node:path';
 import { registry } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
+import { explainUnsupported } from '../../core/guard/unsupported-setups.ts';
 import { getGuardUnit, type GuardConfig } from '../config/config.ts';
 import type { FirstInventory } from '../hand-over/command.ts';
 import { readMarker } from '../state/marker.ts';
@@ -68,17 +69,19 @@ const isUp = async ({ property }: InstallHost, unit: string): Promise<boolean> =
   });
 };
 
-const findKeys = async (host: InstallHost): Promise<{ keys: Keys; warning?: string }> => {
+type Remarks = Pick<FirstInventory, 'unsupported'> & { readonly warning?: string };
+
+const findKeys = async (host: InstallHost): Promise<{ keys: Keys } & Remarks> => {
   try {
-    const { keys, text } = await host.takeInventory();
-    return keys === 'unknown' ? { keys, warning: text } : { keys };
+    const { keys, text, unsupported } = await host.takeInventory();
+    return { keys, unsupported, ...(keys === 'unknown' && { warning: text }) };
   } catch (error) {
     const warning = `It is unknown whether this node has its own key: ${(error as Error).message}.`;
     return { keys: 'unknown', warning };
   }
 };
 
-const observeNode = async (host: InstallHost): Promise<NodeState & { warning?: string }> => {
+const observeNode = async (host: InstallHost): Promise<NodeState & Remarks> => {
   const { root, config } = host;
   const { validator, unit, chain, paths } = config;
   const current = join(root, `/opt/baton/${validator}/current`);
@@ -113,6 +116,10 @@ export const describePlan = async (host: InstallHost, flags: InstallFlags): Prom
   if (conflict) return formatLines({ conflict: conflict.code, message: conflict.message });
 
   const node = await observeNode(host);
+  if (node.unsupported) {
+    const { cause, fix } = explainUnsupported(node.unsupported, unit);
+    return formatLines({ conflict: 'SetupUnsupported', message: `${cause}. ${fix}` });
+  }
   const socket = registry[chain.kind]?.getSocketPath?.(chain);
   if (socket !== undefined && isFoundInUse(node, flags) && existsSync(join(root, socket))) {
     const signer = findOtherSigner(socket, readFileSync(join(root, '/proc/net/unix'), 'utf8'));

@@ -4,6 +4,7 @@ import { readCarriedWatermark } from './carried-state.ts';
 import { getStartMarker } from './client-keeper.ts';
 import { isSigningClient } from './clients/find-client.ts';
 import { listPasswordPlaces } from './clients/password-places.ts';
+import { isRocketPool } from './clients/rocket-pool.ts';
 import { parseNode } from '../config.ts';
 import { recordForeignWallets } from './foreign-wallets.ts';
 import { checkBeaconHealth } from './health.ts';
@@ -18,6 +19,7 @@ export const ethereumHandOver: HandOverRules = {
     return { synced, height };
   },
   inspectLayout,
+  findUnsupported: (launch) => (isRocketPool(launch) ? 'RocketPool' : undefined),
   isClient: isSigningClient,
   listPasswordPlaces,
   mayChangeFolder: true,

@@ -1,3 +1,4 @@
+import type { UnsupportedSetup } from '../../../core/guard/unsupported-setups.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { DriverConfig, Health } from './driver.ts';
@@ -22,6 +23,7 @@ export interface HandOverRules {
   /** Unlike `Driver.health`, this never acts on a client that has the key. */
   readProgress(config: DriverConfig, run: RunProgram, signal: AbortSignal): Promise<Progress>;
   readonly inspectLayout: InspectLayout;
+  findUnsupported?(launch: ClientLaunch): UnsupportedSetup | undefined;
   /** Whether any process on the machine is a client that loads keys. */
   isClient?(program: Outsider): boolean;
   /** The files and folders in which the client's settings put the passwords of its keys. */

@@ -4,6 +4,7 @@ import type { NamedSite } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { formatList } from '../../../core/format.ts';
 import type { DiscoveredUnit, Discovery } from '../../../core/guard/discovery.ts';
+import { explainUnsupported } from '../../../core/guard/unsupported-setups.ts';
 import type { Context } from '../../operations/context.ts';
 import type { InstallAnswers } from '../../operations/draft/answers.ts';
 import { proposeSocket, type GuardSettings } from '../../operations/draft/guard-settings.ts';
@@ -97,13 +98,20 @@ const listSharedFields = ({ kind, mode }: ChainConfig): string[] => {
   return mode === 'insert-key' ? ['sessionKeys', 'babeKey'] : ['witness'];
 };
 
-/** The answers that follow from a node's unit, and from the guard's file of another node. */
+/**
+ * The answers that follow from a node's unit, and from the guard's file of another node.
+ * @throws BatonError GuardRefused if Baton cannot protect that unit.
+ */
 export const toKnownAnswers = (
   { chain, sibling }: GuardSubject,
   { units }: Discovery,
   unit: string,
 ): InstallAnswers => {
   const found = units.find((candidate) => candidate.unit === unit);
+  if (found?.unsupported) {
+    const { cause, fix } = explainUnsupported(found.unsupported, unit);
+    throw new BatonError('GuardRefused', `${cause}; nothing was written`, { fix });
+  }
   const shared = Object.entries(sibling?.chain ?? {}).filter(([field]) =>
     listSharedFields(chain).includes(field),
   );

@@ -210,7 +210,7 @@ describe('at a terminal', () => {
     const start = `/bin/lighthouse vc --datadir /vc --suggested-fee-recipient ${recipient}`;
     installFakeNodes({ amber: { ...amber, units: { 'vc.service': { start } } } });
     watch({ chain: ethereum });
-    await run(['signer', 'amber', '', 'one', '']);
+    await run(['amber', '', 'one', '']);
     expect(readGuards()).toMatchObject([
       {
         unit: 'vc.service',
@@ -341,6 +341,19 @@ test.each<[string, object | null, object, object?]>([
   expect(error).toMatchObject(expected);
   const { message, fix } = error as { message: string; fix: string };
   expect(`${message}\n${fix}`.replaceAll(`${dirname(file)}/`, '')).toMatchSnapshot();
+  expect(readFileSync(file, 'utf8')).toBe(before);
+  expect(existsSync(join(dirname(file), 'guards'))).toBe(false);
+});
+
+test.each([
+  ['in a terminal', ['amber', '', 'one', '']],
+  ['with answers', { nodes: [{ name: 'amber' }] }],
+])('Rocket Pool is refused %s, and nothing is written', async (_, input) => {
+  const start = '/usr/bin/env ROCKET_POOL_VERSION=v1.17.0 /bin/lighthouse vc --datadir /vc';
+  installFakeNodes({ amber: { ...amber, units: { 'vc.service': { start } } } });
+  watch({ chain: ethereum });
+  const before = readFileSync(file, 'utf8');
+  await expect(run(input)).rejects.toMatchObject({ code: 'GuardRefused' });
   expect(readFileSync(file, 'utf8')).toBe(before);
   expect(existsSync(join(dirname(file), 'guards'))).toBe(false);
 });
