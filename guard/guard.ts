@@ -325,15 +325,21 @@ export class Guard {
   }
 
   async #deadlineLoop(signal: AbortSignal): Promise<void> {
-    const { clock, config, deadlineTickMs = defaultDeadlineTickMs } = this.#options;
+    const { clock, deadlineTickMs = defaultDeadlineTickMs } = this.#options;
     while (!signal.aborted) {
       this.#enforceDeadline(signal);
-      // An action that hangs blocks all later ones, including a demotion.
-      if ((this.#reconciler.busyMs ?? 0) <= maxActionMs + config.timing.stopMs * 4) {
-        this.#options.onCycle?.('gate');
-      }
+      if (!this.#isActionStuck()) this.#options.onCycle?.('gate');
       await clock.sleep(deadlineTickMs, signal).catch(() => undefined);
     }
+  }
+
+  /** An action that hangs blocks all later ones, including a demotion. */
+  #isActionStuck(): boolean {
+    const { clock, config } = this.#options;
+    const limitMs = maxActionMs + config.timing.stopMs * 4;
+    if ((this.#reconciler.busyMs ?? 0) <= limitMs) return false;
+    const { busyUntilMs = null } = this.#driver;
+    return busyUntilMs === null || clock.monotonicMs() > busyUntilMs + limitMs;
   }
 
   #enforceDeadline(signal: AbortSignal): void {

@@ -121,7 +121,7 @@ export const node = z
          * the validator's keys from them if the client does not confirm a deletion.
          */
         keystoreDirs: z.array(absolute).min(1).max(5),
-        /** Timeout for importing all keys, in milliseconds. Clients decrypt each one. */
+        /** Timeout for importing one batch of keys, in milliseconds. Clients decrypt each one. */
         importMs: z.number().int().min(1_000).max(600_000).prefault(60_000),
       })
       .refine(({ url, caFile }) => caFile === undefined || url.startsWith('https:'), {

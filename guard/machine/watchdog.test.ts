@@ -102,6 +102,15 @@ describe('the guard sends a heartbeat', () => {
       ),
     ).toEqual(['gate', 'read']);
   });
+  test.each([
+    [100_000, ['gate', 'read', 'report']],
+    [5_000, ['read', 'report']],
+  ])('after 80 s of an action whose step ends at %i ms: %j', async (busyUntilMs, loops) => {
+    const slow: Change = (harness, until) => {
+      Object.assign(harness.driver, { busyUntilMs, stalled: true, activate: () => until });
+    };
+    expect(await loopsAfter(slow, 80_000)).toEqual(loops);
+  });
   test('for every loop but `gate` if an action hangs', async () => {
     const stuck: Change = (harness, until) => {
       harness.driver.demote = () => until;

@@ -38,6 +38,13 @@ test.each([
   expect(unit.starts).toBe(starts);
 });
 
+test('reports a unit that is still activating as starting', async () => {
+  const unit = createUnit({});
+  Object.assign(unit.settings, { ActiveState: 'activating', SubState: 'start-pre' });
+  expect((await runKeeper(unit, 10_000)).distress?.code).toBe('Starting');
+  expect(unit.starts).toBe(0);
+});
+
 test('backs off from a client that keeps crashing, and reports it', async () => {
   const unit = createUnit({ state: 'failed', isBroken: true });
   expect((await runKeeper(unit, 61_000)).distress?.code).toBe('ValidatorDown');

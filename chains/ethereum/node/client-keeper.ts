@@ -6,6 +6,7 @@ import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { CrashBackoff } from '../../shared/node/crash-backoff.ts';
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
+import { findActivating } from './health.ts';
 
 /** Each poll starts a process. */
 const pollMs = durationMs(2_000);
@@ -33,7 +34,7 @@ export class ClientKeeper {
   readonly #monitor: UnitMonitor;
   readonly #backoff: CrashBackoff;
   readonly #markerFile: string;
-  #stopped: Distress | null = null;
+  #notRunning: Distress | null = null;
 
   constructor(options: ClientKeeperOptions) {
     this.#options = options;
@@ -42,9 +43,9 @@ export class ClientKeeper {
     this.#markerFile = getStartMarker(options.stateDir);
   }
 
-  /** Set while the client is down, or keeps crashing. */
+  /** Set while the client is down or starting, or keeps crashing. */
   get distress(): Distress | null {
-    return this.#backoff.distress ?? this.#stopped;
+    return this.#backoff.distress ?? this.#notRunning;
   }
 
   /** Runs until the signal aborts. */
@@ -72,7 +73,8 @@ export class ClientKeeper {
   async #poll(signal: AbortSignal): Promise<void> {
     const { systemctl, unit } = this.#options;
     const { distress, hasCrashed, phase } = await this.#monitor.check();
-    this.#stopped = phase === 'stopped' ? distress : null;
+    const activating = phase === null ? null : await findActivating(this.#monitor, unit);
+    this.#notRunning = phase === 'stopped' ? distress : activating;
     if (!hasCrashed) {
       this.#backoff.onStarted();
       if (distress === null && !existsSync(this.#markerFile)) writeFileSync(this.#markerFile, '');

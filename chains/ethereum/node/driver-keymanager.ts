@@ -1,5 +1,5 @@
-import { existsSync, mkdirSync, readdirSync } from 'node:fs';
-import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import { mkdirSync } from 'node:fs';
+import { logAndReturn, logFailure } from '../../../adapters/os/failure-log.ts';
 import { pluralize } from '../../../core/format.ts';
 import {
   NotReadyError,
@@ -22,8 +22,9 @@ import { ensureStopped, pollUntil, throwIfClosing } from '../../shared/node/node
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
 import { raiseToCarried } from './carried-state.ts';
 import type { EthereumNode } from '../config.ts';
-import { getBackfillRange } from '../protocol/backfill.ts';
-import { beaconDown, checkBeaconHealth } from './health.ts';
+import type { Client } from './clients/client.ts';
+import { findOnlyClient } from './clients/find-client.ts';
+import { beaconDown, checkBeaconHealth, findActivating } from './health.ts';
 import {
   clearImportRecord,
   hasImportedKeys,
@@ -32,9 +33,8 @@ import {
 } from './import-record.ts';
 import { KeystoreFolders } from './keymanager-folders.ts';
 import { Keymanager, type DeleteResult } from './keymanager.ts';
-import { sealKeystore } from '../keys/keystore.ts';
+import { KeyImport, keysElsewhereError } from './key-import.ts';
 import { toEthereumWatermark } from '../protocol/watermark.ts';
-import { setProposers } from './proposers.ts';
 import { ResumeWatermark } from './resume-watermark.ts';
 import { loadBls } from '../keys/bls.ts';
 import { parseSealedKeys } from './signer/sealed-keys.ts';
@@ -47,7 +47,7 @@ import { parseSealedKeys } from './signer/sealed-keys.ts';
 
 export type KeymanagerDriverOptions = Pick<
   DriverOptions<EthereumNode>,
-  'config' | 'state' | 'clock' | 'run'
+  'config' | 'state' | 'clock' | 'run' | 'readLaunch'
 > & {
   readonly systemctl: Pick<
     DriverOptions['systemctl'],
@@ -77,8 +77,9 @@ export class KeymanagerDriver implements Driver {
   #isExiting = false;
   /** The guard has started the client without keys, and it has not responded yet. */
   #isStarting = false;
-  /** Aborts the setting of `proposers`, because a demotion must not wait for it. */
-  #proposersAbort = new AbortController();
+  #keyImport: KeyImport;
+  /** The client that has the keys, if it is recognized. */
+  #client: Client | null = null;
   /** True from the import until the keys are verified to be gone. */
   #open = false;
   readonly #resume: ResumeWatermark;
@@ -86,8 +87,6 @@ export class KeymanagerDriver implements Driver {
   #isVerifying = false;
   /** Why the client was stopped and wiped, or null. */
   #wipe: { readonly reason: string; readonly atMs: MonotonicMs } | null = null;
-  /** The first `proposers` setting that the client rejected at the last import. */
-  #proposerError: string | null = null;
 
   constructor(options: KeymanagerDriverOptions) {
     this.#options = options;
@@ -107,6 +106,24 @@ export class KeymanagerDriver implements Driver {
       timeoutMs: timing.stopMs / 2,
     });
     mkdirSync(paths.stateDir, { recursive: true, mode: 0o700 });
+    this.#keyImport = this.#createImport();
+  }
+
+  #createImport(): KeyImport {
+    return new KeyImport({
+      ...this.#options,
+      settings: this.#settings,
+      keymanager: this.#keymanager,
+    });
+  }
+
+  get busyUntilMs(): MonotonicMs | null {
+    return this.#keyImport.busyUntilMs;
+  }
+
+  async #identifyClient(): Promise<void> {
+    const found = this.#options.readLaunch?.().then(findOnlyClient);
+    this.#client = (await found?.catch(logAndReturn('Identifying the client', null))) ?? null;
   }
 
   inherit(client: InheritedClient): void {
@@ -116,13 +133,14 @@ export class KeymanagerDriver implements Driver {
     }
     this.#open = true;
     this.keyRun = client.run;
-    void this.#setProposers();
+    void this.#identifyClient();
+    void this.#keyImport.setProposers();
   }
 
   async run(signal: AbortSignal): Promise<void> {
     await untilAborted(signal);
     this.#isExiting = true;
-    this.#proposersAbort.abort();
+    this.#keyImport.abort();
   }
 
   /**
@@ -140,6 +158,7 @@ export class KeymanagerDriver implements Driver {
     this.#activating = true;
     this.#open = true;
     this.#wipe = null;
+    this.#keyImport = this.#createImport();
     try {
       await this.#import(activation, signal);
     } catch (error) {
@@ -148,34 +167,18 @@ export class KeymanagerDriver implements Driver {
     } finally {
       this.#activating = false;
     }
-    await this.#setProposers();
-  }
-
-  /** Votes do not depend on these settings, so a failure only alerts an operator. */
-  async #setProposers(): Promise<void> {
-    const { config, clock } = this.#options;
-    const { proposers = {}, importMs } = this.#settings;
-    this.#proposersAbort = new AbortController();
-    this.#proposerError = null;
-    const signals = [this.#proposersAbort.signal, clock.timeout(durationMs(importMs))];
-    if (this.#closing) return;
-    this.#proposerError = await setProposers(
-      this.#settings,
-      { publicKeys: config.chain.publicKeys, proposers },
-      AbortSignal.any(signals),
-    );
+    await this.#keyImport.setProposers();
   }
 
   async #import({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config } = this.#options;
-    const { publicKeys, genesisValidatorsRoot, slotsPerEpoch } = config.chain;
-    const keys = parseSealedKeys(key, publicKeys, await loadBls());
+    const keys = parseSealedKeys(key, config.chain.publicKeys, await loadBls());
     try {
-      const keystores = await Promise.all(keys.map(sealKeystore));
       this.#requireNoForeignKey(await this.#startWithoutKeys(signal));
       await this.#folders.removeLeftovers();
-      const request = { publicKeys, genesisValidatorsRoot, timeoutMs: this.#settings.importMs };
-      const histories = await this.#keymanager.readHistories(request);
+      await this.#identifyClient();
+      const client = this.#client?.name;
+      const histories = await this.#keyImport.readHistories(client);
       const lowest = raiseToCarried(floor, config.paths.stateDir);
       const startingWatermark =
         isResumed === true ? await this.#resume.resolve(lowest, histories, signal) : lowest;
@@ -185,21 +188,8 @@ export class KeymanagerDriver implements Driver {
       this.#resume.forget();
       this.usedRun = undefined;
       recordImport(config.paths.stateDir, startingWatermark);
-      await this.#keymanager.importKeys({
-        ...request,
-        keystores,
-        floor: startingWatermark,
-        histories,
-        range: getBackfillRange(publicKeys.length, slotsPerEpoch),
-      });
-      // An emergency stop can remove only the keys that it finds.
-      const isUsed = (folder: string): boolean =>
-        existsSync(folder) && readdirSync(folder).length > 0;
-      if (!this.#folders.recordImport(filesBefore) || !this.#settings.keystoreDirs.every(isUsed)) {
-        throw new Error(
-          'a folder in chain.keymanager.keystoreDirs lacks the imported keys, so the client stores its keys elsewhere',
-        );
-      }
+      await this.#keyImport.importKeys({ keys, floor: startingWatermark, histories, client });
+      if (!this.#folders.recordImport(filesBefore)) throw keysElsewhereError();
     } finally {
       for (const { secret } of keys) secret.fill(0);
     }
@@ -229,7 +219,9 @@ export class KeymanagerDriver implements Driver {
       this.#isStarting = false;
       return loadedKeys;
     } catch (error) {
-      if (!this.#isStarting || (await hasEnded())) throw error;
+      const isStarting =
+        this.#isStarting || (await findActivating(this.#monitor, config.unit)) !== null;
+      if (!isStarting || (await hasEnded())) throw error;
       const { code, message } = starting(config.unit, (error as Error).message.slice(0, 300));
       throw new NotReadyError(code, message);
     }
@@ -280,7 +272,7 @@ export class KeymanagerDriver implements Driver {
   // not outlive it.
   closeGate(): void {
     this.#closing = true;
-    this.#proposersAbort.abort();
+    this.#keyImport.abort();
     if (this.#activating) void this.#options.systemctl.kill(this.#options.config.unit);
   }
 
@@ -322,6 +314,12 @@ export class KeymanagerDriver implements Driver {
       return { watermark: null };
     }
     this.#requireNoForeignKey([]);
+    if (this.#keyImport.isUnfinished) {
+      // This also reaches keys outside `keystoreDirs`. It proves nothing, because the client may
+      // still be working on the last import.
+      await this.#keymanager.deleteKeys({ ...chain, floor: null, restart: null });
+      throw new Error('the import did not finish');
+    }
     const result = await this.#keymanager.deleteKeys({
       publicKeys: chain.publicKeys,
       floor,
@@ -343,7 +341,9 @@ export class KeymanagerDriver implements Driver {
     if (this.#isExiting || !(await systemctl.start(config.unit))) {
       throw new Error(`${config.unit} does not start again`);
     }
-    await this.#waitForKeyList(async () => this.#isExiting);
+    await this.#waitForKeyList(
+      async () => this.#isExiting || (await this.#monitor.read()).hasCrashed,
+    );
   }
 
   /** @throws if the unit does not stop. */
@@ -362,13 +362,15 @@ export class KeymanagerDriver implements Driver {
     await this.#stopUnit();
     await this.#folders.removeKeysAsync();
     const { state, config } = this.#options;
-    const hadKeys = hasImportedKeys(config.paths.stateDir);
+    // The history of a key that was not imported may lack the starting watermark.
+    const hadKeys = hasImportedKeys(config.paths.stateDir) && !this.#keyImport.isUnfinished;
+    this.#keyImport.isUnfinished = false;
     state.remove();
     this.#resume.onExport(null);
     clearImportRecord(config.paths.stateDir);
-    if (hadKeys && this.#open && (await this.#monitor.read()).hasExitedCleanly) {
-      await this.#resume.onCleanExit();
-    }
+    if (!hadKeys || !this.#open) return;
+    if ((await this.#monitor.read()).hasExitedCleanly) await this.#resume.onCleanExit(this.#client);
+    else logFailure('Recording a clean stop', new Error(`${config.unit} did not exit cleanly`));
   }
 
   async watermark(): Promise<Watermark | null> {
@@ -386,6 +388,8 @@ export class KeymanagerDriver implements Driver {
     if (await systemctl.isDown(config.unit)) {
       return this.#monitor.findStandbyDistress({ mustRun: false });
     }
+    const activating = await findActivating(this.#monitor, config.unit);
+    if (activating) return activating;
     return {
       code: 'ClientUnreachable',
       message: `${config.unit} runs, but does not list its keys. Check chain.keymanager: ${listError.slice(0, 300)}`,
@@ -397,6 +401,8 @@ export class KeymanagerDriver implements Driver {
     const { synced, height, isReachable } = await checkBeaconHealth(config.chain.beacon, signal);
     if (synced && height !== null) this.#resume.onHead(height);
     if (this.#isVerifying) return { synced, height, distress: verifyingStop };
+    const { progress, proposerError } = this.#keyImport;
+    if (this.#open && !isHolder && progress) return { synced, height, distress: progress };
     let listError: string | null = null;
     if (!this.#open) {
       const loadedKeys = await this.#keymanager
@@ -443,14 +449,14 @@ export class KeymanagerDriver implements Driver {
     }
     const unitFault = unitCheck ? unitCheck.distress : await this.#findStandbyDistress(listError);
     if (unitFault !== null) return { synced, height, distress: unitFault };
-    if (isHolder && isReachable && this.#proposerError !== null) {
+    if (isHolder && isReachable && proposerError !== null) {
       const next = 'Fix the client or chain.keymanager.proposers, then restart the guard.';
       return {
         synced,
         height,
         distress: {
           code: 'ProposerNotSet',
-          message: `${this.#proposerError.slice(0, 350)}. ${next}`,
+          message: `${proposerError.slice(0, 350)}. ${next}`,
         },
       };
     }

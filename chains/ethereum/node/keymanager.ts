@@ -46,23 +46,23 @@ export class Keymanager {
   async #request(
     method: 'GET' | 'POST' | 'DELETE',
     body?: unknown,
-    timeoutMs = this.#options.timeoutMs,
+    signal = this.#options.clock.timeout(durationMs(this.#options.timeoutMs)),
   ): Promise<unknown> {
     const { call = callKeymanager } = this.#options;
     const { status: code, text } = await call(
       this.#options,
       { method, path: '/eth/v1/keystores', body },
-      this.#options.clock.timeout(durationMs(timeoutMs)),
+      signal,
     );
     if (code !== 200) throw new Error(`the keymanager API returned HTTP ${code} for ${method}`);
     return JSON.parse(text);
   }
 
   /** Which of these keys the client has. @throws if it does not respond. */
-  async listLoaded(publicKeys: readonly string[]): Promise<string[]> {
+  async listLoaded(publicKeys: readonly string[], signal?: AbortSignal): Promise<string[]> {
     const loaded = new Set(
       listed
-        .parse(await this.#request('GET'))
+        .parse(await this.#request('GET', undefined, signal))
         .data.map(({ validating_pubkey: key }) => normalizeKey(key)),
     );
     return publicKeys.filter((key) => loaded.has(key));
@@ -76,13 +76,13 @@ export class Keymanager {
   async readHistories(options: {
     readonly publicKeys: readonly string[];
     readonly genesisValidatorsRoot: string;
-    readonly timeoutMs: number;
+    readonly signal: AbortSignal;
   }): Promise<ReadonlyMap<string, KeyHistory> | null> {
     // DELETE is the only call that exports. It also erases a keystore that is not loaded, so the
     // caller must know that there is none.
     const { data, slashing_protection: text } = await this.#delete(
       options.publicKeys,
-      options.timeoutMs,
+      options.signal,
     );
     if (data.some(({ status: keyStatus }) => keyStatus === 'deleted')) {
       throw new Error('the client had a key that it did not list');
@@ -100,7 +100,7 @@ export class Keymanager {
 
   /**
    * Imports keys, each raised to `floor`.
-   * @param options.timeoutMs must allow for decrypting every key.
+   * @param options.signal must allow for decrypting every key.
    * @param options.histories the result of `readHistories`.
    * @throws unless every key is newly imported. A key that was already loaded has a different
    * history.
@@ -112,7 +112,7 @@ export class Keymanager {
     readonly histories: ReadonlyMap<string, KeyHistory> | null;
     readonly range: BackfillRange;
     readonly genesisValidatorsRoot: string;
-    readonly timeoutMs: number;
+    readonly signal: AbortSignal;
   }): Promise<void> {
     const floor = options.histories === null ? nextWatermark(options.floor) : options.floor;
     const messages = options.publicKeys.map(
@@ -127,24 +127,18 @@ export class Keymanager {
       passwords: options.keystores.map(({ password }) => password),
       slashing_protection: writeMessages(new Map(messages), options.genesisValidatorsRoot),
     };
-    const { data } = imported.parse(await this.#request('POST', body, options.timeoutMs));
+    const { data } = imported.parse(await this.#request('POST', body, options.signal));
     const failed = data.find((result) => result.status !== 'imported');
     if (data.length !== options.keystores.length || failed !== undefined) {
       throw new Error(`the client did not import every key: ${failed?.status ?? 'too few'}`);
-    }
-    const loaded = await this.listLoaded(options.publicKeys);
-    if (loaded.length !== options.publicKeys.length) {
-      throw new Error(
-        `the client lists ${loaded.length} of ${options.publicKeys.length} keys it imported`,
-      );
     }
   }
 
   async #delete(
     publicKeys: readonly string[],
-    timeoutMs?: number,
+    signal?: AbortSignal,
   ): Promise<z.infer<typeof deleted>> {
-    const reply = deleted.parse(await this.#request('DELETE', { pubkeys: publicKeys }, timeoutMs));
+    const reply = deleted.parse(await this.#request('DELETE', { pubkeys: publicKeys }, signal));
     if (reply.data.length !== publicKeys.length) {
       throw new Error(
         `the client returned a status for ${reply.data.length} of ${publicKeys.length} keys`,

@@ -29,6 +29,12 @@ const normalize = ({ name }: ProposerField, value: string): string =>
 const toWireValue = ({ name }: ProposerField, value: string): string =>
   name === 'graffiti' ? value + '\0'.repeat(32 - Buffer.byteLength(value)) : value;
 
+/** Lighthouse returns graffiti as its 32 bytes in hex, which is too long to be the text itself. */
+const fromWireValue = ({ name }: ProposerField, value: string): string =>
+  name === 'graffiti' && /^0x[0-9a-f]{64}$/i.test(value)
+    ? Buffer.from(value.slice(2), 'hex').toString()
+    : value;
+
 /** @throws unless the client returns the same value afterwards. */
 const setField = async (
   endpoint: KeymanagerEndpoint,
@@ -41,13 +47,17 @@ const setField = async (
   if (status < 200 || status > 299) throw new Error(`the client returned HTTP ${status}`);
   const { text } = await callKeymanager(endpoint, { method: 'GET', path }, signal);
   const actual = tryParseJson(settingResponse, text)?.data[field.wire];
-  if (typeof actual !== 'string' || normalize(field, actual) !== normalize(field, value)) {
+  if (
+    typeof actual !== 'string' ||
+    normalize(field, fromWireValue(field, actual)) !== normalize(field, value)
+  ) {
     throw new Error('the client reports a different value afterwards');
   }
 };
 
 /**
  * Applies every setting that the client accepts, fee recipients first.
+ * @param withLimit limits the time for one setting. A client that exceeds it gets no further ones.
  * @returns a message about the first one that failed, or null.
  */
 export const setProposers = async (
@@ -56,7 +66,7 @@ export const setProposers = async (
     readonly publicKeys: readonly string[];
     readonly proposers: Readonly<Record<string, ProposerSettings>>;
   },
-  signal: AbortSignal,
+  withLimit: (request: (signal: AbortSignal) => Promise<void>) => Promise<void>,
 ): Promise<string | null> => {
   let firstError: string | null = null;
   for (const field of fields) {
@@ -65,9 +75,12 @@ export const setProposers = async (
         options.proposers[key]?.[field.name] ?? options.proposers['default']?.[field.name];
       if (value === undefined) continue;
       try {
-        await setField(endpoint, { key, field, value: String(value) }, signal);
+        await withLimit((signal) =>
+          setField(endpoint, { key, field, value: String(value) }, signal),
+        );
       } catch (error) {
         firstError ??= `${field.name} of ${key} is not ${value}: ${(error as Error).message}`;
+        if ((error as NodeJS.ErrnoException).code === 'ABORT_ERR') return firstError;
       }
     }
   }

@@ -30,7 +30,7 @@ test.each([
   };
   const before = new ResumeWatermark(options);
   before.onHead(10 * 32 + 5);
-  await before.onCleanExit();
+  await before.onCleanExit(null);
   if (isImported) before.forget();
 
   // Without the history it needs the head, which the aborted signal keeps from it.

@@ -1,4 +1,7 @@
+import { readdirSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { runCommand } from '../../../adapters/os/commands.ts';
+import { logAndReturn, logFailure } from '../../../adapters/os/failure-log.ts';
 import { NotReadyError } from '../../../core/guard/distress.ts';
 import { findLastPossibleDuty } from '../../../core/safety/watermark.ts';
 import type { DriverOptions } from '../../interface/node/driver.ts';
@@ -10,15 +13,32 @@ import {
   noHistory,
   type KeyHistory,
 } from '../protocol/eip3076.ts';
-import { checkBeaconHealth } from './health.ts';
+import { readLocalSlot } from '../protocol/current-slot.ts';
+import type { Client } from './clients/client.ts';
+import { findHiddenOption } from './clients/find-client.ts';
 import { toEthereumWatermark, type EthereumWatermark } from '../protocol/watermark.ts';
 
-/** How far the client may have been ahead of the head that its beacon node reports now. */
+/** How far the client may have been ahead of the current slot. */
 const slotsAhead = 2;
 const slotMs = 12_000;
 
 type ResumeOptions = Pick<DriverOptions<EthereumNode>, 'config' | 'clock' | 'run'>;
 type Histories = ReadonlyMap<string, KeyHistory> | null;
+
+/** The folder of the client's slashing protection, and its files. Empty if they are unknown. */
+const listRecordPaths = (client: Client | null): string[] => {
+  const path = client?.slashingProtection.local;
+  if (!path || findHiddenOption(client) !== null) return [];
+  try {
+    // A database may have its journal beside it.
+    const folder = statSync(path).isDirectory() ? path : dirname(path);
+    const entries = readdirSync(folder).map((name) => join(folder, name));
+    return [...entries.filter((entry) => statSync(entry).isFile()), folder];
+  } catch (error) {
+    logFailure("Listing the client's slashing protection", error);
+    return [];
+  }
+};
 
 /** Mode `keymanager`: where the keys start in a term in which this client has had them before. */
 export class ResumeWatermark {
@@ -42,11 +62,17 @@ export class ResumeWatermark {
     this.#exported = watermark;
   }
 
-  /** The client has closed its database, but the kernel may not have written it yet. */
-  async onCleanExit(): Promise<void> {
+  /**
+   * The client has closed its database, but the kernel may not have written it yet. Without paths,
+   * `sync` flushes the whole machine, which can take too long beside an execution client.
+   */
+  async onCleanExit(client: Client | null): Promise<void> {
     const { run = runCommand, config } = this.#options;
-    const { exitCode } = await run(['sync'], { timeoutMs: config.timing.stopMs });
+    const { exitCode } = await run(['sync', ...listRecordPaths(client)], {
+      timeoutMs: config.timing.stopMs,
+    });
     if (exitCode === 0) this.#cleanStop.record();
+    else logFailure('Recording a clean stop', `sync failed or timed out with code ${exitCode}`);
   }
 
   /** Call it before each import. */
@@ -76,11 +102,13 @@ export class ResumeWatermark {
     if (this.#exported !== null) return joinWatermarks(floor, this.#exported);
     if (this.#isComplete(histories)) return floor;
     const { beacon, slotsPerEpoch } = this.#options.config.chain;
-    const { height } = await checkBeaconHealth(beacon, signal);
+    const head = await readLocalSlot(beacon, this.#options.clock, signal).catch(
+      logAndReturn('Reading the current slot', null),
+    );
     const upToHead = findLastPossibleDuty({
       duty: { kind: 'eip3076', slotsPerEpoch },
       evidence: {},
-      head: height,
+      head,
       margin: slotsAhead,
     });
     if (upToHead === null) {

@@ -33,13 +33,20 @@ const maxBackfillMessages = 65_536;
  * A client signs by its clock and the watermark is at the head, so requests are only seconds old.
  * It is enough to list a day for one key, or two epochs each for a thousand keys. A year between
  * two terms then does not cause an import of millions of lines.
+ *
+ * Lodestar needs only the blocks. It takes an import's lowest vote as a bound, and would write an
+ * entry for every epoch that a listed vote spans.
  */
-export const getBackfillRange = (keys: number, slotsPerEpoch: number): BackfillRange => {
+export const getBackfillRange = (
+  keys: number,
+  slotsPerEpoch: number,
+  client?: string,
+): BackfillRange => {
   const slots = Math.max(
     2 * slotsPerEpoch,
     Math.min(8_192, Math.floor(maxBackfillMessages / keys)),
   );
-  return { slots, epochs: Math.ceil(slots / slotsPerEpoch) };
+  return { slots, epochs: client === 'Lodestar' ? 0 : Math.ceil(slots / slotsPerEpoch) };
 };
 
 /** The integers above `after` up to `last`, limited to the highest `maxCount`. */
@@ -79,7 +86,8 @@ const votesUpTo = (
     target,
     signingRoot,
   }));
-  return [...below, { source, target: floor.target, signingRoot }];
+  // Highest first, so that a Lodestar that was not recognized writes each epoch's entry only once.
+  return [...below.toReversed(), { source, target: floor.target, signingRoot }];
 };
 
 /**

@@ -3,7 +3,7 @@ import type { Distress } from '../../../core/guard/distress.ts';
 import type { ClientStatus, KeyMode } from '../../../core/guard/next-action.ts';
 import type { ClientTraits } from '../../../core/guard/outage-rule.ts';
 import type { Term } from '../../../core/safety/ids.ts';
-import type { Clock } from '../../../core/safety/time.ts';
+import type { Clock, MonotonicMs } from '../../../core/safety/time.ts';
 import type { Timing } from '../../../core/safety/timing.ts';
 import type { Ceiling, Watermark } from '../../../core/safety/watermark.ts';
 import type { runCommand, Systemctl } from '../../../adapters/os/commands.ts';
@@ -80,6 +80,11 @@ export interface Driver extends Partial<ClientTraits> {
   readonly usedRun?: string | null | undefined;
   /** systemd's id of the run that was activated, if a later run must not sign. */
   readonly keyRun?: string | null;
+  /**
+   * For an activation of many steps: when the current step times out, or the last one ended. The
+   * guard's own limit on the action counts from there.
+   */
+  readonly busyUntilMs?: MonotonicMs | null;
   /** Continues as if this driver had done the last activation or demotion. Called before either. */
   inherit?(client: InheritedClient): void;
   /** The inherited client goes on signing, in a term with this starting watermark. */

@@ -51,6 +51,8 @@ export interface Faults {
   noBuilder: boolean;
   /** Accepts a key's setting, but keeps the old value. */
   forgetsSettings: boolean;
+  /** As Lighthouse does. */
+  returnsHexGraffiti: boolean;
 }
 
 const root = `0x${'5a'.repeat(32)}`;
@@ -109,6 +111,7 @@ export const noFaults = (): Faults => ({
   doesNotStart: false,
   noBuilder: false,
   forgetsSettings: false,
+  returnsHexGraffiti: false,
 });
 
 interface Body {
@@ -116,6 +119,7 @@ interface Body {
   passwords?: string[];
   slashing_protection?: string;
   pubkeys?: string[];
+  graffiti?: string;
 }
 
 const settingPath = /^\/eth\/v1\/validator\/(0x[0-9a-f]{96})\/(feerecipient|gas_limit|graffiti)$/;
@@ -139,6 +143,8 @@ export class TestClient {
   readonly settings = new Map<string, Body>();
   /** The number of messages in the last import. */
   imported = 0;
+  /** Runs before each import, and lets a test charge what a real client would spend on it. */
+  onImport?: (messages: ReadonlyMap<string, Messages>) => Promise<unknown>;
   readonly faults = noFaults();
   /** Requests and unit events, in order. */
   readonly log: string[] = [];
@@ -341,6 +347,10 @@ export class TestClient {
 
   #setting(pubkey: string, route: string, given: Body | null): [number, unknown] {
     const name = `${pubkey}/${route}`;
+    if (given === null && route === 'graffiti' && this.faults.returnsHexGraffiti) {
+      const hex = Buffer.from(this.settings.get(name)?.graffiti ?? '').toString('hex');
+      return [200, { data: { pubkey, graffiti: `0x${hex.padEnd(64, '0')}` } }];
+    }
     if (given === null) return [200, { data: { pubkey, ...this.settings.get(name) } }];
     if (route === 'gas_limit' && this.faults.noBuilder) {
       return [500, { message: 'Gas limit changes only apply when builder is enabled' }];
@@ -362,6 +372,7 @@ export class TestClient {
     if (typeof protection !== 'string') throw new Error('slashing_protection is a text of JSON');
     readInterchange(protection, chainRoot);
     const given = parseMessages(protection);
+    if (this.onImport) await this.onImport(given);
     this.imported = [...given.values()].reduce(
       (sum, { blocks, votes }) => sum + blocks.length + votes.length,
       0,

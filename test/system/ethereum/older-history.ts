@@ -1,4 +1,5 @@
 import { getBackfillRange } from '../../../chains/ethereum/protocol/backfill.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 import { Keymanager } from '../../../chains/ethereum/node/keymanager.ts';
 import { sealKeystore } from '../../../chains/ethereum/keys/keystore.ts';
 import type { PrysmNet } from './prysm/net.ts';
@@ -41,7 +42,7 @@ export const runOlderHistory = async (
       secret: Buffer.from(interopSecret(index), 'hex'),
     }),
   );
-  const timeoutMs = 30_000;
+  const timeoutMs = durationMs(30_000);
   await new Keymanager({ ...control.api, clock: systemClock, timeoutMs }).importKeys({
     publicKeys,
     keystores: await Promise.all(keystores),
@@ -49,7 +50,7 @@ export const runOlderHistory = async (
     histories: new Map(),
     range: getBackfillRange(publicKeys.length, slotsPerEpoch),
     genesisValidatorsRoot,
-    timeoutMs,
+    signal: systemClock.timeout(timeoutMs),
   });
 
   await net.untilSlot(7 * slotsPerEpoch);

@@ -150,6 +150,16 @@ export const findClient = (context: Context, which: Start): Client | null => {
   return clients.find((client) => !client.isBeaconNode) ?? clients.find(canSign) ?? null;
 };
 
+/** The client that runs, or else would. Null if a script may start either of several. */
+export const findOnlyClient = (launch: Context['launch']): Client | null => {
+  const list = (which: Start): Client[] =>
+    listClients({ launch, home: undefined }, which).filter(canSign);
+  const running = list('running');
+  const clients = running.length > 0 ? running : list('next');
+  const records = new Set(clients.map(({ slashingProtection }) => slashingProtection.seen));
+  return records.size === 1 ? (clients[0] ?? null) : null;
+};
+
 /** Teku's beacon node may share its data folder with a validator client, and leave the keys alone. */
 export const isSigningClient = (invocation: Invocation): boolean => {
   const launch = { next: [invocation], running: [], gaps: [], files: [] };

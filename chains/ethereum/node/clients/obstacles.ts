@@ -15,7 +15,7 @@ function* checkSignerMode(node: EthereumNode, client: InspectedClient): Generato
   if (client.invocation.hasOwnNetwork) {
     yield {
       cause: `${client.name}'s container has its own network, and cannot reach the guard at ${url}`,
-      fix: 'Set "network_mode: host" in Compose or --network=host, or use mode keymanager.',
+      fix: 'Use --network=host. In Compose, set "network_mode: host", and "networks: !reset null" if another file gives the service networks.',
     };
   }
   const requested = new Set(

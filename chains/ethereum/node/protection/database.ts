@@ -97,7 +97,7 @@ export const openDatabase = (place: DatabasePlace, context: TransferContext): Pr
     },
     async raise(behind, floor) {
       // The shortest range, because Prysm syncs each block to disk while the validator is down.
-      const range = getBackfillRange(maxKeys, slotsPerEpoch);
+      const range = getBackfillRange(maxKeys, slotsPerEpoch, client);
       const messages = new Map(
         [...behind].map(([key, history]) => [key, messagesUpTo(history, floor, range)]),
       );

@@ -124,6 +124,15 @@ export const tryGuardRestarts = async (options: RestartOptions): Promise<string[
   if (await amber.must(`ls -A ${paths.keyDir}`)) faults.push('a stopped guard left its key');
   await reopen(() => amber.must(`systemctl start ${guardUnit}`, limitMs));
 
+  if (options.site.getGuardChain('amber')['mode'] === 'keymanager') {
+    log('== a stop of both, as at a reboot');
+    await amber.must(`systemctl stop ${unit} ${guardUnit}`, limitMs);
+    if (!(await amber.must(`find ${paths.stateDir} -name last-stop.json`))) {
+      faults.push('an orderly stop counts as a crash');
+    }
+    await reopen(() => amber.must(`systemctl start ${guardUnit}`, limitMs));
+  }
+
   log('== a guard that is masked and killed');
   await amber.must(`systemctl mask --runtime ${guardUnit}; ${kill}`);
   await waitFor('the end of its signatures', isSilent);
