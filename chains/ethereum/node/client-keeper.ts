@@ -6,7 +6,6 @@ import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { CrashBackoff } from '../../shared/node/crash-backoff.ts';
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
-import { findActivating } from './health.ts';
 
 /** Each poll starts a process. */
 const pollMs = durationMs(2_000);
@@ -73,8 +72,7 @@ export class ClientKeeper {
   async #poll(signal: AbortSignal): Promise<void> {
     const { systemctl, unit } = this.#options;
     const { distress, hasCrashed, phase } = await this.#monitor.check();
-    const activating = phase === null ? null : await findActivating(this.#monitor, unit);
-    this.#notRunning = phase === 'stopped' ? distress : activating;
+    this.#notRunning = phase === 'stopped' || phase === 'starting' ? distress : null;
     if (!hasCrashed) {
       this.#backoff.onStarted();
       if (distress === null && !existsSync(this.#markerFile)) writeFileSync(this.#markerFile, '');

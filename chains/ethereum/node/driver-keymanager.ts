@@ -24,7 +24,7 @@ import { raiseToCarried } from './carried-state.ts';
 import type { EthereumNode } from '../config.ts';
 import type { Client } from './clients/client.ts';
 import { findOnlyClient } from './clients/find-client.ts';
-import { beaconDown, checkBeaconHealth, findActivating } from './health.ts';
+import { beaconDown, checkBeaconHealth } from './health.ts';
 import {
   clearImportRecord,
   hasImportedKeys,
@@ -219,8 +219,7 @@ export class KeymanagerDriver implements Driver {
       this.#isStarting = false;
       return loadedKeys;
     } catch (error) {
-      const isStarting =
-        this.#isStarting || (await findActivating(this.#monitor, config.unit)) !== null;
+      const isStarting = this.#isStarting || (await this.#monitor.read()).isStarting;
       if (!isStarting || (await hasEnded())) throw error;
       const { code, message } = starting(config.unit, (error as Error).message.slice(0, 300));
       throw new NotReadyError(code, message);
@@ -388,8 +387,8 @@ export class KeymanagerDriver implements Driver {
     if (await systemctl.isDown(config.unit)) {
       return this.#monitor.findStandbyDistress({ mustRun: false });
     }
-    const activating = await findActivating(this.#monitor, config.unit);
-    if (activating) return activating;
+    const { phase, distress } = await this.#monitor.check();
+    if (phase === 'starting') return distress;
     return {
       code: 'ClientUnreachable',
       message: `${config.unit} runs, but does not list its keys. Check chain.keymanager: ${listError.slice(0, 300)}`,
