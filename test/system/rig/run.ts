@@ -193,6 +193,8 @@ export const runScenario = async (
       await untilStandbyReady(world.getContext('requester'));
       await cloud.startSchedules();
       await untilWatched(world.getContext('requester'));
+      // The functions' cold starts can delay the table for longer than the rig's short lease.
+      await untilSigned(clock, view);
     },
     inject: async () => {
       await scenario.fault(world);
