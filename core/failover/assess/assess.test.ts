@@ -18,6 +18,7 @@ import type { NodeReport } from '../../safety/report.ts';
 import { epochMs } from '../../safety/time.ts';
 import { byHand, byWatch, makeAssessInput, noApprovers } from '../../../test/support/assess.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
+import { updateOutage } from '../../watch/outage.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { describeLoweringRisk } from '../lower-floor.ts';
@@ -422,3 +423,16 @@ test('nothing is fenced while the holder has its own key', () => {
     sentence: wording(),
   });
 });
+
+test.each(['HandOver', 'PlannedRestart'] as const)(
+  'an alarm starts no failover during %s',
+  (excuse) => {
+    const round = { state: 'failing', checks: [], head: 1, lastSigned: null, nowMs: 0 } as const;
+    const outage = { ...updateOutage(undefined, round), excuse };
+    const byAlarm = { ...byWatch, cause: { ...byWatch.cause, kind: 'alarm' as const } };
+    const decisions = [byAlarm, byHand].map((request) =>
+      assessRequest(makeAssessInput({ outage, request })),
+    );
+    expect(decisions).toMatchObject([{ code: 'CoolDown' }, { decision: 'proceed' }]);
+  },
+);

@@ -1,5 +1,7 @@
 import { pluralize } from '../../format.ts';
 import type { Lease } from '../../safety/lease.ts';
+import { excuseTexts } from '../../watch/excuse.ts';
+import { getOngoingOutage } from '../../watch/outage.ts';
 import { getLimits, maxUnsignedInARow, type ValidatorLimits } from './validator-limits.ts';
 import type { AssessInput } from './assess-input.ts';
 import {
@@ -20,10 +22,13 @@ const formatSeconds = (lengthMs: number): string => `${Math.round(lengthMs / 1_0
  * enrolled only after they have missed attestations.
  */
 const refuseBeforeFirstDuty = (
-  { config, duty, nowMs }: AssessInput,
+  { config, duty, request, outage, nowMs }: AssessInput,
   lease: Lease,
   { verifyEndMs }: ValidatorLimits,
 ): Refusal | null => {
+  // Watch has applied this itself, from newer facts than its record has.
+  const excuse = request.cause.kind === 'alarm' && getOngoingOutage(outage)?.excuse;
+  if (excuse) return refuse('CoolDown', excuseTexts[excuse], `baton status ${config.id}`);
   const agoMs = nowMs - (lease.evidence?.atMs ?? -Infinity);
   if (duty?.kind === 'eip3076' && lease.term === 1 && agoMs < maxEpochWaitMs) {
     return refuse(
