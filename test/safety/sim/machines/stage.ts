@@ -84,11 +84,13 @@ export class Stage {
     return new Set(requests.map((request) => request.attributes['page'] ?? request)).size;
   }
 
-  /** The incidents that a pager would have opened, apart from requests for approval. */
+  /** The incidents that a pager would have opened, apart from planned moves' requests. */
   countPages(sinceMs = 0): number {
-    const pages = this.world.published.filter(
-      (entry) => entry.atMs >= sinceMs && isPage(entry) && entry.attributes['kind'] !== 'waiting',
-    );
+    const pages = this.world.published
+      .filter((entry) => entry.atMs >= sinceMs && isPage(entry))
+      .filter(
+        ({ attributes: { kind, severity } }) => kind !== 'waiting' || severity === 'critical',
+      );
     return new Set(pages.map((page) => page.attributes['page'] ?? page)).size;
   }
 
