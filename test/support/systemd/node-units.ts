@@ -35,6 +35,8 @@ export class NodeUnits extends Systemctl {
   readonly #unit: string;
   readonly #client: UnitProcess;
   #onExit: (status: ExitStatus) => void = () => undefined;
+  /** Time stands still here, so a start or an end is over by the next call. */
+  #starting: Promise<void> | undefined;
   #ending: Promise<void> | undefined;
 
   constructor(unit: string, client: UnitProcess) {
@@ -71,7 +73,7 @@ export class NodeUnits extends Systemctl {
     this.#onExit = onExit;
     this.hasCrashed = false;
     if (client.up) onReady();
-    else client.start().then(onStarted, () => onExit(1));
+    else this.#starting = client.start().then(onStarted, () => onExit(1));
     const signal = (name: Signal): void => {
       if (!client.up) onExit(name);
       else if (name === 'SIGKILL' || !this.hangs) {
@@ -100,6 +102,7 @@ export class NodeUnits extends Systemctl {
     if (verb === 'kill') this.kills += 1;
     this.#followTest();
     const result = this.#host.systemctl(...args);
+    if (verb === 'start') await this.#starting;
     if (verb === 'kill') await this.#ending;
     return verb === 'stop' && this.hangs ? timedOut : result;
   }

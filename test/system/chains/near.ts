@@ -89,7 +89,7 @@ const toPair = (harness: NearHarness, amber: NearSide, birch: NearSide): NodePai
   chain: { kind: 'near', chainId: 'mainnet', accountId: harness.chain.account },
   margin: 2,
   // Twenty blocks, of the thirty that the driver allows for.
-  lostDuties: 10,
+  lostDuties: 20,
   movePlanned: async () => {
     await amber.driver.demote(harness.never);
     await harness.activate(birch.driver, { floor: harness.floor(2) });
