@@ -103,6 +103,25 @@ test('an enrolment during the hand-back wins, and the guard goes back into servi
   expect([signsAlone(), readMarker(config.paths.stateDir)]).toEqual([false, null]);
 });
 
+test.each(['tmkms', '.horcrux'])(
+  'a key in %s is a copy, except while that signer may be in use',
+  async (folder) => {
+    const { machine, dir, write } = createNode();
+    const names = [`${folder}/key.json`, 'backup/key.json'];
+    for (const name of names) write(name, hubKey.file);
+    const listRoles = async () => {
+      const { files } = await search(machine);
+      return names.map((name) => files.find(({ path }) => path === join(dir, name))?.role);
+    };
+    expect(await listRoles()).toEqual(['copy', 'copy']);
+    write('.gaia/config/config.toml', settings.replace('""', '"tcp://0.0.0.0:26659"'));
+    expect(await listRoles()).toEqual(['possible', 'copy']);
+    write('state.json', lastVote);
+    await handOver(machine, { ...noOptions, state: join(dir, 'state.json') });
+    expect(await listRoles()).toEqual(['copy', 'copy']);
+  },
+);
+
 test('a node that used tmkms hands over that state, and goes back to tmkms, not to its old key file', async () => {
   const { machine, config, dir, write, readFiles } = createNode();
   write('.gaia/config/config.toml', settings.replace('""', '"tcp://0.0.0.0:26659"'));

@@ -153,6 +153,16 @@ export const findCopies = async (
   return { copies, searched: listOutermost(roots), failure };
 };
 
+const remoteSignerNames = /tmkms|horcrux|web3signer/i;
+
+/**
+ * A file that the validator may still sign with must not count as a copy, which has to go before the
+ * hand-over. That is any file while the inventory is incomplete, and that of a remote signer in use.
+ */
+const mayBeInUse = ({ unknown, layout, loaded }: Inventory, path: string): boolean =>
+  Boolean(unknown) ||
+  (layout.ownSigner !== undefined && loaded.length === 0 && remoteSignerNames.test(path));
+
 export const searchKeyFiles = async (
   config: GuardConfig,
   inventory: Inventory,
@@ -170,8 +180,7 @@ export const searchKeyFiles = async (
     ...kept.map((path): FoundKey => ({ path, role: 'kept' })),
     ...copies.map(({ path, match }): FoundKey => ({
       path,
-      // While the inventory is incomplete, this may be the file that the client loads.
-      role: match === 'key' && !(isPending && inventory.unknown) ? 'copy' : 'possible',
+      role: match === 'key' && !(isPending && mayBeInUse(inventory, path)) ? 'copy' : 'possible',
     })),
     ...listClientFolder(setAside)
       .filter((name) => !name.startsWith('.'))
