@@ -118,7 +118,8 @@ export class UnitMonitor {
   #samples: readonly { readonly atMs: MonotonicMs; readonly restarts: number }[] = [];
   #restartsWhenLost: number | null = null;
   #isDead = false;
-  #wasStopRequested = false;
+  /** The run that was last seen with a stop job. A later one may fail before it is ever active. */
+  #stoppedInvocation: string | null | undefined;
   #standby: { readonly atMs: MonotonicMs; readonly distress: Distress | null } | null = null;
 
   constructor(systemctl: MonitoredUnits, unit: string, clock: Pick<Clock, 'monotonicMs'>) {
@@ -134,17 +135,17 @@ export class UnitMonitor {
     const isRestartPending = properties.get('SubState')?.startsWith('auto-restart') === true;
     const isStarting = state === 'activating' && !isRestartPending;
     const hasJob = Number(properties.get('Job')) > 0;
-    if (state === 'active' || isStarting) this.#wasStopRequested = false;
-    if (state === 'deactivating' && hasJob) this.#wasStopRequested = true;
+    const invocation = properties.get('InvocationID') || null;
+    if (state === 'active') this.#stoppedInvocation = undefined;
+    if (state === 'deactivating' && hasJob) this.#stoppedInvocation = invocation;
     // `systemctl stop` also leaves a unit failed if it times out, or if the daemon exits non-zero.
     const wasStopped =
-      this.#wasStopRequested ||
+      this.#stoppedInvocation === invocation ||
       properties.get('Result') === 'timeout' ||
       properties.get('ExecMainStatus') === terminatedStatus;
     const isBetweenRuns = properties.get('SubState') === 'dead-before-auto-restart';
     const hasEnded = state === 'failed' || (state === 'inactive' && !isBetweenRuns);
     const endedByItself = hasExitedFirst(properties) ?? (state === 'failed' && !wasStopped);
-    const invocation = properties.get('InvocationID') || null;
     const container = this.#systemctl.followContainer?.(invocation, state === 'active');
     let runState: RunState | null = state === 'unknown' ? null : 'running';
     if (hasEnded) runState = classifyEnd(properties, endedByItself);
