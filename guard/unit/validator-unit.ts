@@ -179,12 +179,19 @@ export class ValidatorUnit extends Systemctl {
   async #observeBeforeStop(): Promise<void> {
     const workload = this.#workload ?? (await this.resolve());
     if (workload.kind !== 'container') return;
-    const { unit, host } = this.#options;
+    const { host } = this.#options;
     if (host.observation.read() === `right ${workload.selector}`) return;
-    const state = await this.property(unit, 'ActiveState');
-    if (state === 'active' || state === 'unknown') {
-      host.observation.write(`wrong ${workload.selector}`);
-    }
+    if ((await this.#hasLaunched()) !== false) host.observation.write(`wrong ${workload.selector}`);
+  }
+
+  /** A client may sign long before its unit is active. Null if systemd does not respond. */
+  async #hasLaunched(): Promise<boolean | null> {
+    const shown = await this.properties(this.#options.unit, ['ActiveState', 'SubState']);
+    if (!shown.has('ActiveState')) return null;
+    return (
+      shown.get('ActiveState') === 'active' ||
+      ['start', 'start-post'].includes(shown.get('SubState') ?? '')
+    );
   }
 
   override async stop(unit: string): Promise<void> {
@@ -299,7 +306,7 @@ export class ValidatorUnit extends Systemctl {
     } else if (workload.kind === 'container' && containers !== null) {
       const right = `right ${workload.selector}`;
       if (containers.length > 0) line = right;
-      else if (before !== right && (await isActive())) line = `wrong ${workload.selector}`;
+      else if (before !== right && (await this.#hasLaunched())) line = `wrong ${workload.selector}`;
     } else if (before.startsWith('right :')) line = '';
     if (line !== before) host.observation.write(line);
   }

@@ -321,7 +321,14 @@ mainSteps:
               find "$tree" -mindepth 1 -maxdepth 6 -type d ! -name '*.slice' ! -name "$1" -prune -o -type d -name "$1" -print 2>/dev/null
             done | while read -r group; do find "$group" -name cgroup.procs -exec cat {} +; done
           }
-          may_be_active() { case "$(systemctl show -p ActiveState --value "$unit" 2>/dev/null)" in active | '') ;; *) return 1 ;; esac; }
+          # A client may sign long before its unit is active.
+          may_have_launched() {
+            case "$(systemctl show -p ActiveState --value "$unit" 2>/dev/null)" in
+              active | '') ;;
+              activating) case "$(systemctl show -p SubState --value "$unit" 2>/dev/null)" in condition | start-pre | auto-restart*) return 1 ;; esac ;;
+              *) return 1 ;;
+            esac
+          }
           # The unit may have been edited, and then have ended without its container.
           former_may_run() {
             case "$observed" in 'right '[!:]*) ;; *) return 1 ;; esac
@@ -339,7 +346,7 @@ mainSteps:
             if [ "$observed" != "right $selector" ]; then
               containers=$(list_containers) || containers='' unseen=$runtime_fails
               if [ -n "$containers" ]; then observed="right $selector"
-              elif may_be_active; then observed="wrong $selector"
+              elif may_have_launched; then observed="wrong $selector"
               elif former_may_run; then obstacle="container ${observed#right }, which $unit launched before, may still run: stop it"
               fi
             fi

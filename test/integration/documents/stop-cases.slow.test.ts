@@ -35,6 +35,7 @@ const arrange = (stopCase: StopCase, chain: object = { kind: 'systemd' }) => {
     writeFileSync(join(home, name), expand(text), { mode: 0o755 });
   }
   node.defineUnit(unit, expand(stopCase.unit));
+  if (stopCase.isActivating) node.state(`${unit}.unready`);
   node.state(`${unit}.tasks`, '0\n');
   installRuntimes(node, stopCase.containers ?? []);
   if (stopCase.ended === 'kill') execFileSync('systemctl', ['kill', '--signal=SIGKILL', unit]);

@@ -15,6 +15,7 @@ export interface StopCase {
   readonly inUnit?: string;
   /** The unit ended in this way before Baton looked at it. */
   readonly ended?: 'kill' | 'stop';
+  readonly isActivating?: true;
   /** What an earlier audit recorded. */
   readonly observed?: string;
   /** Part of the reason. Absent when the stop is proven. */
@@ -185,6 +186,19 @@ const unconfirmed: Record<string, StopCase> = {
     launches: { runtime: 'docker', container: 'v.' },
     containers: vc(),
     refusal: 'was active without a container v.',
+  },
+  'a misspelled declaration of a unit that is still activating': {
+    unit: 'Type=notify\nExecStart=~/start.sh',
+    isActivating: true,
+    files: hidden,
+    launches: { runtime: 'docker', container: 'v.' },
+    containers: vc(),
+    refusal: 'was active without a container v.',
+  },
+  'a container whose unit is still activating': {
+    unit: `Type=notify\n${run}`,
+    isActivating: true,
+    containers: vc(),
   },
   'a unit that was edited while its container ran': {
     unit: 'ExecStart=docker run --name new image',

@@ -20,6 +20,7 @@ import { Systemd } from '../../../local/systemd/systemd.ts';
  * - `unit`, `masked`, `transient`: its definition. It runs from the first call of `systemctl`.
  * - `stubborn`, `immortal`: its process ignores SIGTERM, or SIGKILL.
  * - `nomask`, `unkillable`: that command fails.
+ * - `unready`: its process never tells systemd that it is ready.
  * - `stateless`: a query of its ActiveState times out.
  * - `tasks`, `sub`, `pid`, `status`: what systemd shows instead.
  */
@@ -54,8 +55,8 @@ const boot = (root: string, version: number): Systemctl => {
       return has(unit, 'masked') === isMasked;
     },
     spawn: ({ unit, isMain, onExit, onReady }) => {
-      if (isMain && readUnit(unit).get('Type') !== 'oneshot') onReady();
-      else onExit(0);
+      if (!isMain || readUnit(unit).get('Type') === 'oneshot') onExit(0);
+      else if (!has(unit, 'unready')) onReady();
       return {
         pid: Number(read(unit, 'pid') ?? 7),
         signal: (name) => {
