@@ -239,12 +239,11 @@ export const releaseKeyFunction = {
   output: z.union([releaseKey.output, checkRelease.output]),
 };
 
-/** `baseline` is the chain's head at the first pass: only signatures above it count. */
 const height = z.number().int().min(0).nullable();
 
 /** What one pass of Verify leaves for the next. */
 export const verifyMemory = z.object({
-  /** The head when the search began. */
+  /** The chain's head at the first pass: only signatures above it count. */
   height,
   /** `waitedMs` when the holder's client was last seen starting. */
   startingMs: z.number().optional(),

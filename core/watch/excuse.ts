@@ -2,7 +2,7 @@ import { getDownKind } from '../compat/down-kind.ts';
 import { parseDistressCode, reportsDistress, reportsNodeFault } from '../compat/legacy-text.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { isSilentHolder, type Outage } from './outage.ts';
+import { isSilentHolder, type Outage, getOngoingOutage } from './outage.ts';
 
 /** Finds the outages that an operator has planned. While one goes as planned, it starts no failover. */
 
@@ -22,6 +22,7 @@ export interface ExcuseFacts {
 /** The next watcher finds a new validator within a minute, and may need another to see its misses. */
 const firstProbesMs = 150_000;
 const maxHandOverMs = 30 * 60_000;
+const maxRecordAgeMs = 60_000;
 
 export const excuseTexts: Readonly<Record<NonNullable<Outage['excuse']>, string>> = {
   HandOver: `The holder is getting ready for its first signature, and has up to ${maxHandOverMs / 60_000} minutes from the enrolment.`,
@@ -58,4 +59,10 @@ export const findExcuse = (facts: ExcuseFacts): Pick<Outage, 'excuse' | 'readyin
   const readyingMs = facts.isBelowWatermark ? nowMs : outage?.readyingMs;
   const isDue = readyingMs === undefined || nowMs - readyingMs >= facts.signatureMs;
   return isDue ? {} : { excuse: 'HandOver', readyingMs };
+};
+
+/** What Watch has recorded, as a message. It lapses if Watch stops, when alarms must take over. */
+export const describeExcuse = (recorded: Outage | undefined, nowMs: number): string | null => {
+  const { excuse, reports } = getOngoingOutage(recorded) ?? {};
+  return excuse && reports && nowMs - reports.atMs < maxRecordAgeMs ? excuseTexts[excuse] : null;
 };

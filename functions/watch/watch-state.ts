@@ -41,7 +41,7 @@ export interface WatchState extends ProbeHistory {
   /** Identifies the current streak of unhealthy rounds. Empty while healthy. */
   readonly episode: string;
   readonly paged: boolean;
-  /** Whether it was paused at the last probe, or its outage was planned. Read only while it is unhealthy. */
+  /** At the last probe it was unhealthy, and either paused or in a planned outage. */
   readonly paused: boolean;
   /** The last probe failed entirely, so `state` is stale. */
   readonly probeFailed: boolean;

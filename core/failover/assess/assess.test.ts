@@ -428,11 +428,19 @@ test.each(['HandOver', 'PlannedRestart'] as const)(
   'an alarm starts no failover during %s',
   (excuse) => {
     const round = { state: 'failing', checks: [], head: 1, lastSigned: null, nowMs: 0 } as const;
-    const outage = { ...updateOutage(undefined, round), excuse };
+    const outage = {
+      ...updateOutage(undefined, round),
+      excuse,
+      reports: { atMs: 100_000_000, nodes: {} },
+    };
     const byAlarm = { ...byWatch, cause: { ...byWatch.cause, kind: 'alarm' as const } };
     const decisions = [byAlarm, byHand].map((request) =>
       assessRequest(makeAssessInput({ outage, request })),
     );
     expect(decisions).toMatchObject([{ code: 'CoolDown' }, { decision: 'proceed' }]);
+    const stale = { ...outage, reports: { atMs: 99_900_000, nodes: {} } };
+    expect(assessRequest(makeAssessInput({ outage: stale, request: byAlarm })).decision).toBe(
+      'proceed',
+    );
   },
 );

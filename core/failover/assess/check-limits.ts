@@ -1,7 +1,6 @@
 import { pluralize } from '../../format.ts';
 import type { Lease } from '../../safety/lease.ts';
-import { excuseTexts } from '../../watch/excuse.ts';
-import { getOngoingOutage } from '../../watch/outage.ts';
+import { describeExcuse } from '../../watch/excuse.ts';
 import { getLimits, maxUnsignedInARow, type ValidatorLimits } from './validator-limits.ts';
 import type { AssessInput } from './assess-input.ts';
 import {
@@ -27,8 +26,8 @@ const refuseBeforeFirstDuty = (
   { verifyEndMs }: ValidatorLimits,
 ): Refusal | null => {
   // Watch has applied this itself, from newer facts than its record has.
-  const excuse = request.cause.kind === 'alarm' && getOngoingOutage(outage)?.excuse;
-  if (excuse) return refuse('CoolDown', excuseTexts[excuse], `baton status ${config.id}`);
+  const excuse = request.cause.kind === 'alarm' && describeExcuse(outage, nowMs);
+  if (excuse) return refuse('CoolDown', excuse, `baton status ${config.id}`);
   const agoMs = nowMs - (lease.evidence?.atMs ?? -Infinity);
   if (duty?.kind === 'eip3076' && lease.term === 1 && agoMs < maxEpochWaitMs) {
     return refuse(
