@@ -107,7 +107,9 @@ export class OutageWatch {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, client } = this.#options;
+    const { clock, client, config } = this.#options;
+    // Such a guard signs through no outage, so there is nothing to follow.
+    if (config.onControlPlaneLoss === 'stop') return;
     while (client && !signal.aborted) {
       const { state, seenMs } = this.#history;
       const isQuiet = this.#lease === 'confirmed' && state === 'running';

@@ -1,4 +1,5 @@
 import { sign } from 'node:crypto';
+import { once } from 'node:events';
 import {
   closeSync,
   existsSync,
@@ -9,7 +10,9 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
+import { request, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { z } from 'zod';
 import {
   formatFailure,
@@ -38,6 +41,7 @@ const settings = z
 const slotFile = join(settings.TICK_DIR, 'slot');
 const readyFile = join(settings.TICK_DIR, 'ready');
 const pollMs = durationMs(40);
+const head = z.object({ height: z.number().int() });
 setFailureLog(
   throttleFailures(systemClock, (failure) => {
     process.stderr.write(`${formatFailure(failure)}\n`);
@@ -68,22 +72,28 @@ const saveSlot = (height: number): void => {
   slot = height;
 };
 
+/** Not `fetch`, which takes several times the CPU time, and a local cloud runs dozens of these. */
+const callLedger = async (path: string, body?: string): Promise<string> => {
+  const method = body === undefined ? 'GET' : 'POST';
+  const call = request(`${settings.TICK_URL}${path}`, { method }).end(body);
+  const [response] = (await once(call, 'response')) as [IncomingMessage];
+  // After the response has begun, its stream reports a lost connection.
+  call.on('error', () => undefined);
+  return text(response);
+};
+
 saveSlot(slot);
 writeFileSync(readyFile, String(process.pid));
 for (;;) {
   try {
-    const { height } = z
-      .object({ height: z.number().int() })
-      .parse(await (await fetch(`${settings.TICK_URL}/head-above/${slot}`)).json());
+    const { height } = head.parse(JSON.parse(await callLedger(`/head-above/${slot}`)));
     if (height > slot) {
       saveSlot(height);
       const signature = sign(null, dutyMessage({ height, node: settings.TICK_NODE }), key).toString(
         'base64',
       );
-      await fetch(`${settings.TICK_URL}/duty`, {
-        method: 'POST',
-        body: JSON.stringify({ height, node: settings.TICK_NODE, publicKey, signature }),
-      });
+      const duty = { height, node: settings.TICK_NODE, publicKey, signature };
+      await callLedger('/duty', JSON.stringify(duty));
     }
   } catch (error) {
     // The ledger did not respond. The next poll retries.
