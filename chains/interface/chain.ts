@@ -73,6 +73,8 @@ export interface Chain extends ChainRules {
    * after a block.
    */
   readonly signsEachBlock?: true;
+  /** How far the newest signature of a healthy validator stays behind the head, if at all. */
+  readonly landingBlocks?: number;
   /** Signatures show only as counters in a large response, so searches must be rare. */
   readonly countsWork?: true;
   /** Folders outside the guard's own in which the driver writes files for the node's user. */

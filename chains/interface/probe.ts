@@ -5,6 +5,7 @@ import type { DutyResult } from '../../core/health/reading.ts';
 import { firstIssue } from '../../core/parse.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
+import type { HeightRange } from '../../core/watch/gap.ts';
 import type { WaitsFor } from '../../core/watch/halted-chain.ts';
 import type { NoDuty, Observation } from '../../core/watch/verdict.ts';
 import { isTimeout } from '../shared/rpc/request-policy.ts';
@@ -42,6 +43,8 @@ export interface ProbeResult {
   readonly sentence: string;
   /** The newest missed duty, on chains where `failing` lasts until the next duty is due. */
   readonly lastMissed?: number;
+  /** With `failing`, if `lastSigned` does not tell: the heights that hold the first missed duty. */
+  readonly stopped?: HeightRange;
   /** For a halted chain: whose duty it is waiting for. Absent if unknown. */
   readonly waitsFor?: NonNullable<WaitsFor>;
   /** The head is an upgrade height. */

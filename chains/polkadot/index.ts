@@ -22,5 +22,6 @@ export const polkadot: Chain = {
     seal: 'session-keys.json',
   },
   standbyRuns: true,
+  landingBlocks: 1,
   ownsKeyFolder: true,
 };

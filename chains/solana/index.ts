@@ -34,6 +34,7 @@ export const solana: Chain = {
     seal: 'staked-identity.json',
   },
   standbyRuns: true,
+  landingBlocks: 2,
   noOlderClient:
     'The holder hands over its tower in its own client’s format, which an older client may not be able to read.',
   getCommands: (chain) => ({ command: parseNode(chain).command }),

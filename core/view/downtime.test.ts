@@ -33,17 +33,15 @@ const makeMove = (since: number | null, back: number | null) =>
   });
 
 test.each([
-  ['a failover: from the first missed duty to the signature that Watch saw', 5, 38, 33],
-  ['a failover whose signature Verify saw first', 5, 44, 35],
-  ['a switchover that Watch did not notice: from the fence proof', null, null, 10],
-  ['a switchover that Watch noticed late: still from the fence proof', 37, 42, 10],
-  ['a holder that recovered before it was fenced: both gaps', 5, 25, 30],
-  ['a switchover after an earlier outage', 1, 9, 10],
-  ['a switchover before a later outage', 50, null, 10],
-  ['a holder that recovered just as the execution started: both gaps', 5, 20, 25],
-  ['a signature that Watch saw together with the fence proof: one gap', 5, 30, 25],
+  ['a failover: from the first missed duty to the first signature', 5, 38, 33],
+  ['a switchover that Watch did not notice', null, null, null],
+  ['a switchover that Watch noticed', 31, 39, 8],
+  ['a holder that recovered before it was fenced', 5, 25, 20],
+  ['a switchover after an earlier outage', 1, 9, null],
+  ['a switchover before a later outage', 50, null, null],
+  ['a failover whose signature only Verify has seen', 5, null, 34.75],
 ])('the downtime of %s', (_, since, back, seconds) => {
-  expect(measureDowntimeMs(makeMove(since, back), execution)).toBe(seconds * 1_000);
+  expect(measureDowntimeMs(makeMove(since, back), execution)).toBe(seconds && seconds * 1_000);
 });
 
 test('a move has its downtime during the quarantine, and the recorded one after its end', () => {
@@ -69,34 +67,41 @@ test('an approver who decided twice is named once', () => {
 
 const other = run('hub-1.t2.b');
 
-test.each<[string, [number | null, number | null], SnapshotOverrides, number | null]>([
-  ['without a lease or an outage there is none', [null, null], { lease: undefined }, null],
+test.each<[string, [number, number | null], SnapshotOverrides, string, number | null]>([
+  ['an attempt that leaves it down counts until now', [35, null], { history: [] }, 'Expired', 965],
+  ['a recovery that Watch has not recorded', [35, null], { history: [] }, 'Withdrawn', null],
+  ['a recovery that Watch has recorded', [5, 25], { history: [] }, 'Withdrawn', 20],
+  ['without a journal entry, an outage that is over', [5, 38], { attempts: [] }, 'Done', null],
   [
-    'the proof of another execution does not count',
-    [null, null],
-    { lease: makeLease({ claim: other, evidence: proof({ atMs: at(30) }) }) },
+    'Verify has searched for so long that it pauses',
+    [5, null],
+    { history: [{ execution, atMs: at(150) }] },
+    'Done',
     null,
   ],
-  ['without a proof it is the outage', [5, 38], { lease: makeLease({ claim: execution }) }, 33],
-  ['an outage that begins as the move settles counts', [40, null], { lease: undefined }, 0],
-  ['an unsettled move counts from the outage until now', [35, null], { history: [] }, 965],
-  ['an unsettled switchover counts from the proof until now', [null, null], { history: [] }, 970],
-  ['without a journal entry an outage that is over does not count', [5, 38], { attempts: [] }, 10],
+  [
+    'an outage that an earlier release has recorded',
+    [5, 38],
+    { outage: makeOutage({ gap: undefined }) },
+    'Done',
+    null,
+  ],
   [
     'the entries of other executions are skipped',
     [5, 38],
     {
       attempts: [{ ...started, execution: other, startedMs: at(90) }, started],
       history: [
-        { execution: other, atMs: at(10) },
+        { execution: other, atMs: at(1) },
         { execution, atMs: at(40) },
       ],
     },
+    'Done',
     33,
   ],
-])('downtime: %s', (_, outage, change, seconds) => {
+])('downtime: %s', (_, outage, change, ending, seconds) => {
   const facts = makeSnapshot({ ...makeMove(...outage), ...change });
-  expect(measureDowntimeMs(facts, execution)).toBe(seconds === null ? null : seconds * 1_000);
+  expect(measureDowntimeMs(facts, execution, ending)).toBe(seconds && seconds * 1_000);
 });
 
 test.each<[string, SnapshotOverrides]>([
@@ -116,9 +121,4 @@ test('the last output of Conclude takes precedence over the journal', () => {
     output: JSON.stringify({ downMs }),
   }));
   expect(findDowntimeMs(events, ended('Done'))).toBe(3_000);
-});
-
-test('an outage that began after the move had settled is not its downtime', () => {
-  const unfenced = { ...makeMove(50, null), lease: makeLease() };
-  expect(measureDowntimeMs(unfenced, execution)).toBeNull();
 });

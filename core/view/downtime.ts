@@ -1,8 +1,10 @@
 import * as z from 'zod';
+import { longVerifyMs } from '../failover/assess/unsettled.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { findStateExits, type HistoryEvent } from '../failover/history.ts';
 import { formatDuration } from '../format.ts';
 import { tryParseJson } from '../parse.ts';
+import { measureEnded, measureSoFar } from '../watch/gap.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 
 /**
@@ -17,29 +19,6 @@ export const formatDowntime = (downMs: number): string =>
 
 type DowntimeFacts = Pick<ValidatorSnapshot, 'outage' | 'lease' | 'history' | 'attempts' | 'atMs'>;
 
-/**
- * Counts from the first missed duty that Watch saw, or from the fence proof if that came first, as
- * in a switchover. It ends when Watch or Verify sees a signature again, or else now.
- * @returns null if the validator never stopped signing.
- */
-export const measureDowntimeMs = (
-  { outage, lease, history, attempts, atMs }: DowntimeFacts,
-  execution: string,
-): number | null => {
-  const startedMs = attempts.find((attempt) => attempt.execution === execution)?.startedMs ?? atMs;
-  const settledMs = history.find((entry) => entry.execution === execution)?.atMs;
-  const untilMs = settledMs ?? atMs;
-  const fencedMs = lease?.claim === execution ? lease.evidence?.atMs : undefined;
-  const sinceFenceMs = fencedMs === undefined ? null : Math.max(0, untilMs - fencedMs);
-  const backMs = outage?.backMs ?? Infinity;
-  if (!outage?.sinceMs || outage.sinceMs > untilMs || backMs < startedMs) return sinceFenceMs;
-  const endMs = Math.min(backMs, untilMs);
-  if (fencedMs === undefined || settledMs === undefined) return endMs - outage.sinceMs;
-  // The holder signed again before it was fenced, so there were two gaps.
-  if (backMs < fencedMs) return endMs - outage.sinceMs + (sinceFenceMs ?? 0);
-  return endMs - Math.min(outage.sinceMs, fencedMs);
-};
-
 /** The endings at which the validator signs again. */
 const signingEnds: readonly string[] = [
   'Done',
@@ -49,6 +28,30 @@ const signingEnds: readonly string[] = [
   'WentBack',
   'Withdrawn',
 ];
+
+/**
+ * The downtime of the outage that Watch saw during this execution.
+ * @param ending its name, once the execution has one. It tells whether the outage goes on.
+ * @returns null if Watch saw no missed duty, or the figure might be wrong by over two duties.
+ */
+export const measureDowntimeMs = (
+  { outage, lease, history, attempts, atMs }: DowntimeFacts,
+  execution: string,
+  ending = 'Done',
+): number | null => {
+  const startedMs = attempts.find((attempt) => attempt.execution === execution)?.startedMs ?? atMs;
+  const settledMs = history.find((entry) => entry.execution === execution)?.atMs;
+  const gap = outage?.gap;
+  if (!gap || gap.stop.atMs > (settledMs ?? atMs)) return null;
+  if (gap.resume && gap.resume.atMs < startedMs) return null;
+  if (settledMs === undefined) {
+    return signingEnds.includes(ending) ? measureEnded(gap) : measureSoFar(gap, atMs);
+  }
+  // A holder that got its key back has no proof, so the start of the execution bounds Verify's wait.
+  const fencedMs = lease?.claim === execution ? lease.evidence?.atMs : undefined;
+  const wasPolling = settledMs - (fencedMs ?? startedMs) < longVerifyMs;
+  return measureEnded(gap, wasPolling ? settledMs : undefined);
+};
 
 /** The downtime of an attempt that restored signing, or null for any other. */
 export const getAttemptDowntimeMs = (attempt: Attempt | undefined): number | null =>

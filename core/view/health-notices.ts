@@ -5,7 +5,6 @@ import { networkLabel } from '../config/networks.ts';
 import { formatDuration, formatList } from '../format.ts';
 import { meansDown } from '../health/outage-conditions.ts';
 import { dutySymbols, type HealthRecord, type TrackedCondition } from '../health/record.ts';
-import { formatDowntime } from './downtime.ts';
 import { nameWithChain } from './scope.ts';
 
 /** What operators read in a health alert. */
@@ -98,6 +97,10 @@ interface Ending {
   readonly downMs: number | undefined;
 }
 
+/** A verdict trails the chain by several probes, so this is not the downtime. */
+const describeVerdictTime = (downMs: number): string =>
+  `It counted as down for ${formatDuration(downMs)}.`;
+
 /** A validator that has left the set misses no more duties, but has not recovered. */
 export const describeEnding = (lead: Member, { members, lingering, downMs }: Ending): Text => {
   const { name, affected, ...about } = identify(lead, members);
@@ -109,10 +112,10 @@ export const describeEnding = (lead: Member, { members, lingering, downMs }: End
   const describeOutcome = (): string => {
     if (!wasDown) return `Resolved after ${formatDuration(clearedMs - sinceMs)}. ${title}.`;
     if (hasLeft) {
-      return `${name} still does not sign: it is outside the active set, after ${formatDuration(downMs)} of downtime.`;
+      return `${name} still does not sign: it is outside the active set. ${describeVerdictTime(downMs)}`;
     }
     const outcome = verdict === 'healthy' ? `${name} signs again.` : `Resolved. ${title}.`;
-    return `${outcome} ${formatDowntime(downMs)}`;
+    return `${outcome} ${describeVerdictTime(downMs)}`;
   };
   const remains = lingering.map(({ condition }) => `Remaining: ${condition.message}`);
   return {

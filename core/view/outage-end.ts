@@ -1,6 +1,7 @@
 import type { Notice } from '../approvals/notice.ts';
 import type { ValidatorConfig } from '../config/config.ts';
 import { formatDuration } from '../format.ts';
+import { measureSoFar } from '../watch/gap.ts';
 import { outageStages, type Outage } from '../watch/outage.ts';
 import { formatDowntime, getMoveDowntimeMs } from './downtime.ts';
 import { getScope, nameWithChain } from './scope.ts';
@@ -24,7 +25,7 @@ const getDowntimeMs = (end: OutageEnd): number | null => {
   const afterMoveMs =
     move && move.atMs >= outage.beganMs ? getMoveDowntimeMs(end, move.execution) : null;
   if (afterMoveMs !== null && end.verdict === 'healthy') return afterMoveMs;
-  return outage.sinceMs === null ? null : (outage.backMs ?? atMs) - outage.sinceMs;
+  return outage.gap ? measureSoFar(outage.gap, atMs) : null;
 };
 
 /** @param end its verdict is null if the validator was retired. */
@@ -41,11 +42,13 @@ const describeOutageEnd = (end: OutageEnd): { headline: string; lines: string[] 
   if (verdict !== 'healthy') {
     return { headline: `${name} is now ${verdict}`, lines: ['A new alert replaces this one.'] };
   }
-  if (downMs === null) {
-    const lines = [`Baton could not see it for ${formatDuration(atMs - outage.beganMs)}.`];
+  const lasted = formatDuration(atMs - outage.beganMs);
+  if (outage.sinceMs === null && !outage.gap) {
+    const lines = [`Baton could not see it for ${lasted}.`];
     return { headline: `${name} can be observed again`, lines };
   }
-  const lines = [formatDowntime(downMs), ...(lease ? [formatWhoMaySign(end)] : [])];
+  const length = downMs === null ? `The incident lasted ${lasted}.` : formatDowntime(downMs);
+  const lines = [length, ...(lease ? [formatWhoMaySign(end)] : [])];
   return { headline: `${name} signs again`, lines };
 };
 

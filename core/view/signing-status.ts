@@ -11,6 +11,7 @@ import { tryParseJson } from '../parse.ts';
 import type { Lease } from '../safety/lease.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
+import { measureSoFar } from '../watch/gap.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import { downtimeLabel, findDowntimeMs, formatDowntime } from './downtime.ts';
@@ -113,7 +114,9 @@ export const describeHealth = (
 export const describeOutage = ({ config, outage }: HealthFacts, nowMs: number): string | null => {
   const sinceMs = downSince(outage);
   if (sinceMs === null) return null;
-  const since = `No signature since ${formatUtc(sinceMs)}. ${downtimeLabel} so far: ${formatDuration(nowMs - sinceMs)}.`;
+  const downMs = outage?.gap ? measureSoFar(outage.gap, nowMs) : null;
+  const soFar = downMs === null ? '' : ` ${downtimeLabel} so far: ${formatDuration(downMs)}.`;
+  const since = `No signature since ${formatUtc(sinceMs)}.${soFar}`;
   const missed = countMissed(outage);
   if (!missed) return since;
   // Only on CometBFT is each block one duty.

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { hashJson } from '../canonical.ts';
 import { reportNotes, getGuardLiveness, estimateReportAge } from '../guard/report-age.ts';
 import type { NodeReport } from '../safety/report.ts';
+import { gap } from './gap.ts';
 import { type Observation, type StoredVerdictState, verdictStates } from './verdict.ts';
 
 /** What Watch records for operators while a validator is unhealthy. The last outage is kept. */
@@ -21,6 +22,8 @@ export const outage = z.object({
   /** The last height with a signature, or the head at `sinceMs` if no vantage reports it. */
   from: z.number().nullable(),
   head: z.number().nullable(),
+  /** What the downtime is measured from. Earlier releases did not record it. */
+  gap: gap.optional(),
   /** Oldest first. */
   checks: z.array(z.enum(['signing', 'failing', 'halted', 'unobservable'])).max(maxChecks),
   reports: reportNotes.optional(),

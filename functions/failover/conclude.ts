@@ -88,7 +88,7 @@ export const conclude: Task<
     next: replaceIdsWithNames(snapshot, input.next),
     answeredBy: input.answeredBy.map(getPrincipalName),
     ...(wasSelfApproved(snapshot, input) && { selfApproved: true }),
-    downMs: measureDowntimeMs(snapshot, execution),
+    downMs: measureDowntimeMs(snapshot, execution, input.end),
   };
   const attempt = { ...createAttempt(input, snapshot.atMs), end };
   if (input.end === 'Withdrawn') await completeWithdrawal(deps, snapshot, execution, signal);

@@ -2,7 +2,7 @@ import type { SignatureSearch } from '../../chains/interface/probe.ts';
 import { getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
-import { getVerifyLimitMs } from '../../core/failover/assess/unsettled.ts';
+import { getVerifyLimitMs, longVerifyMs } from '../../core/failover/assess/unsettled.ts';
 import { endWithPeriod } from '../../core/format.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
@@ -24,8 +24,6 @@ const pollMs = durationMs(200);
 const maxPolls = 60;
 /** A vantage that shows no new block for this long counts as away. */
 const stalledMs = 10_000;
-/** After this long, a signature is not expected at any moment. */
-const longWaitMs = 120_000;
 /** A client that is still starting gets this many deadlines more: 20 minutes by default. */
 const maxStartDeadlines = 10;
 
@@ -126,7 +124,7 @@ export const verify: Task<
       ({ head, signed, isEarly }) => head !== null && !signed && !isEarly,
     );
     // The first duty may be many minutes away, so one search in each pass is enough.
-    const isEarly = results.some((result) => result.isEarly) || input.waitedMs >= longWaitMs;
+    const isEarly = results.some((result) => result.isEarly) || input.waitedMs >= longVerifyMs;
     do {
       failure = await monitor.findFailure(signal);
       if (!isOver()) await clock.sleep(pollMs, signal);

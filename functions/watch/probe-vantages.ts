@@ -15,6 +15,7 @@ import {
   countUnansweredAsMissed,
   isUnanswered,
 } from '../../core/watch/cross-check.ts';
+import type { HeightRange } from '../../core/watch/gap.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import { findAgreedCause, type WaitsFor } from '../../core/watch/halted-chain.ts';
 import {
@@ -45,6 +46,8 @@ export interface ProbeRound {
   readonly lastSigned: number | null;
   /** See `ProbeResult`. */
   readonly lastMissed?: number | undefined;
+  /** See `ProbeResult`. */
+  readonly stopped?: HeightRange | undefined;
   /** What the vantages saw, for operators. Most rounds never need it. */
   readonly listMessages: () => string[];
   /** On a halted chain: whose duty it is waiting for, if the vantages agree. */
@@ -129,6 +132,7 @@ export const probeAll = async (
   return {
     lastSigned: signed.length === 0 ? null : Math.max(...signed),
     lastMissed: missed.length === 0 ? undefined : Math.max(...missed),
+    stopped: probes.find(({ result }) => result.stopped)?.result.stopped,
     sample: {
       observations: Object.fromEntries(views.map((view) => [view.name, view.observation])),
     },

@@ -11,7 +11,11 @@ import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 export interface TrackedOutage {
   readonly record: Outage;
   /** What was last written to the table, or null before the first write. */
-  readonly stored: { readonly state: Outage['state']; readonly atMs: number } | null;
+  readonly stored: {
+    readonly state: Outage['state'];
+    readonly atMs: number;
+    readonly hasResumed: boolean;
+  } | null;
 }
 
 /**
@@ -42,7 +46,10 @@ export const recordOutage = async (
   const { state } = record;
   const atMs = deps.clock.epochMs();
   const isMissingDuties = state === 'failing' || state === 'suspect' || isUnanswered;
-  if (stored?.state === state && (!isMissingDuties || atMs - stored.atMs < writeIntervalMs)) {
+  // Conclude may measure the downtime before the verdict changes.
+  const hasResumed = record.gap?.resume !== undefined;
+  const isUnchanged = stored?.state === state && (!hasResumed || stored.hasResumed);
+  if (isUnchanged && (!isMissingDuties || atMs - stored.atMs < writeIntervalMs)) {
     return { record, stored };
   }
   try {
@@ -56,7 +63,7 @@ export const recordOutage = async (
       next.recoveries = noteRecoveries(next, { reports, paused, nowMs: atMs });
     }
     await deps.records.journal.writeOutage(config.id, vantage, next, signal);
-    return state === 'healthy' ? null : { record: next, stored: { state, atMs } };
+    return state === 'healthy' ? null : { record: next, stored: { state, atMs, hasResumed } };
   } catch (error) {
     logFailure(`Recording the outage of ${config.id}`, error);
     return { record, stored };

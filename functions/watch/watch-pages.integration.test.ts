@@ -10,6 +10,7 @@ import {
 } from '../../chains/interface/probe.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { downtimeLabel } from '../../core/view/downtime.ts';
 import { outageStages } from '../../core/watch/outage.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
@@ -145,8 +146,10 @@ describe('in mode watch, a validator that stops while Baton cannot see it', () =
     expect(notices).toMatchObject([
       { stage: outageStages.unobservable },
       { page, stage: outageStages.failing, subject: wording('cometbft hub') },
-      { page, stage: outageStages.failing, over: true, message: wording('2 min 20 s') },
+      { page, stage: outageStages.failing, over: true, message: wording('one') },
     ]);
+    // Nobody knows when it stopped.
+    expect(notices.at(-1)?.message.toLowerCase()).not.toContain(downtimeLabel.toLowerCase());
   });
 
   test('leaves the page that it shared, and both are resolved', async () => {

@@ -11,6 +11,7 @@ import type { Deps } from '../middleware/deps.ts';
 import { logger } from '../middleware/log.ts';
 import { act, freezeFleet } from './act.ts';
 import { loadConfig, observe, type Observation } from './observe.ts';
+import { observeGap } from './observe-gap.ts';
 import { probeAndEvaluate, type ProbeVerdict } from './probe-history.ts';
 import { recordOutage, type TrackedOutage } from './record-outage.ts';
 import {
@@ -44,12 +45,13 @@ const trackOutage = (
     ...options.excuseFields,
     ...(verdict === 'inactive' && { inactive: true as const }),
   };
+  const gap = observeGap(deps.clock, { config, probe }, record);
   return recordOutage(
     deps,
     {
       config,
       vantage,
-      record,
+      record: { ...record, ...(gap && { gap }) },
       paused,
       isUnanswered: probe.result.isUnanswered,
       stored: before.outage?.stored ?? null,

@@ -115,7 +115,8 @@ export const loadWatchState = async (
   const record = getOngoingOutage(
     await deps.records.journal.readOutage(validator, vantage, signal),
   );
-  const outage = record ? { record, stored: { state: record.state, atMs: 0 } } : null;
+  const hasResumed = record?.gap?.resume !== undefined;
+  const outage = record ? { record, stored: { state: record.state, atMs: 0, hasResumed } } : null;
   return {
     ...initialWatchState,
     samples,

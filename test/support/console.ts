@@ -7,6 +7,7 @@ import { batchId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts
 import type { NodeReport } from '../../core/safety/report.ts';
 import { buildDrainViews, toMachineFacts, type DrainView } from '../../core/view/drains.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { Gap } from '../../core/watch/gap.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 import {
   alex,
@@ -52,6 +53,25 @@ const makeNotes = (
   return { atMs, nodes: Object.fromEntries(nodes) };
 };
 
+/** With a block every second from height 62, which it missed at `stopMs`. */
+export const makeGap = (stopMs: number, resumeMs: number | null = null): Gap => {
+  const toEdge = (atMs: number) => {
+    const head = 62 + (atMs - stopMs) / 1_000;
+    return { atMs: atMs + 500, head, from: head, to: head };
+  };
+  const stop = toEdge(stopMs);
+  const { atMs, head } = toEdge(resumeMs === null ? stopMs + 1_000 : resumeMs - 1_000);
+  const resume = resumeMs !== null && { resume: toEdge(resumeMs) };
+  return {
+    stop,
+    missed: { atMs, head },
+    ...resume,
+    heightsPerDuty: 1,
+    landingBlocks: 0,
+    earlierMs: 0,
+  };
+};
+
 export const makeOutage = (change: Partial<Outage> = {}): Outage => ({
   state: 'failing',
   beganMs: nowMs - 120_000,
@@ -59,6 +79,7 @@ export const makeOutage = (change: Partial<Outage> = {}): Outage => ({
   backMs: null,
   from: 61,
   head: 104,
+  gap: makeGap(change.sinceMs ?? nowMs - 120_000, change.backMs),
   checks: ['signing', 'signing', 'failing', 'unobservable', 'failing', 'failing'],
   ...change,
 });

@@ -223,8 +223,10 @@ const observeNewBlocks = async (
     ...evidence.counts,
   };
   const sentence = reading.result.sentence + evidence.note;
+  const hasSkipped = reading.result.observation === 'failing' && from > (memory?.head ?? from);
+  const stopped = hasSkipped && { stopped: { from: (lastSigned ?? 0) + 1, to: from } };
   return {
-    result: { duties, ...reading.result, sentence, ...evidence.found },
+    result: { duties, ...reading.result, sentence, ...stopped, ...evidence.found },
     memory: Object.keys(counts).length > 0 ? { counts, ...reading.memory } : reading.memory,
   };
 };

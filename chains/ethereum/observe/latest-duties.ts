@@ -1,4 +1,5 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import type { HeightRange } from '../../../core/watch/gap.ts';
 import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { beacon, type AttesterDuty, type Sync } from '../protocol/beacon.ts';
 import { inclusionDelay, inclusionSlots, readAbsentKeys, readSlotOutcome } from './inclusion.ts';
@@ -36,6 +37,8 @@ export interface DutyFinding {
   readonly lastSigned: number | null;
   /** The newest slot with a miss. Set only with `failing`. */
   readonly lastMissed?: number;
+  /** See `ProbeResult`. */
+  readonly stopped?: HeightRange;
   /** The first head at which the finding may be different. */
   readonly validUntil: number;
 }
@@ -218,6 +221,11 @@ export const evaluateLatestDuties = async (
     return { state: 'undecided', message, lastSigned, validUntil };
   }
   const finding = await classifyRun(endpoint, query, { missed, lastSigned, slots });
-  const lastMissed = finding.state === 'failing' && { lastMissed: newestMiss.slot };
-  return { ...finding, ...lastMissed, lastSigned, validUntil };
+  if (finding.state !== 'failing') return { ...finding, lastSigned, validUntil };
+  const lastLive = lastSigned ?? slots.find(({ live }) => live)?.slot;
+  const oldestMiss = missed.at(-1) ?? newestMiss;
+  const stopped = lastLive !== undefined && {
+    stopped: { from: lastLive + 1, to: oldestMiss.slot },
+  };
+  return { ...finding, lastMissed: newestMiss.slot, ...stopped, lastSigned, validUntil };
 };

@@ -70,6 +70,17 @@ describe.each([false, true])('with memory: %s', (hasMemory) => {
 });
 
 describe('a set that stops', () => {
+  test('shows a new watcher between which slots that was', async () => {
+    const keys = listKeys(10, 64);
+    const from = epochSlot(1) + 5;
+    const node = new MainnetNode({ watched: keys, outages: stopped(keys, from) });
+    const results = await probeSlots(node, { from, to: epochSlot(2) });
+    const range = results.find(({ observation }) => observation === 'failing')?.stopped;
+    expect(range?.from).toBeLessThanOrEqual(from);
+    expect(range?.to).toBeGreaterThanOrEqual(from);
+    expect(Number(range?.to) - Number(range?.from)).toBeLessThan(8);
+  });
+
   test.each([
     [2, 64],
     [7, 34],

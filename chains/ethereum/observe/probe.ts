@@ -68,10 +68,11 @@ const evaluateKeys = async (
 
 const toReading = (head: number, finding: Omit<DutyFinding, 'validUntil'> | null): ProbeReading => {
   if (finding === null) return notInSet(head, null, 'None of the keys is an active validator.');
-  const { state, lastSigned, lastMissed, message } = finding;
+  const { state, lastSigned, lastMissed, stopped, message } = finding;
   if (state === 'undecided') return noDutyDue(head, lastSigned, message);
   const { result, memory } = advancedHead(head, lastSigned, state === 'signing', message);
-  return { result: { ...result, ...(lastMissed !== undefined && { lastMissed }) }, memory };
+  const misses = { ...(lastMissed !== undefined && { lastMissed }), ...(stopped && { stopped }) };
+  return { result: { ...result, ...misses }, memory };
 };
 
 /** No duty has fallen due since the previous probe, so its finding holds without a request. */

@@ -31,6 +31,9 @@ export const listUnsettledMoves = (
 /** An estimated watermark blocks two Ethereum epochs, and one key needs two more for two duties. */
 export const maxEpochWaitMs = 30 * 60_000;
 
+/** After this long Verify searches less often, because a signature is not expected at any moment. */
+export const longVerifyMs = 120_000;
+
 /** The longest that Verify waits for a holder whose first duties have not been due yet. */
 export const getVerifyLimitMs = ({ timing }: ValidatorConfig, duty?: DutyNumbering): number =>
   Math.max(timing.verifyDeadlineMs, duty?.kind === 'eip3076' ? maxEpochWaitMs : 0);

@@ -391,7 +391,7 @@ export class Chain {
           }
           return advancedHead(
             head,
-            lastSigned,
+            lastSigned ?? before?.memory.lastSigned ?? null,
             lastSigned !== null,
             `Head ${head}, last signed ${lastSigned ?? 'none'}.`,
           );

@@ -52,6 +52,8 @@ export interface Switches {
   readonly maxViewLag: number;
   /** Overrides the chain's chance that a node requests a duty late. */
   readonly lateDutyChance?: number;
+  /** Overrides how far the functions' wall clocks may be off. */
+  readonly maxSkewMs?: number | undefined;
 }
 export const defaultSwitches: Switches = {
   drift: 0.05,
@@ -212,6 +214,7 @@ export class World {
         this.scenario.clocks === 'worst'
           ? 1 + this.switches.drift
           : 1 + random.between(-this.switches.drift, this.switches.drift),
+      maxSkewMs: this.switches.maxSkewMs,
       plant: options.plant,
       timing,
       onLogged: (text) => {

@@ -6,6 +6,7 @@ import { getJson } from '../../../chains/shared/rpc/http.ts';
 import { chains } from '../../../chains/queries/index.ts';
 import { RoundCache } from '../../../chains/shared/rpc/round-cache.ts';
 import { type Clock, epochMs, monotonicMs, durationMs } from '../../../core/safety/time.ts';
+import { measureSoFar } from '../../../core/watch/gap.ts';
 import { probeUntilVerdict } from '../../../functions/watch/probe-vantages.ts';
 import { watchValidator } from '../../../functions/watch/watch-round.ts';
 import { initialWatchState } from '../../../functions/watch/watch-state.ts';
@@ -86,7 +87,16 @@ const startChain = async (
     }
     return null;
   };
-  return { config, deps, urls, foundAtMs: detectAtMs };
+  /** The downtime that follows from Watch's record after this long. */
+  const measureAfterMs = async (untilMs: number) => {
+    for (let before = initialWatchState; nowMs < untilMs; nowMs += 5_000) {
+      const round = { validator: v, vantage: 'home', before, source: new RoundCache() };
+      before = (await watchValidator(deps, round, never)).after;
+    }
+    const gap = (await world.records.journal.readOutage(v, 'home'))?.gap;
+    return gap && measureSoFar(gap, clock.epochMs());
+  };
+  return { config, deps, urls, foundAtMs: detectAtMs, measureAfterMs };
 };
 
 const cases: [string, number, Endpoint[]][] = [
@@ -122,6 +132,18 @@ test.each(cases)('%s: two missed blocks in ten start nothing', async (_, blockMs
     (height) => height % 10 < 8,
   );
   expect(await detectAtMs()).toBeNull();
+});
+
+test.each(cases)('%s: the downtime is within two blocks', async (_, blockMs, endpoints) => {
+  const chain = await startChain(blockMs, endpoints, (height) => height <= 103 || height > 113);
+  expect(Math.abs(Number(await chain.measureAfterMs(25 * blockMs)) - 10 * blockMs)).toBeLessThan(
+    2 * blockMs,
+  );
+});
+
+test('there is no downtime if the last signature is in a block that no probe has read', async () => {
+  const chain = await startChain(400, [{}, {}], (height) => height <= 128);
+  expect(await chain.measureAfterMs(60_000)).toBeNull();
 });
 
 test('one vantage and a silent guard start no execution sooner than the guard is overdue', async () => {

@@ -114,6 +114,8 @@ export interface LambdaOptions {
   readonly keyId: string;
   /** How fast the clock of the next invocation runs. */
   readonly rate: () => number;
+  /** How far the wall clock of an invocation may be off. */
+  readonly maxSkewMs?: number | undefined;
   /** A planted bug, for negative controls. */
   readonly plant?: ((name: string, action: AnyAction) => AnyAction) | undefined;
   readonly timing?: CloudTiming | undefined;
@@ -262,9 +264,12 @@ export class Lambda {
     fault: string | undefined,
     reply: (reply: TaskReply) => void,
   ): void {
-    const { scheduler, random } = this.#options;
+    const { scheduler, random, maxSkewMs = 2_000 } = this.#options;
     const rate = this.#options.rate();
-    const proc = new Proc(scheduler, name, { rate, aheadMs: random.between(-2_000, 2_000) });
+    const proc = new Proc(scheduler, name, {
+      rate,
+      aheadMs: random.between(-maxSkewMs, maxSkewMs),
+    });
     const timeoutMs = timeoutsMs[name] ?? usualTimeoutMs;
     const startMs = fault === 'slow' ? random.between(500, 6_000) : random.between(1, 30);
     const failed = (error: string, message: string): void => {

@@ -97,7 +97,7 @@ export class Deployment {
     this.world = new World({
       seed,
       scenario: { ...getScenario('watched'), mode, config, ...people },
-      switches: { drift: 0.001 },
+      switches: { drift: 0.001, ...plan.switches },
       otherChain: {
         key: network.key,
         publicKey: network.publicKey,

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { getChain } from '../../../../chains/registries/chains.ts';
+import { downtimeLabel, formatDowntime } from '../../../../core/view/downtime.ts';
 import { advance } from '../unattended.ts';
 import type { Pace } from './client-process.ts';
 import type { Deployment } from './deployment.ts';
@@ -12,13 +14,31 @@ import {
   switchover,
   waitUntil,
   type LifeStep,
+  type StepOutcome,
 } from './life-cycle.ts';
 import { driverNames, models, type DriverName } from './models.ts';
 import { planEvent } from './plan.ts';
 import { withDeployment } from './simulate.ts';
 
-const checkStep = async (deployment: Deployment, step: LifeStep) => {
-  const { key, endings, notices, ...outcome } = await runLifeStep(deployment, step);
+/** Every figure that the operator gets after a step is within two duties of the chain's. */
+const checkDowntime = ({ model }: Deployment, step: LifeStep, outcome: StepOutcome) => {
+  const { missedMs, downtimesMs, notices } = outcome;
+  const toleranceMs = 2 * (model.keyDutyMs ?? model.dutyMs);
+  for (const downMs of downtimesMs.filter((figure) => figure !== null)) {
+    expect(Math.abs(downMs - missedMs), step.title).toBeLessThanOrEqual(toleranceMs);
+  }
+  const allowed: string[] = [];
+  for (let offMs = -toleranceMs; offMs <= toleranceMs; offMs += 100) {
+    allowed.push(formatDowntime(missedMs + offMs));
+  }
+  const stated = notices.filter(({ message }) => message.includes(`${downtimeLabel}:`));
+  const wrong = stated.filter(({ message }) => !allowed.some((text) => message.includes(text)));
+  expect(wrong, `${step.title}: ${missedMs} ms`).toEqual([]);
+  return stated.length;
+};
+
+const checkStep = (deployment: Deployment, step: LifeStep, outcome: StepOutcome) => {
+  const { key, endings, notices } = outcome;
   const holder = deployment.lastSigner?.id;
   expect(outcome, step.title).toMatchObject({
     ...{ problem: null, violations: [], conflicts: 0, openPages: [] },
@@ -46,12 +66,23 @@ const checkStep = async (deployment: Deployment, step: LifeStep) => {
 
 const live = (name: DriverName, steps: readonly LifeStep[], pace: Partial<Pace> = {}) => {
   const plan = planEvent(models[name], firstStart, { seed: 1, setup: 'approve' });
-  return withDeployment({ ...plan, pace: { ...plan.pace, ...pace } }, async (deployment) => {
-    for (const step of steps) await checkStep(deployment, step);
+  // The downtime compares the clocks of different functions, which Lambda keeps in step.
+  const changes = { pace: { ...plan.pace, ...pace }, switches: { drift: 0, maxSkewMs: 10 } };
+  return withDeployment({ ...plan, ...changes }, async (deployment) => {
+    let downtimes = 0;
+    for (const step of steps) {
+      const outcome = await runLifeStep(deployment, step);
+      checkStep(deployment, step, outcome);
+      downtimes += checkDowntime(deployment, step, outcome);
+    }
+    return { downtimes };
   });
 };
 
-test.each(driverNames)('the life of %s', (name) => live(name, lifeSteps));
+test.each(driverNames)('the life of %s', async (name) => {
+  const { downtimes } = await live(name, lifeSteps);
+  expect(downtimes > 0).toBe(!getChain({ id: name, chain: models[name] }).countsWork);
+});
 
 test('a daemon may need longer for its start than the deadline of Verify', () =>
   live('systemd', [start, switchover], { loadMs: 250_000 }));

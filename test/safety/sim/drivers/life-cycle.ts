@@ -1,4 +1,5 @@
 import { status } from '../../../../cli/commands/status/status.ts';
+import { getAttemptDowntimeMs } from '../../../../core/view/downtime.ts';
 import { listAttempts } from '../on-call.ts';
 import { robin } from '../operators.ts';
 import { advance } from '../unattended.ts';
@@ -132,6 +133,7 @@ export const runLifeStep = async (deployment: Deployment, step: LifeStep) => {
   const { world, network, holder } = deployment;
   const known = listAttempts(world).map(({ execution }) => execution);
   const published = world.published.length;
+  const { missedMs } = deployment;
   world.log(`STEP ${step.title}.`);
   await step.run(deployment);
   // The survey resolves some pages.
@@ -143,8 +145,12 @@ export const runLifeStep = async (deployment: Deployment, step: LifeStep) => {
     conflicts: network.countConflicts(),
     key: deployment.lastSigner === holder ? 'stays' : 'moves',
     endings: attempts.map(({ end }) => end?.name),
+    missedMs: deployment.missedMs - missedMs,
+    downtimesMs: attempts.map(getAttemptDowntimeMs),
     notices: world.published.slice(published),
     openPages: world.topic.listOpenPages().map(({ subject }) => subject),
     status: await readStatus(deployment),
   };
 };
+
+export type StepOutcome = Awaited<ReturnType<typeof runLifeStep>>;

@@ -64,6 +64,8 @@ export interface DriverModel {
   readonly tickMs: number;
   /** The time between two duties of the validator. */
   readonly dutyMs: number;
+  /** The time between two duties that the chain shows for one key, if that is longer. */
+  readonly keyDutyMs?: number;
   /** A client on a main network. Random runs also use faster ones. */
   readonly pace: Pace;
   /** Whether the chain lets Baton fail over without approval. */

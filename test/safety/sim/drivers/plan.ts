@@ -1,5 +1,6 @@
 import { providerKinds } from '../../../support/power/providers.ts';
 import { Prng } from '../prng.ts';
+import type { Switches } from '../world.ts';
 import type { AttesterKind } from './attesters.ts';
 import type { Pace } from './client-process.ts';
 import { firstStart, listEvents, type ClientEvent } from './events.ts';
@@ -31,6 +32,7 @@ export interface Plan {
   readonly attester: AttesterKind;
   readonly pace: Pace;
   readonly steps: readonly Step[];
+  readonly switches?: Partial<Switches>;
 }
 
 /** A different stream from the run's own, and from that of other chains with the same seed. */

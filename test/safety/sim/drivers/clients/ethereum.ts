@@ -146,6 +146,7 @@ export const ethereum = (mode: EthereumNode['mode']): DriverModel => ({
   kind: 'ethereum',
   tickMs: slotMs / ticksPerSlot,
   dutyMs: slotMs,
+  keyDutyMs: 32 * slotMs,
   pace: { loadMs: 20_000, replayMs: 0, stopMs: 3_000, adminMs: 100 },
   allowsAuto: true,
   createNetwork: (_folder, random) =>

@@ -83,6 +83,7 @@ export const lightning: DriverModel = {
   kind: 'systemd',
   tickMs,
   dutyMs: tickMs,
+  keyDutyMs: blockMs,
   pace: { loadMs: 30_000, replayMs: 0, stopMs: 5_000, adminMs: 50 },
   allowsAuto: true,
   unitSettings: 'Type=notify\nTimeoutStartSec=1200',
