@@ -24,7 +24,9 @@ test.each(seeds(6))(
 );
 
 test('two watchers repeat an expired request once, and the back-off doubles each time', async () => {
-  const world = await runWithoutRepair({ seed: 1, scenario: unanswered }, 600_000);
+  // Watch must first see it sign, or the outage has no known start.
+  const begin = (world) => world.scheduler.after(7_000, 'fault', () => unanswered.begin(world));
+  const world = await runWithoutRepair({ seed: 1, scenario: { ...unanswered, begin } }, 607_000);
   const expired = [...world.states.executions.values()].filter(({ error }) => error === 'Expired');
   const pauses = expired.slice(1).map(({ startMs }, index) => startMs - expired[index]!.endedMs);
   expect(pauses.map((ms) => Math.round(ms / 60_000))).toEqual([1, 2, 4]);
