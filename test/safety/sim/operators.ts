@@ -4,6 +4,7 @@ import { readmit } from '../../../cli/commands/readmit/readmit.ts';
 import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
 import { FenceTests } from '../../../adapters/aws/stores/fence-tests.ts';
 import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import { Keys } from '../../../adapters/aws/kms/keys.ts';
 import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { LeaseStore } from '../../../adapters/aws/stores/lease.ts';
@@ -29,6 +30,7 @@ import { createClients, type Services } from './cloud/clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './node/guard-run.ts';
 import { stateMachine, topic, type Lambda } from './cloud/lambda.ts';
+import type { Table } from './cloud/table.ts';
 import { Proc } from './node/proc.ts';
 import type { ApproverKind, Setup } from './setup.ts';
 import { namedError, connected, type Caller, type Wire } from './cloud/network.ts';
@@ -99,6 +101,7 @@ interface OperatorWorld {
   readonly random: Prng;
   readonly wire: Wire;
   readonly services: Services;
+  readonly table: Pick<Table, 'items'>;
   readonly chain: Chain;
   readonly otherChain?: Pick<Chain, 'getProbes'> | undefined;
   readonly lambda: Lambda;
@@ -261,7 +264,10 @@ export class Operators {
           continue;
         }
         // This approver sees a request when it is stored, which can be before Baton has opened it.
-        const isEarly = (name === 'ApprovalUnknown' || name === 'PlanChanged') && waits === 0;
+        const stored = this.#world.table.items.get(itemKeys.approval(record.id));
+        const metFormerRequest = name === 'ApprovalInvalid' && stored?.['state']?.S === 'pending';
+        const isEarly =
+          (name === 'ApprovalUnknown' || name === 'PlanChanged' || metFormerRequest) && waits === 0;
         const isOutage = name === 'LeaseUnreachable' || name === 'WorkflowFailed';
         if (kind === 'honest' && (isEarly || (isOutage && tries === 2))) {
           [tries, waits] = [tries - 1, waits + 1];

@@ -130,6 +130,7 @@ export class Stack {
     this.operators = new Operators({
       ...parts,
       services,
+      table: this.table,
       lambda,
       faults,
       machines,
