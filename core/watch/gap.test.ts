@@ -43,7 +43,7 @@ const steady: Run = {
 };
 const measure = (gap: Gap | undefined, confirmedMs?: number) =>
   gap && measureEnded(gap, confirmedMs);
-const near = (expectedMs: number, blockMs: number) =>
+const near = (expectedMs: number, blockMs: number): unknown =>
   expect.toSatisfy((actual) => actual !== null && Math.abs(actual - expectedMs) <= 2 * blockMs);
 
 test('a figure is within two duties of the chain, at any pace, or there is none', () => {

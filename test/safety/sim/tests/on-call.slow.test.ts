@@ -9,6 +9,7 @@ import {
   unanswered,
 } from '../on-call.ts';
 import { swarmOptions } from '../faults/swarm.ts';
+import type { World } from '../world.ts';
 
 const seeds = (length: number): number[] => Array.from({ length }, (_, index) => index + 1);
 
@@ -25,7 +26,8 @@ test.each(seeds(6))(
 
 test('two watchers repeat an expired request once, and the back-off doubles each time', async () => {
   // Watch must first see it sign, or the outage has no known start.
-  const begin = (world) => world.scheduler.after(7_000, 'fault', () => unanswered.begin(world));
+  const begin = (world: World) =>
+    world.scheduler.after(7_000, 'fault', () => unanswered.begin(world));
   const world = await runWithoutRepair({ seed: 1, scenario: { ...unanswered, begin } }, 607_000);
   const expired = [...world.states.executions.values()].filter(({ error }) => error === 'Expired');
   const pauses = expired.slice(1).map(({ startMs }, index) => startMs - expired[index]!.endedMs);
