@@ -52,9 +52,17 @@ export const rootfs = (packages = rigPackages): string => {
   const partial = `${target}.new`;
   rmSync(partial, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
+  // It mounts /proc in the new folder, where a program that walks the checkout must not find it.
   execFileSync(
-    'debootstrap',
-    ['--variant=minbase', `--include=${packages.join(',')}`, suite, partial],
+    'unshare',
+    [
+      '--mount',
+      'debootstrap',
+      '--variant=minbase',
+      `--include=${packages.join(',')}`,
+      suite,
+      partial,
+    ],
     { stdio: 'pipe', timeout: makeMs },
   );
   // Machines may share the host's network, where they must not listen on port 22.
