@@ -25,7 +25,7 @@ import {
   type NodeChoice,
   type NodeEntry,
 } from '../../operations/nodes/entries.ts';
-import { fenceByCommand } from './fence.ts';
+import { fenceByCommand } from '../../operations/nodes/fence.ts';
 import { requireAgent } from '../../operations/nodes/agents.ts';
 import { runJob } from '../../operations/nodes/installer.ts';
 import { hasOwnRole, removeFromRole } from '../../operations/nodes/node-role.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { endLease } from '../../../cli/operations/retire/end-lease.ts';
-import { fenceByCommand } from '../../../cli/commands/node/fence.ts';
+import { fenceByCommand } from '../../../cli/operations/nodes/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';
 import { durationMs, monotonicMs } from '../../../core/safety/time.ts';

@@ -5,8 +5,8 @@ import { BatonError } from '../../../core/errors.ts';
 import { deriveFenceNonce } from '../../../core/failover/fencing/fence-nonce.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { proveStopped, type Proof } from '../../../core/safety/proofs.ts';
-import type { Admin } from '../../operations/nodes/admin.ts';
-import { pollUntil } from '../../operations/nodes/step.ts';
+import type { Admin } from './admin.ts';
+import { pollUntil } from './step.ts';
 
 /** SSM has half a minute to deliver the fence command, and a minute to run it. */
 const commandMs = 100_000;
