@@ -5,6 +5,7 @@ import { rules } from './rules.ts';
 
 export const systemd: Chain = {
   ...rules,
+  ownsKeyFolder: true,
   node,
   probe: systemdProbe,
   runsOnlyWithKey: true,

@@ -35,7 +35,7 @@ const allow = (setting: string, list = ''): string[] => (list === '' ? [] : [`${
 
 /** Some clients keep their signing record or keys in files that the guard must give to their user. */
 const listFileAccess = ({ kind, standbyRuns, writes }: Installation): string[] => [
-  ...(standbyRuns && isBoundToGuard(kind)
+  ...(kind === 'systemd' || (standbyRuns && isBoundToGuard(kind))
     ? ['CapabilityBoundingSet=CAP_CHOWN', 'SystemCallFilter=@chown']
     : []),
   ...allow('ReadWritePaths', writes),

@@ -92,10 +92,16 @@ const buildInput = (changes: Changes = {}): PreflightInput => {
 const refusals = async (changes: Changes): Promise<string[]> =>
   (await preflight(buildInput(changes))).map(({ code, message }) => `${code} ${message}`);
 
-test.each(['near', 'polkadot'])('the user of a %s client may own the key folder', async (kind) => {
-  const owned = { '/run/baton/hub-1': folder(0o700, 1_000) };
-  expect(await refusals({ chain: { kind }, files: owned, as: 'check' })).toEqual([]);
-});
+test.each(['near', 'polkadot', 'systemd'])(
+  'the user of a %s client may own the key folder',
+  async (kind) => {
+    const owned = {
+      '/run/baton/hub-1': folder(0o700, 1_000),
+      '/run/baton/hub-1/key': file(0o600, 1_000),
+    };
+    expect(await refusals({ chain: { kind }, files: owned, as: 'check' })).toEqual([]);
+  },
+);
 
 test('a machine as the installer leaves it is accepted, before and after installation', async () => {
   expect(await refusals({})).toEqual([]);

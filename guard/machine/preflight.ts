@@ -95,7 +95,9 @@ const checkPath = (
     });
   }
   const { config, machine } = input;
-  const isClients = path === config.paths.keyDir && registry[config.chain.kind]?.ownsKeyFolder;
+  const { keyDir } = config.paths;
+  const isClients =
+    [keyDir, join(keyDir, 'key')].includes(path) && registry[config.chain.kind]?.ownsKeyFolder;
   if (!isClients && !isTrusted(machine, facts)) return foreignOwnerFault(field, path, facts);
   if ((facts.mode & rule.refused) === 0) return null;
   const expected =

@@ -1,3 +1,5 @@
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
 import * as z from 'zod';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../../../core/safety/watermark.ts';
@@ -11,7 +13,14 @@ import {
   type Health,
   type InheritedClient,
 } from '../../interface/node/driver.ts';
-import { ensureStopped, pollUntil, StartupDelay, throwIfClosing } from '../../shared/node/node.ts';
+import {
+  chownToUser,
+  ensureStopped,
+  findUnitUser,
+  pollUntil,
+  StartupDelay,
+  throwIfClosing,
+} from '../../shared/node/node.ts';
 import { UnitMonitor, type UnitCheck } from '../../shared/node/unit-monitor.ts';
 import type { SystemdNode } from '../config.ts';
 import { starting, type Distress } from '../../../core/guard/distress.ts';
@@ -30,7 +39,7 @@ const pollsPerCrashCheck = 10;
 
 export type SystemdOptions = Pick<
   DriverOptions<SystemdNode>,
-  'config' | 'state' | 'clock' | 'systemctl' | 'run' | 'isStopConfirmed'
+  'config' | 'state' | 'clock' | 'systemctl' | 'run' | 'isStopConfirmed' | 'containerUid'
 >;
 
 /** Parses the output of a health command, or returns null. */
@@ -122,6 +131,7 @@ export class SystemdDriver implements Driver {
     if (this.#isRestarting && (await this.#monitor.check()).isMasked) {
       throw new Error(`${unit} is masked`);
     }
+    const user = await this.#findUser();
     // One that an operator has started meanwhile would not read the new watermark.
     await this.#stopUnit();
     this.#keyFolder.write(
@@ -130,6 +140,8 @@ export class SystemdDriver implements Driver {
     );
     this.#needsDelay = true;
     this.#keyFolder.write('key', key);
+    const { keyDir } = config.paths;
+    chownToUser(user, join(keyDir, 'watermark.json'), join(keyDir, 'key'), keyDir);
     throwIfClosing(this.#closing);
     if (!(await systemctl.start(unit))) throw new Error(`${unit} did not start`);
     this.keyRun = (await this.#monitor.read()).run;
@@ -143,6 +155,15 @@ export class SystemdDriver implements Driver {
       }
       return false;
     });
+  }
+
+  /** Who must own the key's files, or null if root keeps them. A container has users of its own. */
+  async #findUser(): ReturnType<typeof findUnitUser> {
+    const { config, systemctl: units, containerUid } = this.#options;
+    const { unit, timing } = config;
+    if ((await units.property(unit, 'User')) === '') return null;
+    if ((await containerUid?.()) !== undefined) return null;
+    return findUnitUser({ unit, units, run: this.#run, stopMs: timing.stopMs });
   }
 
   async #isReady(): Promise<boolean> {
@@ -220,6 +241,9 @@ export class SystemdDriver implements Driver {
   async demote(): Promise<void> {
     await this.#stopUnit();
     this.#keyFolder.empty();
+    // After a rollback, an earlier release would refuse a folder of the daemon's user.
+    const { keyDir } = this.#options.config.paths;
+    if (statSync(keyDir).uid !== process.getuid?.()) chownToUser({ uid: 0, gid: 0 }, keyDir);
     if (this.#needsDelay) this.#startupDelay = this.#createDelay();
     this.#needsDelay = false;
     // A fence would report the stored number as the last duty.

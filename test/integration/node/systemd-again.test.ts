@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import type { Activation } from '../../../chains/interface/node/driver.ts';
@@ -29,6 +29,7 @@ const keyDir = (): string => join(root, 'run');
 const createDriver = (
   restMs: number,
   watermark: string | null = null,
+  containerUid?: number,
 ): { driver: SystemdDriver; units: NodeUnits } => {
   const machine = {
     up: false,
@@ -58,6 +59,7 @@ const createDriver = (
     state: new StateFile(join(root, 'state', 'watermark.json')),
     clock: systemClock,
     systemctl: units,
+    containerUid: async () => containerUid,
   });
   return { driver, units };
 };
@@ -68,6 +70,22 @@ const makeActivation = (again: boolean): Activation => ({
 });
 const readGivenWatermark = (): unknown =>
   JSON.parse(readFileSync(join(keyDir(), 'watermark.json'), 'utf8'));
+
+const ownUid = process.getuid?.();
+
+// Only root can give a file away.
+test.runIf(ownUid === 0).each([
+  ['its user', undefined, 65_534],
+  ['root, if it starts a container', 0, 0],
+])('the key of a unit with User= belongs to %s', async (_, containerUid, owner) => {
+  const { driver, units } = createDriver(0, null, containerUid);
+  units.settings['User'] = 'nobody';
+  await driver.activate(makeActivation(false), never);
+  const files = ['', 'key', 'watermark.json'].map((name) => statSync(join(keyDir(), name)));
+  expect(files.map(({ uid, mode }) => [uid, mode & 0o077])).toEqual(files.map(() => [owner, 0]));
+  await driver.demote();
+  expect(statSync(keyDir()).uid).toBe(0);
+});
 
 test('waits for the configured time, but not at the start of a term', async () => {
   const { driver, units } = createDriver(600);
