@@ -106,6 +106,7 @@ const requireNoObstacle = async (
     );
   }
   const ofStart = await getHandOverRules(config.chain).checkStart?.({
+    config,
     launch: inventory.context.launch,
     property: (name) => property(config.unit, name),
     run,

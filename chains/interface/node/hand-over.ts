@@ -13,6 +13,7 @@ import type { StateTransfer } from './transfer.ts';
 export type Progress = Pick<Health, 'synced' | 'height'>;
 
 export interface StartContext {
+  readonly config: DriverConfig;
   readonly launch: ClientLaunch;
   /** Reads a property of the client's unit. */
   readonly property: (name: string) => Promise<string>;

@@ -6,6 +6,7 @@ import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode } from '../config.ts';
 import { KeyInspector } from './key-inspector.ts';
 import { inspectLayout, isNode } from './layout.ts';
+import { listSandboxObstacles } from './sandbox.ts';
 import { fetchHeader, fetchHealth } from '../protocol/node-rpc.ts';
 
 const inspectionMs = durationMs(10_000);
@@ -23,6 +24,7 @@ export const polkadotHandOver: HandOverRules = {
     isNode(program) &&
     (getProgramName(program).includes('polkadot') ||
       listFlagValues(program, ['--validator']).includes('')),
+  checkStart: listSandboxObstacles,
   keepsOwnKeys: ({ chain }) => parseNode(chain).mode === 'distinct-keys',
   // The guard starts a standby only if it knows which keys that has.
   beforeStop: async ({ chain: settings, paths, unit }, clock) => {
