@@ -70,6 +70,7 @@ const rareOptions: Readonly<Record<string, readonly string[]>> = {
   watch: ['--state', '--no-state'],
   node: ['--from', '--profiles', '--boundaries'],
   protect: ['--from', '--profiles', '--boundaries'],
+  retire: ['--from', '--profiles'],
   seal: ['--accept-floor', '--raw'],
   apply: ['--accept-floor', '--reclaim'],
   upgrade: ['--canary', '--allow-older', '--from', '--profiles', '--boundaries'],

@@ -148,7 +148,8 @@ const fenceRetiredHolder = async (
   const retired = await admin.records.past.retirement(config.id);
   if (!retired || (await admin.lease.read(config.id))?.holder !== node.id) return [];
   try {
-    await endLease(admin, retired, gone ? {} : { stop: fenceByCommand(admin, node) });
+    const stop = fenceByCommand(admin, async () => admin.at(node).fence);
+    await endLease(admin, retired, gone ? {} : { stop });
     return [];
   } catch (error) {
     const codes = ['HolderNotFenced', 'HolderSigns', 'TableReplaced'];

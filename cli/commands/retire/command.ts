@@ -1,4 +1,4 @@
-import { type Program, type Run, yes } from '../../operations/action.ts';
+import { adminOptions, type Program, type Run, yes } from '../../operations/action.ts';
 
 export const registerRetire = (program: Program, run: Run): void => {
   program
@@ -9,6 +9,8 @@ export const registerRetire = (program: Program, run: Run): void => {
       '--attest <statement>',
       'with --stop, as a second operator, or the only one: state that the holder is off, or that the printed fence command succeeded on it',
     )
+    .option(...adminOptions.from)
+    .option(...adminOptions.profiles)
     .option(...yes)
     .action(
       run(async (context, validator, options) => {

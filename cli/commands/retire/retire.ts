@@ -12,7 +12,9 @@ import {
   parseFreeText,
   requireYes,
 } from '../../operations/context.ts';
-import { endLease } from '../../operations/retire/end-lease.ts';
+import { connectAdmin, type AdminOptions } from '../../operations/nodes/admin.ts';
+import { fenceByCommand, type OpenFence } from '../../operations/nodes/fence.ts';
+import { endLease, needsFenceCommand, type EndOptions } from '../../operations/retire/end-lease.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { retireJson } from './json.ts';
 
@@ -31,12 +33,13 @@ const requireAtRest = async (context: Context, config: ValidatorConfig): Promise
   }
 };
 
-export interface RetireOptions {
-  readonly yes?: boolean;
+export interface RetireOptions extends AdminOptions {
   /** Also fence the holder and end the lease. */
   readonly stop?: boolean;
   /** With `stop`: what an operator did to a machine that gives no proof. */
   readonly attest?: string;
+  /** By default, the fence command uses the caller's own sign-in. */
+  readonly openFence?: OpenFence;
 }
 
 const parseStatement = ({ stop, attest }: RetireOptions): string | undefined => {
@@ -65,6 +68,17 @@ const writeRetirement = async (
     `somebody changed ${config.id} in the meantime; nothing was written`,
     { fix: `baton retire ${config.id}` },
   );
+};
+
+const prepareFence = (
+  context: Context,
+  { config }: Retirement,
+  options: RetireOptions,
+): EndOptions['stop'] => {
+  if (!needsFenceCommand(config) || options.attest !== undefined) return undefined;
+  const openAsAdmin: OpenFence = async (holder) =>
+    (await connectAdmin(context, options)).at(config.nodes.find(({ id }) => id === holder)).fence;
+  return fenceByCommand(context, options.openFence ?? openAsAdmin);
 };
 
 const retireMonitored = async (
@@ -105,8 +119,13 @@ export const retire = async (
   if (isMonitored && !options.stop && !(await context.records.readConfig(validator))) {
     return retireMonitored(context, validator, options.yes);
   }
-  const confirm = (): Promise<void> =>
-    requireYes(
+  const confirm = (config: ValidatorConfig): Promise<void> => {
+    if (options.stop && statement === undefined && needsFenceCommand(config)) {
+      context.output.progress(
+        `! The policy of ${validator} needs the fence command as its proof. Go on as an administrator in the stack's folder, or the key stays bound until someone attests the stop.`,
+      );
+    }
+    return requireYes(
       context,
       options.yes,
       options.stop
@@ -114,18 +133,22 @@ export const retire = async (
         : `Baton will neither watch nor move ${validator}. Type ${validator} to retire it:`,
       validator,
     );
+  };
   let retired = await context.records.past.retirement(validator);
   if (!retired) {
     const stored = await requireConfig(context, validator);
-    await confirm();
+    await confirm(stored.config);
     retired = await writeRetirement(context, stored);
   } else if (options.stop) {
-    await confirm();
+    await confirm(retired.config);
   }
   await context.records.dropFromFleet(validator);
   const ended =
     options.stop && retired.config.custody === 'release'
-      ? await endLease(context, retired, { statement })
+      ? await endLease(context, retired, {
+          statement,
+          stop: prepareFence(context, retired, options),
+        })
       : undefined;
   const removeNodes = `baton node remove --all --validator ${validator}`;
   const cleanUp =

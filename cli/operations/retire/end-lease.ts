@@ -50,10 +50,16 @@ const stopMs = 30_000;
 
 export interface EndOptions {
   /** Runs the fence command on the holder, which only an administrator may do. */
-  readonly stop?: (lease: Lease) => Promise<Proof>;
+  readonly stop?: ((lease: Lease) => Promise<Proof>) | undefined;
   /** What an operator did to the machine. */
   readonly statement?: string | undefined;
 }
+
+/** The policy accepts no proof from the guard, as on Polkadot, so only the fence command gives one. */
+export const needsFenceCommand = ({ custody, policy }: ValidatorConfig): boolean =>
+  custody === 'release' &&
+  acceptsEvidence(policy, 'stopped') &&
+  !acceptsEvidence(policy, 'relinquished');
 
 const newAttempt = (): AttemptId => attemptId.parse(`${endClaim}/${randomHex(8)}`);
 
@@ -146,6 +152,17 @@ const requireAttester = async (
   );
 };
 
+const adviseLiveGuard = (config: ValidatorConfig, fenceCommand: string): string => {
+  const { id, policy } = config;
+  if (acceptsEvidence(policy, 'relinquished')) {
+    return `Its guard still reports. See why it gives no proof, then run this again: journalctl -u baton-guard@${id}`;
+  }
+  const attestation = `run this on the node, and attest that with baton retire ${id} --stop --attest STATEMENT: ${fenceCommand}`;
+  return needsFenceCommand(config)
+    ? `As an administrator in the stack's folder, run baton retire ${id} --stop. Or ${attestation}`
+    : `Its guard's report is no accepted proof, so ${attestation}`;
+};
+
 /**
  * Safe to repeat: it continues in the term that it took before.
  * @throws BatonError HolderNotFenced, HolderSigns or ProbeFailed if there is no proof. The lease
@@ -191,17 +208,18 @@ export const endLease = async (
     result.reasons.join('; ') || 'policy.evidence accepts no proof that this command can get';
   const problem = `there is no proof that ${holder} has stopped signing for ${id} (${reasons})`;
   const message = `${problem}. Its guard will not open again.`;
+  const { holder: node, term } = lease;
+  const fenceCommand = formatFenceCommand({ validator: id, node, term });
   // A guard that still reports contradicts the statement that its machine is gone.
   if (result.liveReport) {
     throw new BatonError(result.liveReport.signing ? 'HolderSigns' : 'HolderNotFenced', message, {
-      fix: `Its guard still reports. See why it gives no proof, then run this again: journalctl -u baton-guard@${id}`,
+      fix: adviseLiveGuard(config, fenceCommand),
     });
   }
-  const { holder: node, term } = lease;
   context.output.progress(
     `An attestation states that ${describeFacts(holder)}. ${stoppedClientWarning} ${failedFenceAdvice}`,
   );
-  context.output.progress(`Fence command: ${formatFenceCommand({ validator: id, node, term })}`);
+  context.output.progress(`Fence command: ${fenceCommand}`);
   await requireSilentHolder(context, config, {
     signer: holder,
     ifSigning: {

@@ -222,9 +222,9 @@ test.each([
       output: { baton: 'fence', validator: hub, ok: true, ...verified, ...sent[0], ...change },
     }),
   };
-  const admin = { ...timedContext(), at: () => ({ fence }) };
+  const admin = timedContext();
   const result = await endLease(admin, retired, {
-    stop: fenceByCommand(admin as never, retired.config.nodes[0] as never),
+    stop: fenceByCommand(admin, async () => fence as never),
   }).then(
     (lease) => lease.evidence?.kind,
     (error: Error) => error.name,
