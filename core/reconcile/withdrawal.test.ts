@@ -59,6 +59,11 @@ test('an approval is withdrawn from the execution that asks for it, once the val
   });
 });
 
+test('an approval stays if the signatures are those of a standby with its own keys', () => {
+  const reports = { [birch]: makeReport({ node: birch, distress: 'KeysActive: it signs' }) };
+  expect(decide({ attempts: [asking], reports }, [execution])).toBeNull();
+});
+
 test('an approval is withdrawn once an interrupted move can finish without it', () => {
   const attempts = [asking, { ...unplanned, execution: owner }];
   expect(decide({ ...interrupted, attempts }, [execution])).toEqual({

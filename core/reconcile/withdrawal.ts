@@ -1,6 +1,7 @@
 import { countTries, isByWatch } from '../failover/attempts.ts';
 import { getLimitEndMs } from '../failover/assess/validator-limits.ts';
 import { isNodeReady, listCurrentAttempts, type RetryFacts } from '../failover/assess/retry.ts';
+import { isStandbySigning } from '../failover/readiness/distinct-keys.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { acceptsEvidence, proveRelinquished } from '../safety/proofs.ts';
 import { isMidMove } from '../safety/resumption.ts';
@@ -98,7 +99,8 @@ export const decideWithdrawal = (
   if (askedFor && verdict !== 'healthy') return withdrawOverride(facts, action, askedFor);
   if (!isMidMove(lease)) {
     const message = 'The validator signs again, so no approval is needed.';
-    return verdict === 'healthy' ? { reason: 'Recovered', message, actions } : null;
+    const hasRecovered = verdict === 'healthy' && !isStandbySigning(facts.reports);
+    return hasRecovered ? { reason: 'Recovered', message, actions } : null;
   }
   const message = `The holder or the candidate of term ${lease.term} is ready, so no approval is needed.`;
   return !running.includes(lease.claim) && canFinishUnapproved(facts)

@@ -1,5 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { isStopObstacle } from '../../core/compat/legacy-text.ts';
+import { isStandbySigning } from '../../core/failover/readiness/distinct-keys.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasOverride, type Plan } from '../../core/failover/plan.ts';
@@ -208,7 +209,7 @@ const checkApprovedFailover = async (
       signal,
     ),
   ]);
-  if (verdict.state !== 'failing') {
+  if (verdict.state !== 'failing' && !isStandbySigning(before)) {
     const waitsFor = await findHaltCause(deps, { config, verdict, lease, reports: before }, signal);
     const report = await deps.records.readReport(config.id, plan.holder, signal);
     const isSilent = report?.sequence === before[plan.holder]?.sequence;

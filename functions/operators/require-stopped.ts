@@ -3,8 +3,8 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { describeFacts, stoppedClientWarning } from '../../core/approvals/attestation.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
-import { parseAttestedNode, reportsDistress } from '../../core/compat/legacy-text.ts';
-import { hasDistinctKeys } from '../../core/failover/readiness/distinct-keys.ts';
+import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
+import { hasDistinctKeys, isStandbySigning } from '../../core/failover/readiness/distinct-keys.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { requireSilent } from '../../core/watch/still-signing.ts';
@@ -64,7 +64,7 @@ export const recordBaselineProbe = async (
 };
 
 /** With distinct keys the stash may have chosen a standby, and the signatures are then its own. */
-const isStandbySigning = async (
+const hasSigningStandby = async (
   deps: StoppedDeps,
   config: ValidatorConfig,
   { node }: ApprovalRecord,
@@ -73,7 +73,7 @@ const isStandbySigning = async (
   if (!hasDistinctKeys(config)) return false;
   const others = config.nodes.map(({ id }) => id).filter((id) => id !== node);
   const reports = await readReports(deps, config.id, others, signal);
-  return Object.values(reports).some((report) => reportsDistress(report, 'KeysActive'));
+  return isStandbySigning(reports);
 };
 
 /**
@@ -96,7 +96,7 @@ export const requireStopped = async (
     deps.approvals.readBaselines(record.id, signal),
     deps.approvals.readHeads(record.validator, signal),
   ]);
-  if (await isStandbySigning(deps, config, record, signal)) return;
+  if (await hasSigningStandby(deps, config, record, signal)) return;
   const probeSignal = AbortSignal.any([signal, deps.clock.timeout(options.probeMs)]);
   const forMs = durationMs(Math.max(0, options.probeMs - singleProbeMs));
   const { signs, ...probes } = await probeForSignatures(

@@ -1,5 +1,9 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
+import {
+  hasDistinctKeys,
+  reportsActiveKeys,
+} from '../../../core/failover/readiness/distinct-keys.ts';
 import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
 import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import { fail, ok, type Diagnosis } from '../checks/finding.ts';
@@ -22,10 +26,24 @@ const showsSignatures = async (context: Context, config: ValidatorConfig): Promi
   }
 };
 
+/** Where each node keeps keys of its own, no key file shows the signer, but a standby's guard does. */
+const checkStandbys = async (context: Context, config: ValidatorConfig): Promise<Diagnosis> => {
+  const { id, holder, nodes } = config;
+  for (const node of nodes.filter(({ name }) => name !== holder)) {
+    if (!reportsActiveKeys(await context.records.readReport(id, node.id))) continue;
+    return fail(
+      `${node.name} has the active session keys, but validators.yaml names ${holder} as the holder.`,
+      `Set holder to ${node.name}.`,
+    );
+  }
+  return ok('No standby reports the active session keys.');
+};
+
 export const checkHolder = async (
   context: Context,
   config: ValidatorConfig,
 ): Promise<Diagnosis> => {
+  if (hasDistinctKeys(config)) return checkStandbys(context, config);
   const { id, holder } = config;
   const node = config.nodes.find(({ name }) => name === holder);
   const report = node && (await context.records.readReport(id, node.id));

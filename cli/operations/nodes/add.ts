@@ -7,6 +7,7 @@ import { withRetries } from '../../../adapters/aws/poll.ts';
 import { hasId } from '../../../core/config/draft.ts';
 import { siteName } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
 import {
   awaitsHandOver,
   describeKeyState,
@@ -226,7 +227,7 @@ const describeOwnKey = async (admin: Admin, entry: NewNode): Promise<string[]> =
     const { message, fix } = describeKeyState(config.id, { node, report, files });
     return [`${label}: ${guard.unit} was left alone, because ${message}.`, `    ${fix}`];
   }
-  if (config.holder === node.name && state === 'own') {
+  if (config.holder === node.name && (state === 'own' || hasDistinctKeys(config))) {
     return [`${label}: ${guard.unit} keeps signing with its own key until the hand-over.`];
   }
   return [

@@ -17,13 +17,16 @@ export const hasDistinctKeys = ({ chain }: Pick<ValidatorConfig, 'chain'>): bool
 export const reportsActiveKeys = (report: NodeReport | undefined): boolean =>
   reportsDistress(report, 'KeysActive') || reportsDistress(report, 'StoppedWithKeys');
 
+/** The chain's signatures are then no sign that the holder works. */
+export const isStandbySigning = (
+  reports: Readonly<Record<NodeId, NodeReport | undefined>>,
+): boolean => Object.values(reports).some((report) => reportsDistress(report, 'KeysActive'));
+
 /** The holder lacks the active keys because a standby signs with them. A switchover settles that. */
 export const isHolderSuperseded = (
   reports: Readonly<Record<NodeId, NodeReport | undefined>>,
   holder: NodeId,
-): boolean =>
-  reportsDistress(reports[holder], 'SessionKeysMissing') &&
-  Object.values(reports).some((report) => reportsDistress(report, 'KeysActive'));
+): boolean => reportsDistress(reports[holder], 'SessionKeysMissing') && isStandbySigning(reports);
 
 const inactiveKeys =
   'its session keys are not active. Run author_rotateKeysWithOwner on it, and sign setKeys with the result. It can take over in the session after next';
