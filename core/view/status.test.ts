@@ -235,6 +235,8 @@ test('for active-active, several open gates are healthy and a silent member is n
   expect(viewWith({ ...gate, silent: [birch] }).remarks).toMatchObject([
     { concern: 'missing a guard' },
   ]);
+  const hung = { ...gate.reports, [amber]: makeReport({ synced: false, height: null }) };
+  expect(viewWith({ ...gate, reports: hung }).remarks).toMatchObject([{ concern: 'in distress' }]);
   expect(viewWith({ ...gate, verdict: 'failing' }).remarks[0]?.command).toBe(
     'baton gate show hub-1',
   );
