@@ -5,6 +5,7 @@ import {
   type ProbeState,
   type ShadowFailover,
 } from './record.ts';
+import { clearConditions } from './stored.ts';
 
 /** Turns the failover verdict into alerts, for a validator that no failover acts on. */
 
@@ -133,4 +134,15 @@ export const applyVerdict = (
     ...(shadowFailovers && { shadowFailovers }),
     probe,
   };
+};
+
+/**
+ * For a validator that has gained nodes, and no longer fails. The outage that was open at its
+ * enrolment, usually the hand-over, is dropped, because no probe recorded its end.
+ */
+export const clearVerdict = (record: HealthRecord, nowMs: number): HealthRecord => {
+  const cleared = clearConditions(record, ['NotSigning', 'ChainHalted', 'Unobservable'], nowMs);
+  const ended = record.shadowFailovers?.filter(({ endedMs }) => endedMs !== undefined) ?? [];
+  const isOpen = ended.length < (record.shadowFailovers?.length ?? 0);
+  return isOpen ? { ...cleared, shadowFailovers: ended } : cleared;
 };

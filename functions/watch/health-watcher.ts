@@ -9,8 +9,9 @@ import { getActivePause } from '../../core/failover/limits/pause.ts';
 import { followsReportedOutage, isSymptom } from '../../core/health/outage-conditions.ts';
 import type { DutyResult } from '../../core/health/reading.ts';
 import type { HealthRecord, TrackedCondition } from '../../core/health/record.ts';
-import { clearConditions, isHeldByPause, isHeldByVerdict } from '../../core/health/stored.ts';
+import { isHeldByPause, isHeldByVerdict } from '../../core/health/stored.ts';
 import { applyVantages } from '../../core/health/vantage-down.ts';
+import { clearVerdict } from '../../core/health/verdict-conditions.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { isShared, type PlannedAlert } from '../../core/view/health-alerts.ts';
@@ -29,9 +30,6 @@ import type { WatchState } from './watch-state.ts';
 
 /** The previous watcher notices the takeover in its next round, and needs this long to save. */
 const handOverMs = 2_000;
-
-/** A validator that has gained nodes may still have these open. */
-const verdictTypes: readonly ConditionType[] = ['NotSigning', 'ChainHalted', 'Unobservable'];
 
 interface HealthWatcherOptions {
   /** All validators with nodes, of every shard. */
@@ -255,7 +253,7 @@ export class HealthWatcher {
       if (state === 'unobservable' || state === 'halted') continue;
       if (this.#store.setInactive(id, state === 'inactive')) this.#monitor.readSoon(id);
       if (state === 'healthy' || state === 'inactive') {
-        this.#monitor.updateRecord(id, (record) => clearConditions(record, verdictTypes, nowMs));
+        this.#monitor.updateRecord(id, (record) => clearVerdict(record, nowMs));
       }
     }
   }
