@@ -36,6 +36,7 @@ test.each<[string, Partial<ExcuseFacts>, boolean]>([
   ['has just become ready', { holder: ready, outage: { ...outage, readyingMs: 500_000 } }, true],
   ['has long been ready', { holder: ready, outage: { ...outage, readyingMs: 480_000 } }, false],
   ['was ready from the start', { holder: ready }, false],
+  ['is ready at the first verdict', { holder: ready, outage: undefined, nowMs: 60_000 }, true],
   ['keeps crashing', { ...down('crash-loop'), isBelowWatermark: true }, false],
   ['is dead', down('dead'), false],
   ['was stopped', down('interrupted'), false],

@@ -56,8 +56,11 @@ export const findExcuse = (facts: ExcuseFacts): Pick<Outage, 'excuse' | 'readyin
   if (!isSinceEnrolment(facts)) return {};
   if (isGettingReady(holder)) return { excuse: 'HandOver', readyingMs: nowMs };
   if (reportsNodeFault(holder)) return {};
-  const readyingMs = facts.isBelowWatermark ? nowMs : outage?.readyingMs;
-  const isDue = readyingMs === undefined || nowMs - readyingMs >= facts.signatureMs;
+  // The holder may have become ready just before Watch reached its first verdict.
+  const readyingMs = facts.isBelowWatermark
+    ? nowMs
+    : (outage?.readyingMs ?? outage?.beganMs ?? nowMs);
+  const isDue = nowMs - readyingMs >= facts.signatureMs;
   return isDue ? {} : { excuse: 'HandOver', readyingMs };
 };
 
