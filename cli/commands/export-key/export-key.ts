@@ -19,7 +19,6 @@ import {
 import { findAwaitedVote } from '../../operations/admission/awaited-vote.ts';
 import { requireRemovable } from '../../operations/admission/handed-over.ts';
 import { highestWatermark } from '../../operations/admission/watermark.ts';
-import { readArbiter } from '../../operations/arbiter-lanes.ts';
 import { type Context, parseValidator, requireYes } from '../../operations/context.ts';
 import { endLease } from '../../operations/retire/end-lease.ts';
 import { writeAtomically, readOptionalText } from '../../io/files.ts';
@@ -37,18 +36,8 @@ const endSigning = async (
   requireSilence: () => Promise<void>,
 ): Promise<Watermark> => {
   const { config } = retired;
-  if (config.custody === 'release') {
-    await endLease(context, retired);
-    return readFinalWatermark(context, config, requireSilence);
-  }
-  const arbiter = await readArbiter(context, config);
-  if (arbiter?.phase === 'closed') {
-    await requireSilence();
-    return arbiter.watermark;
-  }
-  throw new BatonError('StillInUse', `the arbiter of ${config.id} is not closed`, {
-    fix: `baton undo ${config.id}, then: baton gate close ${config.id}`,
-  });
+  if (config.custody === 'release') await endLease(context, retired);
+  return readFinalWatermark(context, config, requireSilence);
 };
 
 /** The fenced holder's last signatures may still be reaching the vantages, so one refusal is retried. */

@@ -47,7 +47,8 @@ export const exportState = async (
   const watermark = await readFinalWatermark(context, config, (lease) =>
     requireNoLaterSignature(context, config, lease, options),
   );
-  if (retired && !isEnded(await context.lease.read(validator))) {
+  const hasLease = config.custody === 'release';
+  if (retired && hasLease && !isEnded(await context.lease.read(validator))) {
     context.output.progress(
       `! The holder of ${validator} signs again when its guard starts. Before you start another signer, end the lease: baton retire ${validator} --stop`,
     );

@@ -10,6 +10,7 @@ import {
   requireSilentHolder,
   type ChainNotSeenOption,
 } from '../admission/silence.ts';
+import { readArbiter } from '../arbiter-lanes.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { estimateWatermark } from '../recover/next-step.ts';
 import { observeValidator } from '../validator-state.ts';
@@ -18,12 +19,12 @@ import { observeValidator } from '../validator-state.ts';
 export const requireNoLaterSignature = async (
   context: Context,
   config: ValidatorConfig,
-  lease: Lease,
+  lease: Lease | undefined,
   options: ChainNotSeenOption,
 ): Promise<void> => {
-  const proof = isEnded(lease) ? lease.evidence : undefined;
+  const proof = lease && isEnded(lease) ? lease.evidence : undefined;
   if (proof && proof.kind !== 'attested' && (await precedesProof(context, config, proof))) return;
-  const holder = nodeLabel(config, lease.holder);
+  const holder = lease ? nodeLabel(config, lease.holder) : 'a member';
   await requireSilentHolder(context, config, {
     signer: holder,
     ifSigning: {
@@ -34,17 +35,33 @@ export const requireNoLaterSignature = async (
   });
 };
 
+/** @throws BatonError StillInUse while the arbiter may allow another signature. */
+const readLastDuty = async (context: Context, config: ValidatorConfig): Promise<Watermark> => {
+  const arbiter = await readArbiter(context, config);
+  if (arbiter?.phase === 'closed') return arbiter.watermark;
+  const close = `baton gate close ${config.id}`;
+  const isRetired = await context.records.past.retirement(config.id);
+  throw new BatonError('StillInUse', `the arbiter of ${config.id} is not closed`, {
+    fix: isRetired ? `baton undo ${config.id}, then: ${close}` : close,
+  });
+};
+
 /**
  * An upper bound on what may have been signed: the head plus a margin, and never below the lease's
- * watermark.
+ * watermark. An active-active validator has no lease, and its closed arbiter knows the last duty.
  * @throws BatonError HolderSigns while the holder's gate is open or the key signs, because later
  * signatures would be missing.
  */
 export const readFinalWatermark = async (
   context: Context,
   config: ValidatorConfig,
-  requireSilence: (lease: Lease) => Promise<void>,
+  requireSilence: (lease?: Lease) => Promise<void>,
 ): Promise<Watermark> => {
+  if (config.custody === 'gate') {
+    const lastDuty = await readLastDuty(context, config);
+    await requireSilence();
+    return lastDuty;
+  }
   const { lease, reports, silent } = await observeValidator(context, config);
   if (!lease) {
     throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {

@@ -152,6 +152,18 @@ test('an exported key comes back under another id only with --reclaim', async ()
   expect(await exportKey()).toContain('KeyInUse');
 });
 
+test('an active-active validator exports its state once its arbiter is closed', async () => {
+  await enrolled({ custody: 'gate' });
+  chainSignedBy();
+  const exportState = () => run('export-state', 'hub-1', '--format', 'cometbft');
+  expect(await exportState()).toBe('StillInUse');
+  await run('gate', 'close', 'hub-1', '--yes');
+  await run('retire', 'hub-1', '--yes');
+  expect(await exportState()).toBe('ok');
+  chainSignedBy(hubKey);
+  expect(await exportState()).toBe('HolderSigns');
+});
+
 test('a closed arbiter does not export a key that another validator has taken over', async () => {
   const next = await stackWith(keyArn('2'));
   const first = await stackWith(keyArn('1'), [next.kms]);
