@@ -1,5 +1,6 @@
 import { basename, join } from 'node:path';
 import { readClientFile } from '../../adapters/os/client-files.ts';
+import { removeOwned } from '../../adapters/os/owned-files.ts';
 import { getChain } from '../../chains/registries/chains.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
@@ -9,7 +10,7 @@ import type { ClientSetup } from './client-setup.ts';
 import { writeDropIn, type NodeMachine } from './machine.ts';
 import { readMarker } from '../state/marker.ts';
 import type { HandOverRecord } from './record.ts';
-import { putLink } from './replace.ts';
+import { putLink, readLink } from './replace.ts';
 
 /** Every client but CometBFT starts only under its guard, which gives it the key. */
 
@@ -29,6 +30,8 @@ const findMismatch = async (
   return undefined;
 };
 
+const getGuardKeyFile = ({ paths }: NodeMachine['config']): string => join(paths.keyDir, 'key');
+
 /** A daemon keeps its settings: its one key file becomes a link to the guard's key. */
 const linkDaemonKey = (
   { config, print }: NodeMachine,
@@ -36,9 +39,20 @@ const linkDaemonKey = (
 ): void => {
   const [file] = files;
   if (file === undefined || files.some(({ path }) => path !== file.path)) return;
-  const target = join(config.paths.keyDir, 'key');
+  const target = getGuardKeyFile(config);
   for (const place of [file, ...links]) putLink(config.paths.stateDir, place, target);
   print(`${file.path} is now a link to ${target}, where the guard puts the key.`);
+};
+
+/**
+ * The links remain if the operator has deleted the kept copy. A key that is restored through one
+ * would land in memory, and be gone after the next boot.
+ */
+const unlinkDaemonKey = ({ config }: NodeMachine, { files, links = [] }: HandOverRecord): void => {
+  const leadsToGuard = ({ path }: { path: string }): boolean =>
+    readLink(path) === getGuardKeyFile(config);
+  for (const link of links.filter(leadsToGuard)) putLink(config.paths.stateDir, link, link.target);
+  for (const file of files) if (leadsToGuard(file)) removeOwned(file.path);
 };
 
 export const boundSetup: ClientSetup = {
@@ -88,8 +102,8 @@ export const boundSetup: ClientSetup = {
     }
   },
 
-  planWayBack: async (_, { options }) => {
-    if (options.keyFiles.length === 0) return () => undefined;
+  planWayBack: async (machine, { options, record }) => {
+    if (options.keyFiles.length === 0) return () => unlinkDaemonKey(machine, record);
     throw refuse('with --hand-back, --key-file is only for CometBFT', 'Leave it out.');
   },
 };

@@ -285,16 +285,32 @@ test('the way back loses neither a later edit nor another key in the same place'
   expect(node.state.running).toBeNull();
 });
 
+const daemon = () => ({
+  ...{ kind: 'systemd', healthCommand: ['true'], readinessCommand: ['true'] },
+  ...{ watermarkCommand: null, stateCheckCommand: null },
+});
+
+test.each(['secret', 'link'])('a key that is restored to its %s stays on disk', async (name) => {
+  const { dir, machine, config, state, read, write, setCommand } = createFakeMachine(daemon);
+  write('secret', 'secret');
+  symlinkSync('secret', `${dir}/link`);
+  setCommand(`daemon --key ${dir}/${name}`);
+  await handOver(machine, { keyFiles: [`${dir}/${name}`] });
+  for (const { kept } of listKeptFiles(readRecord(config.paths.stateDir))) rmSync(kept);
+  state.lease = makeLease({ phase: 'FENCED', claim: endClaim });
+  await handBack(machine, noOptions);
+  write(name, 'recovered');
+  rmSync(config.paths.keyDir, { recursive: true, force: true });
+  expect([read(name), read('secret')]).toEqual(['recovered', 'recovered']);
+});
+
 test.each([
   ['daemon --key DIR/secret', 'unknown'],
   ['daemon --key DIR/keys/key', 'none'],
   ['daemon --key=DIR/link', 'none'],
   ['daemon --config DIR/daemon.conf', 'none'],
 ])('the inventory of a stopped %s is %s', async (command, state) => {
-  const { dir, machine, write, setCommand } = createFakeMachine(() => ({
-    ...{ kind: 'systemd', healthCommand: ['true'], readinessCommand: ['true'] },
-    ...{ watermarkCommand: null, stateCheckCommand: null },
-  }));
+  const { dir, machine, write, setCommand } = createFakeMachine(daemon);
   write('secret', 'secret');
   write('daemon.conf', `key = ${dir}/keys/key`);
   symlinkSync(`${dir}/keys/key`, `${dir}/link`);
