@@ -92,14 +92,19 @@ const buildInput = (changes: Changes = {}): PreflightInput => {
 const refusals = async (changes: Changes): Promise<string[]> =>
   (await preflight(buildInput(changes))).map(({ code, message }) => `${code} ${message}`);
 
-test.each(['near', 'polkadot', 'systemd'])(
-  'the user of a %s client may own the key folder',
-  async (kind) => {
+const daemonChain = {
+  ...{ kind: 'systemd', healthCommand: ['true'], readinessCommand: ['true'] },
+  ...{ watermarkCommand: null, stateCheckCommand: null },
+};
+
+test.each([{ kind: 'near' }, { kind: 'polkadot' }, daemonChain])(
+  'the user of a $kind client may own the key folder',
+  async (chain) => {
     const owned = {
       '/run/baton/hub-1': folder(0o700, 1_000),
       '/run/baton/hub-1/key': file(0o600, 1_000),
     };
-    expect(await refusals({ chain: { kind }, files: owned, as: 'check' })).toEqual([]);
+    expect(await refusals({ chain, files: owned, as: 'check' })).toEqual([]);
   },
 );
 
