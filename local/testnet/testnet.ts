@@ -94,6 +94,8 @@ const headSchema = z.object({
 export interface Places {
   /** The address on which a node listens, and at which the others reach it. */
   readonly host: (node: number) => string;
+  /** Where each node serves its RPC, if not on `host`. */
+  readonly rpcHost?: string;
   readonly socket: (node: number) => string;
 }
 
@@ -177,8 +179,13 @@ export class Testnet {
    * Writes keys, genesis and configuration. If `guarded`, none of the validator's homes has the
    * key. Otherwise all of them do.
    * @param options.commitMs the pause after each block.
+   * @param options.gossipMs how often a node looks for something to send, which costs CPU time.
    */
-  async prepare(options: { guarded: boolean; commitMs?: number }): Promise<void> {
+  async prepare(options: {
+    guarded: boolean;
+    commitMs?: number;
+    gossipMs?: number;
+  }): Promise<void> {
     const validators = peers.length + this.#homesByValidator.length;
     await run(this.#binary, [
       'testnet',
@@ -216,7 +223,7 @@ export class Testnet {
       const port = ports[node] ?? { rpc: 0, p2p: 0 };
       const home: NodeHome = {
         dir: this.#getHome(node),
-        rpc: `http://${this.#places.host(node)}:${port.rpc}`,
+        rpc: `http://${this.#places.rpcHost ?? this.#places.host(node)}:${port.rpc}`,
         socket: this.#places.socket(node),
       };
       this.homes.push(home);
@@ -231,6 +238,7 @@ export class Testnet {
         editToml(readFileSync(file, 'utf8'), [
           ...this.#edits(node, port, addresses, signer),
           ['consensus', 'timeout_commit', quoted(`${options.commitMs ?? 500}ms`)],
+          ['consensus', 'peer_gossip_sleep_duration', quoted(`${options.gossipMs ?? 20}ms`)],
         ]),
       );
       writeFileSync(join(home.dir, 'config', 'genesis.json'), JSON.stringify(shared));
@@ -252,7 +260,7 @@ export class Testnet {
     return [
       ['', 'proxy_app', quoted('persistent_kvstore')],
       ['', 'priv_validator_laddr', quoted(signer)],
-      ['rpc', 'laddr', quoted(`tcp://${this.#places.host(node)}:${port.rpc}`)],
+      ['rpc', 'laddr', quoted(this.getRpcUrl(node).replace('http', 'tcp'))],
       ['p2p', 'laddr', quoted(`tcp://${this.#places.host(node)}:${port.p2p}`)],
       ['p2p', 'persistent_peers', quoted(addresses)],
       ['p2p', 'pex', 'false'],
@@ -265,7 +273,6 @@ export class Testnet {
       ['consensus', 'timeout_prevote_delta', quoted('200ms')],
       ['consensus', 'timeout_precommit', quoted('500ms')],
       ['consensus', 'timeout_precommit_delta', quoted('200ms')],
-      ['consensus', 'peer_gossip_sleep_duration', quoted('20ms')],
     ];
   }
 

@@ -52,15 +52,22 @@ export const credentialsFile = (cloud: Cloud, profiles: Record<string, string>):
     )
     .join('');
 
+export interface AccountOptions {
+  readonly singleOperator?: boolean;
+  /** Runs every schedule at its own rate. By default only Watch runs, and more often. */
+  readonly allSchedules?: boolean;
+}
+
 export const startEmptyAccount = async (
   dir: string,
   ejected: string,
   getMachine: (id: string) => LocalMachine | undefined,
-  options: { readonly singleOperator?: boolean } = {},
+  options: AccountOptions = {},
 ) => {
   const template = join(ejected, 'template.yaml');
   const artifacts = loadSamBuild(template, options);
   let schedules = new AbortController();
+  let allStarted: Promise<void> | undefined;
   const cloudFormation: CloudFormation = new CloudFormation({
     uploaded: (url, parameters) => {
       if (!s3.objects.has(new URL(url).pathname)) {
@@ -88,6 +95,10 @@ export const startEmptyAccount = async (
           BATON_DRY_RUN: String(DryRun),
           BATON_SINGLE_OPERATOR: String(isAlone),
         });
+      }
+      if (options.allSchedules) {
+        allStarted ??= cloud.startSchedules();
+        return;
       }
       schedules.abort();
       schedules = new AbortController();

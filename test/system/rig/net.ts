@@ -70,6 +70,18 @@ export const setUpNetwork = (): void => {
   for (const node of ['amber', 'birch'] as const) joinNode(node);
 };
 
+/** Makes a server on the test's loopback appear on a node's own, also after a reboot. */
+export const forwardPort = (node: NodeName, serverPort: string, nodePort = serverPort): void => {
+  runInNode(
+    node,
+    'sh',
+    '-ec',
+    `echo 1 >/proc/sys/net/ipv4/conf/host0/route_localnet
+    iptables -t nat -A OUTPUT -d 127.0.0.1 -p tcp --dport ${nodePort} -j DNAT --to-destination ${hosts.cloud}:${serverPort}
+    iptables -t nat -A POSTROUTING -d ${hosts.cloud} -p tcp --dport ${serverPort} -j MASQUERADE`,
+  );
+};
+
 const nodes = [nodeAddress.amber, nodeAddress.birch];
 const getAddresses = (target: Exclude<CutTarget, 'all'>): string[] => {
   if (target === 'cloud') return [hosts.cloud];

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { LocalMachine, ScriptResult } from '../../../local/machines.ts';
 import { cut, heal, nodeAddress, type Direction, type CutTarget, type NodeName } from './net.ts';
-import { bootArgv, runIn, waitForBoot } from './nspawn.ts';
+import { bootArgv, forContainers, runIn, waitForBoot } from './nspawn.ts';
 
 /**
  * One node of the rig: a machine that boots a real systemd, with its own address and a disk that
@@ -37,6 +37,7 @@ export interface RigNodeOptions {
   /** `image` uses a separate block device, which can be made to hang. */
   readonly disk: 'memory' | 'image';
   readonly diskMiB: number;
+  readonly runsContainers?: boolean | undefined;
 }
 
 const run = (...argv: string[]): void => {
@@ -91,16 +92,18 @@ export class RigNode implements LocalMachine {
   }
 
   async boot(): Promise<void> {
-    const { name, binds, clock } = this.#options;
+    const { name, binds, clock, runsContainers } = this.#options;
     const argv = bootArgv({
       name,
       root: this.root,
       network: `--network-namespace-path=/run/netns/${name}`,
       binds: binds.map(([from, to]) => `${from}:${to}`),
     });
+    if (runsContainers) argv.push(...forContainers.flags);
     const enter = this.#groups.map((folder) => `echo 0 >${folder}/cgroup.procs`).join(' && ');
     const child = spawn('sh', ['-c', `${enter} && exec "$@"`, 'sh', 'systemd-nspawn', ...argv], {
       stdio: 'ignore',
+      env: { ...process.env, ...(runsContainers && forContainers.env) },
     });
     this.#nspawn = child;
     this.#off = false;
@@ -176,6 +179,10 @@ export class RigNode implements LocalMachine {
 
   get address(): string {
     return nodeAddress[this.name];
+  }
+
+  get initPid(): number {
+    return this.#init;
   }
 
   isUp(): boolean {

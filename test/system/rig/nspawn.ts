@@ -5,9 +5,17 @@ import type { ScriptResult } from '../../../local/machines.ts';
 
 /** Boots machines with systemd-nspawn, and runs scripts inside them. */
 
-const bootMs = 60_000;
+/** A boot waits for units of `Type=notify`, such as an lnd that has to win its election. */
+const bootMs = 180_000;
 const statusTimeoutMs = 30_000;
 const pollMs = durationMs(100);
+
+/** What systemd-nspawn needs for a machine that runs containers. */
+export const forContainers = {
+  flags: ['--capability=all', '--system-call-filter=add_key keyctl bpf'],
+  // Otherwise the cgroup v1 controllers and the settings of its own network would be read-only.
+  env: { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1', SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network' },
+};
 
 export const bootArgv = (options: {
   readonly name: string;

@@ -15,6 +15,7 @@ export const rigPackages: readonly string[] = [
   'procps',
   'libfaketime',
   'curl',
+  'jq',
   'openssh-server',
   'sudo',
 ];

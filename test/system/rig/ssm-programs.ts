@@ -28,9 +28,13 @@ export class SsmPrograms {
     });
   }
 
+  listen(): Promise<string> {
+    return (this.#url ??= listen(this.#server));
+  }
+
   /** @param id the instance id, or the id that a machine outside EC2 gets when it registers. */
   async buildInstallScript(id: string): Promise<string> {
-    const url = await (this.#url ??= listen(this.#server));
+    const url = await this.listen();
     const post = '/usr/bin/curl --fail --silent --show-error --noproxy 127.0.0.1';
     return `cat >/etc/systemd/system/amazon-ssm-agent.service <<'END'
 [Service]

@@ -28,6 +28,15 @@ const epochBlocks = 10_000;
 /** As for a pool with 2 % of the stake. */
 const blocksPerTurn = 50;
 
+const protocolConfig = {
+  epoch_length: epochBlocks,
+  block_producer_kickout_threshold: 80,
+  chunk_producer_kickout_threshold: 80,
+  chunk_validator_only_kickout_threshold: 70,
+  online_min_threshold: [90, 100],
+  online_max_threshold: [99, 100],
+};
+
 const newWork = () => ({
   num_produced_blocks: 0,
   num_expected_blocks: 0,
@@ -213,6 +222,7 @@ export class FakeNear {
     ) {
       return this.windows.map(([start, end]) => ({ start, end }));
     }
+    if (method === 'EXPERIMENTAL_protocol_config') return protocolConfig;
     if (method === 'block') return this.#block((params as { block_id?: unknown }).block_id);
     throw new RpcError(-32601, 'Method not found');
   }
@@ -222,16 +232,19 @@ export class FakeNear {
       current_validators: [
         {
           account_id: 'other.poolv1.near',
+          public_key: `ed25519:${'1'.repeat(32)}`,
           is_slashed: false,
           num_produced_blocks: 9,
           num_expected_blocks: 9,
         },
         {
           account_id: this.account,
+          public_key: this.key.public_key,
           is_slashed: false,
           ...this.#work,
         },
       ],
+      next_validators: [{ account_id: this.account, public_key: this.key.public_key }],
       epoch_start_height: this.#epochStart,
     };
   }

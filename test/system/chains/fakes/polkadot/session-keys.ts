@@ -1,4 +1,5 @@
 import { Bytes } from '@polkadot-api/substrate-bindings';
+import * as hdkd from '@polkadot-labs/hdkd-helpers';
 import { digest, encodeBytes, encodeList } from './relay-rpc.ts';
 
 /** The session keys of Polkadot's runtime, in its order. The last is an ECDSA key of 33 bytes. */
@@ -35,8 +36,7 @@ export const listKeys = ({
 export const createProof = (keys: string, owner: string): string =>
   `0x${digest(`${keys} of ${owner}`)}`;
 
-export const createSessionKeys = (name: string, owner: string = stash): SessionKeys => {
-  const keys = keyTypes.map((type) => (type === 'beef' ? '02' : '') + digest(`${name} ${type}`));
+const toSessionKeys = (keys: readonly string[], owner: string): SessionKeys => {
   const all = `0x${keys.join('')}`;
   return {
     all,
@@ -44,6 +44,25 @@ export const createSessionKeys = (name: string, owner: string = stash): SessionK
     babe: `0x${getKey(all, 'babe')}`,
     proof: createProof(all, owner),
   };
+};
+
+export const createSessionKeys = (name: string, owner: string = stash): SessionKeys => {
+  const keys = keyTypes.map((type) => (type === 'beef' ? '02' : '') + digest(`${name} ${type}`));
+  return toSessionKeys(keys, owner);
+};
+
+/** The keys that the secrets of `listKeys` really derive, so that `baton seal` accepts them. */
+export const deriveSessionKeys = (): SessionKeys => {
+  const keys = keyTypes.map((type) => {
+    const scheme = type === 'gran' ? 'ed25519' : type === 'beef' ? 'ecdsa' : 'sr25519';
+    const options = {
+      seed: hdkd.DEV_MINI_SECRET,
+      curve: hdkd[scheme],
+      derive: hdkd[`${scheme}Derive`],
+    };
+    return Buffer.from(hdkd.createDerive(options)(`//${type}`).publicKey).toString('hex');
+  });
+  return toSessionKeys(keys, stash);
 };
 
 /** The runtime's `decode_session_keys`: from `Vec<u8>` to `Option<Vec<(Vec<u8>, KeyTypeId)>>`. */

@@ -5,7 +5,7 @@ import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
 import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
-import { randomPair, type Pair } from './pair.ts';
+import { pairFromSeed, randomPair, type Pair } from './pair.ts';
 import { readLastVote, buildTower, buildVoteHistory } from './saved.ts';
 
 /**
@@ -21,6 +21,7 @@ const epochSlots = 432_000;
 const landingSlots = 2;
 const delinquentSlots = 128;
 const genesisHash = '5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d';
+const otherValidators = [2, 3].map((fill) => pairFromSeed(Buffer.alloc(32, fill)).address);
 
 const zeros = (length: number): number[] => Array.from({ length }, () => 0);
 const genesisCert = {
@@ -273,6 +274,16 @@ export class SolanaCluster {
       return [{ ...counts, numSlots: 150, samplePeriodSecs: 60, slot: this.slot }];
     }
     if (method === 'getAccountInfo') return this.#accountInfo(params as unknown[]);
+    if (method === 'getMultipleAccounts') {
+      const [addresses, options] = params as [string[], unknown];
+      const value = addresses.map((address) => this.#accountInfo([address, options]).value);
+      return { context: { slot: this.slot }, value };
+    }
+    if (method === 'getMinimumBalanceForRentExemption') return 27_074_400;
+    if (method === 'getBlockProduction') {
+      const byIdentity = { [otherValidators[0] ?? '']: [this.slot, this.slot] };
+      return { value: { byIdentity, range: { firstSlot: 0, lastSlot: this.slot } } };
+    }
     if (method === 'getLeaderSchedule') return this.#leaderSchedule(params as unknown[]);
     if (method === 'getVoteAccounts') {
       return this.#voteAccounts((first as { votePubkey?: unknown } | undefined)?.votePubkey);
@@ -284,7 +295,7 @@ export class SolanaCluster {
     return head - (commitment === 'finalized' ? this.unfinalized : 0);
   }
 
-  #accountInfo([address, options]: unknown[]): unknown {
+  #accountInfo([address, options]: unknown[]): { context: unknown; value: unknown } {
     const context = { apiVersion: fakedClient.version, slot: this.slot };
     if (address !== this.voteAccount) return { context, value: null };
     if ((options as { encoding?: unknown } | undefined)?.encoding !== 'jsonParsed') {
@@ -323,7 +334,15 @@ export class SolanaCluster {
     };
     const found = vote === undefined || vote === this.voteAccount ? [account] : [];
     const isDelinquent = this.landed + delinquentSlots < this.slot;
-    return { current: isDelinquent ? [] : found, delinquent: isDelinquent ? found : [] };
+    const others = otherValidators.map((address) => ({
+      ...account,
+      ...{ activatedStake: 10 * account.activatedStake, lastVote: this.slot - landingSlots },
+      ...{ nodePubkey: address, votePubkey: address },
+    }));
+    return {
+      current: [...(isDelinquent ? [] : found), ...(vote === undefined ? others : [])],
+      delinquent: isDelinquent ? found : [],
+    };
   }
 
   async close(): Promise<void> {

@@ -4,7 +4,7 @@ import { asProgram } from '../../../chains/fakes/solana/admin-client.ts';
 import { agaveValidator } from '../../../chains/fakes/solana/agave-validator.ts';
 import { pairFromSeed, readPair, type Pair } from '../../../chains/fakes/solana/pair.ts';
 import { SolanaCluster } from '../../../chains/fakes/solana/server.ts';
-import { followChain, getHead } from './timeline.ts';
+import { followChain, getHead, openDatabase } from './timeline.ts';
 
 export const stakedPair = pairFromSeed(Buffer.alloc(32, 1));
 
@@ -23,15 +23,22 @@ export const agave = async (args: string[]): Promise<void> => {
       'authorized-voter': { type: 'string', multiple: true },
       'vote-account': text,
       ledger: text,
+      accounts: text,
+      log: text,
+      entrypoint: text,
+      'expected-genesis-hash': text,
+      'no-xdp': { type: 'boolean' },
+      'limit-ledger-size': { type: 'boolean' },
       'rpc-port': text,
       'private-rpc': { type: 'boolean' },
       'full-rpc-api': { type: 'boolean' },
     },
   });
-  loadPair(values['vote-account']);
+  if (values['vote-account'].includes('/')) loadPair(values['vote-account']);
   const identity = loadPair(values.identity);
   const voters = values['authorized-voter']?.map(loadPair) ?? [identity];
 
+  await openDatabase();
   const cluster = new SolanaCluster(stakedPair);
   cluster.slot = cluster.landed = getHead();
   const node = cluster.node({ name: 'local', ledger: values.ledger });

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { parseArgs } from 'node:util';
 import { FakeNear } from '../../../chains/fakes/near/server.ts';
-import { followChain, getHead } from './timeline.ts';
+import { followChain, getHead, openDatabase } from './timeline.ts';
 
 /** `neard run`. Without its key file it follows the chain as no validator. */
 export const neard = async (args: string[]): Promise<void> => {
@@ -10,6 +10,7 @@ export const neard = async (args: string[]): Promise<void> => {
     options: { home: { type: 'string', default: `${homedir()}/.near` } },
     allowPositionals: true,
   });
+  await openDatabase();
   const chain = new FakeNear();
   chain.height = getHead();
   const node = chain.node({ name: 'local', home: values.home });

@@ -1,13 +1,15 @@
 import { homedir } from 'node:os';
 import { parseArgs } from 'node:util';
 import { createSessionKeys, FakePolkadot } from '../../../chains/fakes/polkadot/server.ts';
-import { followChain, getHead, readTimeline, type Timeline } from './timeline.ts';
+import { deriveSessionKeys } from '../../../chains/fakes/polkadot/session-keys.ts';
+import { followChain, getHead, openDatabase, readTimeline, type Timeline } from './timeline.ts';
 
-export const sessionKeys = { amber: createSessionKeys('amber'), birch: createSessionKeys('birch') };
+export const sessionKeys = { amber: deriveSessionKeys(), birch: createSessionKeys('birch') };
 
 export const catchUp = (chain: FakePolkadot, timeline: Timeline): void => {
   while (chain.height < getHead(timeline)) {
-    if (chain.height === timeline.setKeysAt) chain.setKeys(sessionKeys.birch);
+    const keys = timeline.setKeys?.[chain.height];
+    if (keys) chain.setKeys(keys);
     chain.tick();
   }
 };
@@ -23,6 +25,7 @@ export const polkadot = async (args: string[]): Promise<void> => {
       'rpc-methods': { type: 'string' },
     },
   });
+  await openDatabase();
   const chain = new FakePolkadot(sessionKeys.amber);
   catchUp(chain, readTimeline());
   const keystore = values['keystore-path'] ?? `${values['base-path']}/chains/polkadot/keystore`;
@@ -30,6 +33,7 @@ export const polkadot = async (args: string[]): Promise<void> => {
   node.authority = values.validator;
   await node.start(9944);
   await followChain(async () => {
+    node.readKeystore();
     catchUp(chain, readTimeline());
     return chain.voted.splice(0).map(({ height }) => height);
   });

@@ -25,8 +25,8 @@ const formatNodeUnit = (flags = ''): string =>
     `ExecStart=${program} --validator --base-path ${basePath} --rpc-methods unsafe ${flags}`,
   );
 
-const toFile = (key: { type: string; public: string }): string =>
-  `${basePath}/chains/polkadot/keystore/${Buffer.from(key.type).toString('hex')}${key.public.slice(2)}`;
+export const toKeyFile = (base: string, key: { type: string; public: string }): string =>
+  `${base}/chains/polkadot/keystore/${Buffer.from(key.type).toString('hex')}${key.public.slice(2)}`;
 
 export const createPolkadotSite = async (
   { dir, fakeClient }: SiteOptions,
@@ -42,12 +42,12 @@ export const createPolkadotSite = async (
     programs: [[fakeClient, program]],
     settings: { [unitFile]: formatNodeUnit() },
     edits: {},
-    keyFiles: listKeys(sessionKeys.amber).map(toFile),
+    keyFiles: listKeys(sessionKeys.amber).map((key) => toKeyFile(basePath, key)),
     key: '{}',
     setUp: async (node) => {
       writeTimeline(node, timeline);
       const keys = isDistinct || node.name === 'amber' ? listKeys(sessionKeys[node.name]) : [];
-      for (const key of keys) node.write(toFile(key), JSON.stringify(key.suri), 0o600);
+      for (const key of keys) node.write(toKeyFile(basePath, key), JSON.stringify(key.suri), 0o600);
       await node.must(`useradd polkadot && mkdir -p ${basePath} && chown -R polkadot: ${basePath}`);
     },
     getGuardChain: () => {
@@ -68,7 +68,7 @@ export const createPolkadotSite = async (
     return {
       ...site,
       registerStandby: (nodes) => {
-        timeline = { ...timeline, setKeysAt: getHead(timeline) + 20 };
+        timeline = { ...timeline, setKeys: { [getHead(timeline) + 20]: sessionKeys.birch } };
         for (const node of nodes) writeTimeline(node, timeline);
       },
     };
