@@ -5,6 +5,7 @@ import { scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active/bugs.ts';
 import { driverNames } from '../test/safety/sim/drivers/models.ts';
+import { rowNames } from '../test/support/life-cycle/rows.ts';
 import { networks } from '../test/system/watch/networks.ts';
 import type { CiNeed } from './install.ts';
 import type { CiJob } from './job.ts';
@@ -112,7 +113,7 @@ export const defaultParts: readonly CiPart[] = [
   {
     name: 'sim',
     description:
-      '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds and the life cycle of each driver',
+      '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver; the life cycle of each set-up',
     needs: [],
     jobs: [
       { command: 'vitest run --project long life-cycle', vitest: true },
@@ -259,8 +260,19 @@ export const fullParts: readonly CiPart[] = [
     name: 'rig-tests',
     description: 'the installer, documents, commands and guides on real systemd',
     needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'openssh-client', 'xfsprogs', 'cometbft'],
-    jobs: [{ command: npm('test:rig', "--exclude '**/{hand-over-cases,agave}.*'"), vitest: true }],
+    jobs: [
+      {
+        command: npm('test:rig', "--exclude '**/{hand-over-cases,agave,set-ups}.*'"),
+        vitest: true,
+      },
+    ],
   },
+  ...rowNames.map((row): CiPart => ({
+    name: `life-${row}`,
+    description: 'the life cycle of this set-up on real systemd',
+    needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'openssh-client'],
+    jobs: [{ ...alone(`env BATON_ROW=${row} ${npm('test:rig', 'set-ups')}`), vitest: true }],
+  })),
   {
     name: 'hand-overs',
     description: 'interrupted hand-overs of every chain and mode on real systemd',

@@ -80,7 +80,7 @@ jobs:
           PYTHON: ${{ steps.python.outputs.python-path }}
         run: sudo ln -sf "$PYTHON" /usr/local/bin/python3.13
       - name: Install micromamba, from which the rig gets Docker Compose
-        if: matrix.part == 'rig-tests'
+        if: matrix.part == 'rig-tests' || startsWith(matrix.part, 'life-')
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -29,19 +29,25 @@ interface Block {
   readonly body: string;
 }
 
-const headingOrBlock = /^#+ (?<heading>.+)$|^```(?<language>\w*)\n(?<body>[\s\S]*?)^```$/gm;
+const headingOrBlock =
+  /^#+ (?<heading>.+)$|^(?<indent> *)```(?<language>\w*)\n(?<body>[\s\S]*?)^\k<indent>```$/gm;
 
 const parseBlocks = (markdown: string): Block[] => {
   const blocks: Block[] = [];
   let heading = '';
   for (const match of markdown.matchAll(headingOrBlock)) {
-    const { language = '', body, heading: title = '' } = match.groups ?? {};
+    const { indent = '', language = '', body, heading: title = '' } = match.groups ?? {};
     if (body === undefined) {
       heading = title;
       continue;
     }
     const [, name = null] = /`([^`\n]+)`:\n+$/.exec(markdown.slice(0, match.index)) ?? [];
-    blocks.push({ heading, fileName: language === 'sh' ? null : name, language, body });
+    blocks.push({
+      heading,
+      fileName: language === 'sh' ? null : name,
+      language,
+      body: body.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
+    });
   }
   return blocks;
 };
@@ -91,6 +97,13 @@ export class Guide {
       throw new Error(`The guide shows the file ${name} ${found.length} times, expected once`);
     }
     return this.#use(block);
+  }
+
+  /** The first block in that language under the heading. @throws Error if there is none. */
+  block(heading: string, language: string): string {
+    const found = this.#blocks.find((one) => one.heading === heading && one.language === language);
+    if (found === undefined) throw new Error(`"${heading}" has no ${language} block`);
+    return this.#use(found);
   }
 
   /** The steps between this heading and the next of any level. @throws Error if there is none. */

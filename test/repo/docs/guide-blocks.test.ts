@@ -8,9 +8,12 @@ import { Guide } from '../../support/guide.ts';
  * Only `.ci/run --full` runs the guides against real clients. This check finds at once an edit
  * that hides a file or a step which those tests name in a string literal.
  */
-describe.each(['cosmos', 'ethereum'])('the %s guide', (chain) => {
+describe.each([
+  ['cosmos', 'cosmos-guide.rig.test.ts'],
+  ['ethereum', 'life-cycle/set-ups/ethereum.ts'],
+])('the %s guide', (chain, file) => {
   const guide = Guide.read(`docs/guides/${chain}.md`);
-  const source = readFileSync(join(root, `test/system/rig/${chain}-guide.rig.test.ts`), 'utf8');
+  const source = readFileSync(join(root, 'test/system/rig', file), 'utf8');
   const findNames = (call: RegExp): string[] =>
     [...source.matchAll(call)].map(({ groups }) => groups?.['name'] ?? '');
 
@@ -21,19 +24,21 @@ describe.each(['cosmos', 'ethereum'])('the %s guide', (chain) => {
   });
 
   test('has commands under the headings that its rig test follows', () => {
-    const headings = findNames(/(?:guide\.steps|getStep)\((['"])(?<name>.+?)\1/g);
+    const headings = findNames(/guide\.steps?\((['"])(?<name>.+?)\1/g);
     expect(headings).not.toEqual([]);
     for (const heading of headings) expect(guide.steps(heading)).not.toEqual([]);
   });
 });
 
-test.each(['cosmos-guide', 'ethereum-guide', 'stages'])(
-  'protect.md has commands under the headings that %s.rig.test.ts follows',
+test.each(['cosmos-guide.rig.test.ts', 'stages.rig.test.ts', 'life-cycle/enter.ts'])(
+  'protect.md has commands under the headings that %s follows',
   (name) => {
     const protect = Guide.read('docs/guides/protect.md', 'docs/reference/set-up-commands.md');
-    const source = readFileSync(join(root, `test/system/rig/${name}.rig.test.ts`), 'utf8');
+    const source = readFileSync(join(root, 'test/system/rig', name), 'utf8');
     const calls = [
-      ...source.matchAll(/(?:protect\.steps?\(|(?:protect|commands)Page,\s*)'(.+?)'(?:, (\d))?/g),
+      ...source.matchAll(
+        /(?:(?:protect|manual)\.steps?\(|(?:protect|commands)Page,\s*)'(.+?)'(?:, (\d))?/g,
+      ),
     ];
     expect(calls).not.toEqual([]);
     for (const [, heading = '', index = 0] of calls) {

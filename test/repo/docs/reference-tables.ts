@@ -8,6 +8,7 @@ import type { Parameter } from '../../../infra/stack/helpers/parameter-types.ts'
 import { outputs } from '../../../infra/stack/outputs.ts';
 import { parameterGroups, parameters } from '../../../infra/stack/parameters.ts';
 import { read } from './extract-commands.ts';
+import { listSupportedChains } from './supported-chains.ts';
 
 /** Renders the reference's tables of defaults and limits from the schemas that enforce them. */
 
@@ -64,6 +65,11 @@ export const fillFieldTable = (page: string, name: string, schema: z.ZodType): s
     throw new Error(`The table "${name}" in docs/reference needs a row for ${[...missing].join()}`);
   }
   return replaceSection(page, name, formatTable(['Field', 'Default', 'Allowed', 'Meaning'], rows));
+};
+
+const fillChains = (page: string, docsFolder: string): string => {
+  const header = ['Chain', 'Set-ups', 'State'];
+  return replaceSection(page, 'chains', formatTable(header, listSupportedChains(docsFolder)));
 };
 
 const renderChainDefaults = (): string => {
@@ -129,5 +135,7 @@ export const renderReferencePages = (): [string, string][] =>
     'docs/reference/validators.md': renderValidatorsPage,
     'docs/reference/chains.md': renderChainsPage,
     'docs/reference/guard-file.md': (page: string) => fillFieldTable(page, 'guard', guardConfig),
+    'README.md': (page: string) => fillChains(page, 'docs/'),
+    'docs/reference/clients.md': (page: string) => fillChains(page, '../'),
     'docs/reference/parameters.md': renderParametersPage,
   }).map(([file, render]) => [file, render(read(file))]);

@@ -179,7 +179,7 @@ const runnable = new Map(
     .filter((args) => !args.includes('--self-test'))
     // This needs a hosting provider. test/safety/sim/tests/rented.test.ts has one.
     .filter((args) => !args.includes('--cut-power'))
-    // This format needs an Ethereum validator. ethereum-guide.rig.test.ts has one.
+    // This format needs an Ethereum validator. set-ups.rig.test.ts has one.
     .filter((args) => !args.includes('eip3076'))
     .filter(
       (args) =>

@@ -52,7 +52,15 @@ const arn = (role: string, session: string): string =>
 export const robin = arn('requester', 'robin');
 export const jo = arn('custodian', 'jo');
 
-const approverArns: Readonly<Record<ApproverKind, string>> = {
+export const toCaller = (by: string, proc: Proc): Caller => ({
+  proc,
+  actor: 'person',
+  arn: by,
+  timeoutMs: 4_000,
+  line: () => connected,
+});
+
+export const approverArns: Readonly<Record<ApproverKind, string>> = {
   honest: arn('approver', 'alex'),
   late: arn('approver', 'lou'),
   double: arn('approver', 'dana'),
@@ -132,13 +140,7 @@ export class Operators {
 
   createContext(by: string, proc: Proc = this.newProcess()): Context {
     const { wire, services, chain, otherChain, keyId } = this.#world;
-    const caller: Caller = {
-      proc,
-      actor: 'person',
-      arn: by,
-      timeoutMs: 4_000,
-      line: () => connected,
-    };
+    const caller = toCaller(by, proc);
     const clients = createClients(wire, services, caller);
     const starter = createClients(wire, services, { ...caller, actor: 'TakeRequest' });
     const table = { client: clients.dynamo, table: tableName };

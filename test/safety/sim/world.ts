@@ -20,7 +20,7 @@ import { createKms } from './cloud/kms.ts';
 import { Lambda, type LambdaOptions } from './cloud/lambda.ts';
 import type { Machine } from './node/machine.ts';
 import { createServices } from './cloud/services.ts';
-import { Operators, robin } from './operators.ts';
+import { jo, Operators, robin } from './operators.ts';
 import { Prng } from './prng.ts';
 import { Proc } from './node/proc.ts';
 import { buildConfig, nodeIds, type Setup } from './setup.ts';
@@ -73,6 +73,8 @@ export interface Scenario extends Setup {
 
 /** Replaces the CometBFT chain and its nodes; see drivers/. */
 export interface OtherChain extends Enrolment, Pick<Chain, 'getProbes'> {
+  /** The table begins empty, and a custodian types the commands. */
+  readonly isNew: boolean;
   createMachine(options: MachineOptions): Machine;
 }
 
@@ -169,7 +171,7 @@ export class World {
         this.operators.onPendingRequest(unmarshall(write.after) as ApprovalRecord);
       }
     });
-    const kms = createKms({ seed: options.seed, keyId });
+    const kms = createKms({ seed: options.seed, keyId, custodian: jo });
     const draws = Object.keys(options.chances ?? {}).length > 0;
     this.ssm = new SimSsm({
       scheduler,
@@ -238,6 +240,7 @@ export class World {
     });
     this.operators = new Operators(this);
     for (const entry of this.validators) this.#install(entry);
+    if (this.otherChain?.isNew) return;
     enrolFleet(
       this.table,
       this.validators.map(({ config }) => config),
@@ -348,7 +351,11 @@ export class World {
     const own = this.validators.flatMap(({ id, config }) =>
       config.nodes
         .filter(({ principal }) => principal === arn)
-        .flatMap((node) => [itemKeys.node(id, node.id), itemKeys.rest(id, node.id)]),
+        .flatMap((node) => [
+          itemKeys.node(id, node.id),
+          itemKeys.rest(id, node.id),
+          ...(config.custody === 'gate' ? [itemKeys.arbiter(id)] : []),
+        ]),
     );
     const keys = own.length > 0 ? [...own, itemKeys.bell()] : null;
     this.#writableKeys.set(arn, keys);

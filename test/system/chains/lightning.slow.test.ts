@@ -266,7 +266,9 @@ describe('the page', () => {
     });
   });
   test('has a valid guard configuration, whose scripts exist', () => {
-    const chain = registry['systemd']?.node.parse(JSON.parse(block('json'))) as unknown as {
+    const chain = registry['systemd']?.node.parse(
+      (JSON.parse(block('json')) as { chain: unknown }).chain,
+    ) as unknown as {
       stateCheckCommand: string[];
     };
     expect(chain.stateCheckCommand[0]).toBe('/usr/local/lib/baton/lnd-state-check.sh');

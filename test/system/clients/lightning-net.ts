@@ -71,7 +71,7 @@ export class LightningNet {
     `--rpccert=${this.#certificate}`,
   ];
   #btcd: ChildProcess | undefined;
-  #rpc = '';
+  rpc = '';
   bin = { lnd: '', btcd: '', etcd: '' };
   etcd = '';
 
@@ -83,7 +83,7 @@ export class LightningNet {
 
   async start(log: (line: string) => void) {
     this.bin = await lightningPrograms(log);
-    this.#rpc = await address();
+    this.rpc = await address();
     this.etcd = await this.#startEtcd('etcd');
     await this.startBtcd();
   }
@@ -143,18 +143,28 @@ export class LightningNet {
       '--rpckey=btcd.key',
       '--nolisten',
       '--txindex',
-      `--rpclisten=${this.#rpc}`,
+      `--rpclisten=${this.rpc}`,
       ...more,
     ]);
     await soon('btcd', () => this.btcctl('getblockcount'));
   }
 
   btcctl(...args: string[]) {
-    return printed(`${this.bin.btcd}/btcctl`, [
-      ...this.#login,
-      `--rpcserver=${this.#rpc}`,
-      ...args,
-    ]);
+    return printed(`${this.bin.btcd}/btcctl`, [...this.#login, `--rpcserver=${this.rpc}`, ...args]);
+  }
+
+  /** The lines of lnd.conf for this network. */
+  listSettings(certificate: string): string[] {
+    return [
+      'bitcoin.simnet=true',
+      'nobootstrap=true',
+      'no-macaroons=true',
+      'no-rest-tls=true',
+      `btcd.rpchost=${this.rpc}`,
+      'btcd.rpcuser=u',
+      'btcd.rpcpass=p',
+      `btcd.rpccert=${certificate}`,
+    ];
   }
 
   /** Writes the home of an lnd, with an `lncli` for it. */
@@ -168,14 +178,7 @@ export class LightningNet {
       join(home, 'lnd.conf'),
       [
         conf,
-        'bitcoin.simnet=true',
-        'nobootstrap=true',
-        'no-macaroons=true',
-        'no-rest-tls=true',
-        `btcd.rpchost=${this.#rpc}`,
-        'btcd.rpcuser=u',
-        'btcd.rpcpass=p',
-        `btcd.rpccert=${this.#certificate}`,
+        ...this.listSettings(this.#certificate),
         `listen=${listen}`,
         `rpclisten=${rpc}`,
         `restlisten=${rest}`,

@@ -9,6 +9,7 @@ import { stopSupervised } from '../../support/guard/supervised-process.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { createProcessUnit } from '../../support/guard/process-unit.ts';
+import { Guide } from '../../support/guide.ts';
 import { LightningNet, soon } from './lightning-net.ts';
 
 /**
@@ -16,14 +17,13 @@ import { LightningNet, soon } from './lightning-net.ts';
  * state.
  */
 
-const [, page = ''] = readFileSync(join(root, 'docs', 'guides', 'other-chains.md'), 'utf8').split(
-  /^## Lightning$/m,
-);
-const password = 'of-a-test-wallet';
+const guide = Guide.read('docs/guides/other-chains.md');
+export const password = 'of-a-test-wallet';
 
 const guarded = async (net: LightningNet, name: string, etcd = net.etcd) => {
   const paths = { keyDir: join(net.folder, name, 'run'), stateDir: join(net.folder, name) };
-  const conf = (/```ini\n([^`]*)/.exec(page)?.[1] ?? '')
+  const conf = guide
+    .block('Lightning', 'ini')
     .replace('amber', name)
     .replace('/run/baton/ln-1', paths.keyDir)
     .replace('etcd.internal:2379', etcd)
@@ -92,7 +92,7 @@ type Lnd = Awaited<ReturnType<LightningNet['node']>>;
 const reaches = (node: Lnd, state: string) =>
   soon(`${state} of ${node.home}`, async () => (await node.ask('state'))['state'] === state);
 
-const makeWallet = async (node: Lnd) => {
+export const makeWallet = async (node: Lnd) => {
   const child = node.start('--wallet-unlock-password-file=');
   await reaches(node, 'NON_EXISTING');
   const seed = (await (await fetch(`http://${node.rest}/v1/genseed`)).json()) as Record<
@@ -110,7 +110,7 @@ const makeWallet = async (node: Lnd) => {
   await stopSupervised(child, 'TERM');
 };
 
-const fundedPeer = async (net: LightningNet) => {
+export const fundedPeer = async (net: LightningNet) => {
   const peer = await net.node('peer', 'noseedbackup=true');
   const first = peer.start();
   const { address } = await soon('an address', () => peer.ask('newaddress', 'p2wkh'));

@@ -1,5 +1,4 @@
-import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync } from 'node:fs';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
@@ -12,6 +11,7 @@ import { validatorId } from '../../../core/safety/ids.ts';
 import { amber } from '../../support/core.ts';
 import { chainRoot, publicKeys, secrets } from '../../support/chains/ethereum.ts';
 import { installEthereum } from '../ethereum/prysm/install.ts';
+import { installCompose } from './compose.ts';
 import { limitMs, machine, root, setUp, sh, table, tearDown, write } from './container-machine.ts';
 
 /**
@@ -23,16 +23,6 @@ vi.setConfig({ testTimeout: 2 * limitMs, hookTimeout: 1_800_000 });
 const waiting = { timeout: 90_000, interval: 500 };
 const clientUid = 10_000;
 const password = 'of-a-test-chain';
-const composeVersion = '5.5.1';
-
-/** Debian 12 has only Compose 1, which eth-docker does not support. */
-const installCompose = (): string => {
-  const folder = join(checkout, '.cache', 'clients', `compose-${composeVersion}`);
-  const program = join(folder, 'bin', 'docker-compose');
-  const args = ['-y', '-p', folder, '-c', 'conda-forge', `docker-compose=${composeVersion}`];
-  if (!existsSync(program)) execFileSync('micromamba', ['create', ...args]);
-  return program;
-};
 
 beforeAll(async () => {
   await setUp();

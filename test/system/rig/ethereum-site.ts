@@ -1,17 +1,14 @@
-import { chmodSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { sealKeystore } from '../../../chains/ethereum/keys/keystore.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { Guide } from '../../support/guide.ts';
-import { interopSecret } from '../ethereum/keys.ts';
 import type { PublishedDuty } from '../ethereum/prysm/conflicts.ts';
 import { installEthereum, type EthereumPrograms } from '../ethereum/prysm/install.ts';
 import { PrysmNet } from '../ethereum/prysm/net.ts';
 import { RecordingProxy } from '../ethereum/prysm/proxy.ts';
-import { derivePublicKeys } from '../ethereum/team.ts';
+import { importWallet, indices, mainnetRoot, writeSharedFolder } from './ethereum-files.ts';
 import type { Workstation } from './workstation.ts';
 
 /**
@@ -20,10 +17,7 @@ import type { Workstation } from './workstation.ts';
  */
 
 const page = 'docs/guides/ethereum.md';
-const mainnetRoot = '0x4b363db94e286120d76eb905340fdd4e54bfe9f06bf33ff6cf5ad27f511bfe95';
 
-/** The guide's public keys are the first four of every development chain. */
-export const indices = [0, 1, 2, 3];
 export const machineIds = { amber: 'i-0a11ce0000000001', birch: 'i-0b0b000000000002' };
 export type MachineName = keyof typeof machineIds;
 
@@ -79,7 +73,7 @@ export class EthereumSite {
       });
       this.#guides.set(name, guide);
     }
-    await this.#writeSharedFolder();
+    await writeSharedFolder(this.sharedFolder, this.net);
   }
 
   /** The machines see it as /opt/site. It holds `validator_keys` and `password.txt`. */
@@ -113,11 +107,7 @@ export class EthereumSite {
   async startWithWallet(name: MachineName): Promise<void> {
     await this.run(
       name,
-      `useradd --system --create-home --home-dir /var/lib/prysm prysm
-      sudo -u prysm install -m 600 /opt/site/password.txt /var/lib/prysm/wallet-password.txt
-      sudo -u prysm validator accounts import --accept-terms-of-use --keys-dir=/opt/site/validator_keys \\
-        --account-password-file=/opt/site/password.txt \\
-        --wallet-dir=/var/lib/prysm/wallet --wallet-password-file=/var/lib/prysm/wallet-password.txt
+      `${importWallet}
       systemctl enable --now prysm-validator`,
     );
   }
@@ -167,19 +157,5 @@ export class EthereumSite {
     const proxy = new RecordingProxy({ name, target: this.net.url });
     this.#proxies.set(name, proxy);
     return proxy.start();
-  }
-
-  async #writeSharedFolder(): Promise<void> {
-    const folder = this.sharedFolder;
-    const password = 'of-a-test-chain';
-    mkdirSync(join(folder, 'validator_keys'), { recursive: true });
-    writeFileSync(join(folder, 'password.txt'), `${password}\n`);
-    cpSync(join(this.net.folder, 'config.yml'), join(folder, 'config.yml'));
-    for (const [index, publicKey] of (await derivePublicKeys(indices)).entries()) {
-      const secret = Buffer.from(interopSecret(index), 'hex');
-      const { keystore } = await sealKeystore({ publicKey, secret, password });
-      writeFileSync(join(folder, 'validator_keys', `keystore-${index}.json`), keystore);
-    }
-    chmodSync(folder, 0o755);
   }
 }

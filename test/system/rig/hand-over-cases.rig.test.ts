@@ -1,14 +1,14 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { root } from '../../../adapters/os/installation.ts';
-import { buildExecutable, bundleGuard } from '../../../infra/build/bundle-guard.ts';
+import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { cometbftBinary } from '../../../local/testnet/binary.ts';
 import { installEthereum } from '../ethereum/prysm/install.ts';
 import { cases, formatCase } from './hand-over/cases.ts';
 import { endCases, formatEndCase } from './hand-over/client-ends.ts';
+import { buildFakeClient } from './hand-over/clients/build.ts';
 import { formatRestartCase, restartCases } from './hand-over/guard-restarts.ts';
 import { runIsolated } from './isolate.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
@@ -38,10 +38,7 @@ beforeAll(async () => {
   expect(findMissingRequirement()).toBeNull();
   await cometbftBinary(() => undefined);
   await bundleGuard({ outdir: join(dir, 'guard') });
-  const entryPoints = [join(import.meta.dirname, 'hand-over', 'clients', 'main.ts')];
-  await buildExecutable(fakeClient, process.execPath, (outfile) =>
-    build({ entryPoints, outfile, bundle: true, platform: 'node', logLevel: 'error' }),
-  );
+  await buildFakeClient(fakeClient);
 });
 
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { ScriptResult } from '../../../local/machines.ts';
 import { trees } from './node.ts';
-import { bootArgv, findInitPid, runIn, waitForBoot } from './nspawn.ts';
+import { bootArgv, findInitPid, forContainers, runIn, waitForBoot } from './nspawn.ts';
 
 /**
  * A machine booted by systemd-nspawn, with real units and cgroups. Its only network is its own
@@ -34,9 +34,7 @@ export class RigMachine {
     const { rootfs, name, clock, binds = [], sharedIn, containersIn } = options;
     const group = sharedIn ?? containersIn;
     const argv = [
-      ...(containersIn
-        ? ['--capability=all', '--system-call-filter=add_key keyctl bpf']
-        : ['--volatile=overlay']),
+      ...(containersIn ? forContainers.flags : ['--volatile=overlay']),
       ...bootArgv({
         name,
         root: rootfs,
@@ -53,8 +51,7 @@ export class RigMachine {
     const machine = new RigMachine(
       spawn('sh', ['-ec', `${enter.join('')} exec systemd-nspawn "$@"`, 'sh', ...argv], {
         stdio: 'ignore',
-        // Otherwise the cgroup v1 controllers would be read-only inside the machine.
-        env: { ...process.env, ...(containersIn && { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' }) },
+        env: { ...process.env, ...(containersIn && forContainers.env) },
       }),
     );
     try {

@@ -5,7 +5,8 @@ import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { decryptSecret } from '../../../chains/ethereum/keys/keystore.ts';
 import { interopSecret } from '../ethereum/keys.ts';
 import { findConflicts } from '../ethereum/prysm/conflicts.ts';
-import { EthereumSite, indices, type MachineName } from './ethereum-site.ts';
+import { indices } from './ethereum-files.ts';
+import { EthereumSite, type MachineName } from './ethereum-site.ts';
 import { Operators } from './operators.ts';
 import { Workstation } from './workstation.ts';
 

@@ -44,7 +44,7 @@ export class SshClient {
    */
   async connect(
     name: string,
-    machine: RigMachine,
+    machine: Pick<RigMachine, 'run' | 'initPid'>,
     env: Readonly<Record<string, string>>,
   ): Promise<void> {
     const variables = Object.entries(env).map((pair) => pair.join('='));

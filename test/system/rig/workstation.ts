@@ -1,12 +1,16 @@
+import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { expect } from 'vitest';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { ensureVenv } from '../../infra/deploy/tools.ts';
-import { credentialsFile, startEmptyAccount } from '../../integration/accounts/empty-account.ts';
+import {
+  credentialsFile,
+  startEmptyAccount,
+  type AccountOptions,
+} from '../../integration/accounts/empty-account.ts';
 import type { SignIn } from '../../integration/accounts/profiles.ts';
 import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
 import { root } from '../../repo/docs/extract-commands.ts';
@@ -22,6 +26,7 @@ import { SsmPrograms } from './ssm-programs.ts';
  */
 
 type Account = Awaited<ReturnType<typeof startEmptyAccount>>;
+type StationMachine = Pick<RigMachine, 'run' | 'initPid' | 'powerOff'> & Partial<LocalMachine>;
 
 /**
  * A file replaces EC2's metadata service. On bare metal the real agent writes exactly this file.
@@ -50,7 +55,7 @@ export class Workstation {
   readonly ssmTraffic: string[] = [];
   readonly #ssh = new SshClient(join(this.dir, 'ssh'));
   readonly #ssmPrograms = new SsmPrograms(() => this.aws.inventory);
-  readonly #machines = new Map<string, { id: string; machine: RigMachine }>();
+  readonly #machines = new Map<string, { id: string; machine: StationMachine }>();
   readonly #signIns = new Map<string, SignIn>();
   #signedIn: SignIn | undefined;
   #env: NodeJS.ProcessEnv = {};
@@ -61,12 +66,13 @@ export class Workstation {
     return this.#aws;
   }
 
-  async open(): Promise<void> {
+  /** @param command the script that `baton` runs. */
+  async open(command = `${root}/cli/baton.ts`): Promise<void> {
     const { dir } = this;
     for (const folder of ['stack', 'bin', 'home', 'tmp']) mkdirSync(join(dir, folder));
     writeFileSync(
       join(dir, 'bin', 'baton'),
-      `#!/bin/sh\nexec ${process.execPath} ${root}/cli/baton.ts "$@"\n`,
+      `#!/bin/sh\nexec ${process.execPath} ${command} "$@"\n`,
       { mode: 0o755 },
     );
     this.#ssh.install(join(dir, 'bin'));
@@ -93,9 +99,15 @@ export class Workstation {
   }
 
   /** The account runs the ejected functions, so `baton eject` comes first. */
-  async startAccount(): Promise<void> {
-    this.#aws = await startEmptyAccount(this.dir, this.cwd, (id) => this.#createAgent(id));
+  async startAccount(options?: AccountOptions): Promise<void> {
+    this.#aws = await startEmptyAccount(this.dir, this.cwd, (id) => this.#createAgent(id), options);
     this.use(this.#aws.env);
+  }
+
+  /** The servers on this loopback that a machine must reach. */
+  async listUrls(): Promise<string[]> {
+    const urls = Object.values(this.aws.endpoints).filter((value) => URL.canParse(value));
+    return [...new Set(urls), await this.#ssmPrograms.listen()];
   }
 
   /** Sets variables for the commands that follow. */
@@ -127,16 +139,25 @@ export class Workstation {
       typing,
     );
     if (process.env['BATON_RIG_TRANSCRIPT']) process.stderr.write(`$ ${line}\n${output}\n`);
-    expect(code, `${line}\n${output.slice(-3_000)}`).toBe(expectedCode);
+    assert.equal(code, expectedCode, `${line}\n${output.slice(-3_000)}\nexit ${code}`);
     return output;
   }
 
   async boot(name: string, id: string, binds: readonly string[]): Promise<void> {
     const sharedIn = basename(this.dir);
     const machine = await RigMachine.boot({ rootfs: rootfs(), name, clock, binds, sharedIn });
+    await this.attach(name, id, machine);
+  }
+
+  /** Points a running machine's services at the account. */
+  async attach(name: string, id: string, machine: StationMachine): Promise<void> {
     this.#machines.set(name, { id, machine });
     const variables = Object.entries(this.#buildEnv(id)).map((pair) => pair.join('='));
-    await this.on(name, `systemctl set-environment ${variables.join(' ')}`);
+    await this.on(
+      name,
+      `echo DefaultEnvironment=${variables.join(' ')} >>/etc/systemd/system.conf
+      systemctl set-environment ${variables.join(' ')}`,
+    );
   }
 
   /**
@@ -189,8 +210,9 @@ export class Workstation {
     if (!booted) return undefined;
     const { account, role } = this.aws.inventory.records.get(id) ?? {};
     return {
-      reachable: () => role !== undefined,
-      state: () => 'running',
+      reachable: () => role !== undefined && booted.machine.reachable?.() !== false,
+      state: () => booted.machine.state?.() ?? 'running',
+      boot: async () => booted.machine.boot?.(),
       powerOff: () => booted.machine.powerOff(),
       run: async (script, given, limitMs) => {
         const keys = credentialsFile(this.aws.cloud, {

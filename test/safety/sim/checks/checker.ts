@@ -110,7 +110,7 @@ export class InvariantChecker {
     for (const machine of this.#options.machines.values()) {
       if (machine.guard && machine.up && machine.guard.maySign()) mayCount += 1;
     }
-    if (mayCount < 2) {
+    if (mayCount < 2 || this.#options.config().custody === 'gate') {
       this.#overlapped = false;
       return;
     }
@@ -203,7 +203,11 @@ export class InvariantChecker {
 
   onWrite(write: TableWrite): void {
     this.#freeze.onWrite(write, this.#options.scheduler.nowMs);
-    if (write.pk !== itemKeys.lease(this.#options.config().id)) return;
+    const { id, nodes } = this.#options.config();
+    const member = nodes.find((node) => write.pk === itemKeys.member(id, node.id));
+    const memberTerm = write.after?.['sealed']?.M?.['term']?.N;
+    if (member && memberTerm) this.publish(member.id, Number(memberTerm));
+    if (write.pk !== itemKeys.lease(id)) return;
     const before = write.before && (unmarshall(write.before) as Lease);
     const after = write.after && (unmarshall(write.after) as Lease);
     // A wake-up signal is not a transition.
@@ -265,7 +269,7 @@ export class InvariantChecker {
     const { approvals } = this.#options;
     const config = this.#options.config();
     const { policy } = config;
-    if (policy.mode === 'auto') return;
+    if (policy.mode === 'auto' || after.claim === endClaim) return;
     const isMidMove = ['FENCING', 'FENCED'].includes(previous.phase) && previous.claim !== endClaim;
     if (isMidMove && [previous.candidate, previous.holder].includes(after.candidate)) return;
     const approved = this.#approvedMove;
@@ -349,6 +353,11 @@ export class InvariantChecker {
   #onSettled({ holder, term }: Lease): void {
     if (this.#signedTerms.has(`${holder}/${term}`)) return;
     this.violate(`term ${term} is settled, and ${this.#getName(holder)} has signed nothing in it`);
+  }
+
+  /** The last holder gets a plain key, which the proof that ended the lease does not cover. */
+  onHandBack(): void {
+    this.#fenced = false;
   }
 
   /** Registers a key that was released before the run began. */

@@ -20,7 +20,7 @@ export const isAllowedForOperator = (action: string, input: Input, arn: string):
   };
   const names = Object.values((input['ExpressionAttributeNames'] ?? {}) as Record<string, string>);
   const isWholeItem = input['ProjectionExpression'] === undefined;
-  if (arn.includes('/custodian/') && /^(config#|fleet$)/.test(pk)) return true;
+  if (arn.includes('/custodian/') && !pk.startsWith('approval#')) return true;
   if (action === 'PutItem') {
     const items = ['breaker#clearance', 'breaker#suspicions', 'table'];
     return items.includes(pk) || /^(pause|quarantine|breaker#lifted)#/.test(pk);

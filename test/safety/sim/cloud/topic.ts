@@ -1,25 +1,12 @@
+import { listOpenPages, type TopicMessage } from '../../../support/pages.ts';
 import type { Input } from './clients.ts';
 import type { SimValidator } from '../node/validator.ts';
 import { alertingEnds } from './workflow.ts';
 import type { World } from '../world.ts';
 
-/** A message to the topic. Its attributes are those of core/approvals/notice.ts. */
-export interface Published {
+export interface Published extends TopicMessage {
   readonly atMs: number;
-  readonly subject: string;
-  readonly message: string;
-  readonly attributes: Readonly<Record<string, string | undefined>>;
 }
-
-const pagingKinds = ['waiting', 'trouble', 'ended'];
-
-/** Whether it wakes an operator. */
-export const isPage = ({ attributes }: Published): boolean => {
-  const { kind = '', severity = 'critical', over, update } = attributes;
-  return (
-    pagingKinds.includes(kind) && severity === 'critical' && over !== 'true' && update !== 'true'
-  );
-};
 
 type TopicHost = Pick<World, 'scheduler' | 'faults' | 'table' | 'log' | 'checkOutput'>;
 
@@ -46,16 +33,8 @@ export class SimTopic {
     return { MessageId: '1' };
   }
 
-  /** The notices that have woken an operator, and that Baton has not resolved since. */
   listOpenPages(): Published[] {
-    const open = new Map<string, Published>();
-    for (const notice of this.published) {
-      const { page, over } = notice.attributes;
-      const key = page ?? notice.subject;
-      if (over === 'true') open.delete(key);
-      else if (isPage(notice)) open.set(key, notice);
-    }
-    return [...open.values()];
+    return listOpenPages(this.published);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import { getChain } from '../../../../chains/registries/chains.ts';
@@ -10,6 +10,7 @@ import type { CreateDriver, Daemon, MachineOptions } from '../node/guard-run.ts'
 import { Machine } from '../node/machine.ts';
 import type { Proc } from '../node/proc.ts';
 import { AfterGuard } from '../operator/after-guard.ts';
+import { Docker } from '../operator/docker.ts';
 import { createExec, openValidatorUnit } from '../operator/guard-host.ts';
 import { currentMachine } from '../operator/sandbox.ts';
 import {
@@ -18,11 +19,12 @@ import {
   printed,
   MachineSystemd,
   unitName,
+  type MainProcess,
 } from '../operator/systemd.ts';
 import { ClientProcess } from './client-process.ts';
 import { clientUser, currentSockets, type Handler } from './loopback.ts';
 import type { Request, Sockets } from './loopback.ts';
-import { beaconUrl, clientUrl, publicUrl, type Network } from './network.ts';
+import { beaconUrl, clientUrl, publicUrl, type DriverModel, type Network } from './network.ts';
 import type { After } from '../../../../local/systemd/host.ts';
 import type { UnitDefinition } from '../../../../local/systemd/definition.ts';
 
@@ -31,9 +33,9 @@ import type { UnitDefinition } from '../../../../local/systemd/definition.ts';
 export interface ClientOptions {
   readonly network: Network;
   readonly folder: string;
-  readonly unitSettings: string;
-  /** Absent without Baton. */
-  readonly createDriver: CreateDriver | undefined;
+  readonly model: DriverModel;
+  readonly hasOwnKey: boolean;
+  readonly createDriver: CreateDriver;
   readonly onSigned: (machine: ClientMachine, isCurrent: boolean) => void;
   readonly onUnknownProgram: (commandLine: string) => void;
 }
@@ -44,20 +46,22 @@ const fenceStopMs = { guard: 10_000, client: 2_000 };
 const pollMs = 50;
 
 export class ClientMachine extends Machine implements Daemon {
-  readonly process: ClientProcess;
-  readonly guardFile: Daemon['guardFile'] & { readonly paths: { readonly stateDir: string } };
-  readonly createDriver: CreateDriver | undefined;
+  process!: ClientProcess;
+  guardFile!: Daemon['guardFile'] & { readonly paths: { readonly stateDir: string } };
+  driverOptions: Daemon['driverOptions'];
+  readonly createDriver: CreateDriver;
   /** Loading takes minutes. A run checks at its end that somebody signs. */
   override readonly maxSilentMs = Infinity;
-  systemd: MachineSystemd;
+  systemd!: MachineSystemd;
   isBeaconDown = false;
   readonly #client: ClientOptions;
-  readonly #definition: UnitDefinition;
+  #docker: Docker | undefined;
+  #definition!: UnitDefinition;
   /** It starts after the guard is ready, and stops before the guard if both are to stop. */
-  readonly #isAfterGuard: boolean;
+  #isAfterGuard = false;
   readonly #keyDir: string;
   /** systemd starts the client at boot, and so does a rejoin. */
-  readonly #isEnabled: boolean;
+  #isEnabled = false;
   #kernel: Proc | null = null;
   #afterGuard!: AfterGuard;
   #guardServer: Handler | null = null;
@@ -65,14 +69,21 @@ export class ClientMachine extends Machine implements Daemon {
   #isShuttingDown = false;
 
   constructor(options: MachineOptions, client: ClientOptions) {
-    super(options);
-    const { name } = this;
-    const hasOwnKey = client.createDriver === undefined;
-    const [home, stateDir] = [join(client.folder, name), join(client.folder, `${name}-state`)];
-    const keyDir = join(client.folder, `${name}-run`);
-    for (const folder of [home, stateDir]) mkdirSync(folder);
+    super({ ...options, folder: join(client.folder, `${options.node.name}-state`) });
     this.#client = client;
-    this.#keyDir = keyDir;
+    this.#keyDir = join(client.folder, `${this.name}-run`);
+    this.createDriver = (real) => client.createDriver({ ...real, ...this.driverOptions });
+    this.daemon = this;
+    this.#install(client.hasOwnKey);
+  }
+
+  #install(hasOwnKey: boolean): void {
+    const { name, options } = this;
+    const [client, keyDir] = [this.#client, this.#keyDir];
+    const { unitSettings = '', isInContainer, hasDistinctKeys } = client.model;
+    const [home, stateDir] = [join(client.folder, name), options.folder ?? ''];
+    if (!hasDistinctKeys) rmSync(home, { recursive: true, force: true });
+    for (const folder of [home, stateDir]) mkdirSync(folder, { recursive: true });
     this.#isEnabled = hasOwnKey || getChain(options.config).standbyRuns === true;
     this.guardMasked = hasOwnKey;
     this.process = new ClientProcess({
@@ -86,16 +97,39 @@ export class ClientMachine extends Machine implements Daemon {
         }),
     });
     const kind = hasOwnKey ? null : options.config.chain.kind;
-    this.#definition = defineValidator(this.process, kind, `${ownUnit}\n${client.unitSettings}`);
+    if (isInContainer) {
+      const { random } = options;
+      this.#docker = new Docker({
+        signer: this.process,
+        after: this.#after,
+        random,
+        restarts: false,
+      });
+    }
+    this.#definition = defineValidator(this.#main, kind, `${ownUnit}\n${unitSettings}`);
     this.#isAfterGuard = this.#definition
       .list('After')
       .some((unit) => unit.startsWith('baton-guard@'));
-    const { guardChain: chain, driverOptions } = this.process.client;
-    const { createDriver } = client;
-    this.createDriver = createDriver && ((real) => createDriver({ ...real, ...driverOptions }));
+    const { guardChain, driverOptions } = this.process.client;
+    const chain = { ...guardChain, ...(isInContainer && { clientUid: clientUser.uid }) };
+    this.driverOptions = driverOptions;
     this.guardFile = { unit: unitName, paths: { keyDir, stateDir }, chain };
     this.systemd = this.#newSystemd();
-    this.daemon = this;
+  }
+
+  /** Stands for the installer's hand-over and hand-back, once the client has stopped. */
+  reinstall({ hasOwnKey }: { hasOwnKey: boolean }): void {
+    const { pace } = this.process;
+    this.#install(hasOwnKey);
+    this.process.pace = pace;
+    this.#openAfterGuard();
+    this.nodeMasked = false;
+    this.startGuard();
+    if (this.runsOnStandby) this.systemd.start();
+  }
+
+  get #main(): MainProcess {
+    return this.#docker ?? this.process;
   }
 
   readonly #after: After = (lengthMs, action) => {
@@ -110,7 +144,7 @@ export class ClientMachine extends Machine implements Daemon {
 
   #newSystemd(): MachineSystemd {
     return new MachineSystemd({
-      main: this.process,
+      main: this.#main,
       definition: this.#definition,
       after: this.#after,
       nowMs: () => this.options.scheduler.nowMs,
@@ -132,7 +166,7 @@ export class ClientMachine extends Machine implements Daemon {
   }
 
   openUnit(config: GuardConfig, clock: Clock): ValidatorUnit {
-    const [program = ''] = this.process.commandLine.split(' ');
+    const [program = ''] = this.#main.commandLine.split(' ');
     const isRunning = (): boolean => this.systemd.isRunning;
     const { stopSentinel } = this.systemd;
     return openValidatorUnit(config, { clock, disk: this.disk, program, isRunning, stopSentinel });
@@ -167,6 +201,7 @@ export class ClientMachine extends Machine implements Daemon {
   #run(argv: readonly string[], reply: (result: CommandResult) => void, input: string): boolean {
     const [program, ...args] = argv;
     if (program === 'systemctl') return this.systemd.systemctl(args, reply);
+    if (program === '/usr/bin/docker') return this.#docker?.docker(args, reply) === true;
     if (program === 'sync') {
       reply(printed());
       return true;
@@ -176,15 +211,20 @@ export class ClientMachine extends Machine implements Daemon {
     return true;
   }
 
-  onBoot(): void {
-    this.#kernel = this.program('kernel');
-    this.#isShuttingDown = false;
-    this.systemd = this.#newSystemd();
+  #openAfterGuard(): void {
     this.#afterGuard = new AfterGuard({
       systemd: this.systemd,
       after: this.#after,
       keyDir: this.#keyDir,
     });
+  }
+
+  onBoot(): void {
+    this.#kernel = this.program('kernel');
+    this.#isShuttingDown = false;
+    this.systemd = this.#newSystemd();
+    this.#openAfterGuard();
+    this.#docker?.onBoot();
     // The first boot stands for the installation.
     if (this.#isEnabled && this.host.boots > 1) this.systemd.start();
   }
@@ -260,6 +300,7 @@ export class ClientMachine extends Machine implements Daemon {
 
   fence(): boolean {
     this.systemd.kill();
+    this.#docker?.stop(0, () => undefined);
     this.#afterGuard.wipeKey();
     return true;
   }

@@ -46,6 +46,30 @@ const maxRepeats = 12;
 /** From the loss of power until EC2 reports `stopped`, as in bench:uptime. */
 const stopReportMs = 18_000;
 
+interface ValidatorsFile {
+  readonly validators: [{ nodes: object[] } & Record<string, unknown>];
+}
+
+const buildFile = (
+  { setup, policy, model, arrangement }: Plan,
+  network: Network,
+): ValidatorsFile => {
+  const file = yaml({
+    ...(arrangement === 'active-active' && { custody: 'gate' }),
+    chain: network.chain,
+    policy: {
+      ...model.policy,
+      mode: setup === 'auto' ? 'auto' : 'approve',
+      approvers: ['role/approver'],
+      onControlPlaneLoss: policy,
+      powerOn: true,
+    },
+    timing: { ...model.timing, quietWaitMs: 0 },
+  }) as ValidatorsFile;
+  if (arrangement === 'one-node' || arrangement === 'refused') file.validators[0].nodes.pop();
+  return file;
+};
+
 export class Deployment {
   readonly world: World;
   readonly plan: Plan;
@@ -53,6 +77,13 @@ export class Deployment {
   readonly model: DriverModel;
   readonly network: Network;
   readonly hasBaton: boolean;
+  /** The content of validators.yaml. */
+  readonly file: ValidatorsFile;
+  readonly folder: string;
+  /** A lease decides who signs. */
+  hasLease: boolean;
+  /** Collects the machines whose duties reach the chain. */
+  readonly signers = new Set<ClientMachine>();
   readonly machines: readonly ClientMachine[];
   /** When the last fault that ends by itself is over. */
   busyUntilMs = 0;
@@ -72,33 +103,27 @@ export class Deployment {
   readonly #approvers: ApproverKind[];
 
   constructor({ plan, network, folder, createDriver }: DeploymentOptions) {
-    const { seed, setup, policy, model, hosting } = plan;
+    const { seed, setup, model, hosting } = plan;
     this.plan = plan;
     this.model = model;
     this.network = network;
     this.hasBaton = setup !== 'plain';
     this.#approvers = setup === 'unanswered' ? [] : ['honest'];
-    const mode = setup === 'auto' ? 'auto' : 'approve';
-    const file = yaml({
-      chain: network.chain,
-      policy: {
-        ...model.policy,
-        mode,
-        approvers: ['role/approver'],
-        onControlPlaneLoss: policy,
-        powerOn: true,
-      },
-      timing: { ...model.timing, quietWaitMs: 0 },
-    });
-    const [parsed] = parseValidatorsFile(file, registry).validators;
+    this.folder = folder;
+    const isNew = plan.arrangement !== undefined;
+    this.hasLease = !isNew;
+    this.file = buildFile(plan, network);
+    const [parsed] = parseValidatorsFile(this.file, registry).validators;
     if (!parsed) throw new TypeError('the file has no validator');
     const config = toHostedConfig(parsed, hosting);
+    const mode = setup === 'auto' ? 'auto' : 'approve';
     const people = { answerers: this.#approvers, approveAfterMs, attests: true };
     this.world = new World({
       seed,
       scenario: { ...getScenario('watched'), mode, config, ...people },
       switches: { drift: 0.001, ...plan.switches },
       otherChain: {
+        isNew,
         key: network.key,
         publicKey: network.publicKey,
         watermark: network.watermark,
@@ -108,8 +133,9 @@ export class Deployment {
           new ClientMachine(options, {
             network,
             folder,
-            unitSettings: model.unitSettings ?? '',
-            createDriver: this.hasBaton ? createDriver : undefined,
+            model,
+            hasOwnKey: !this.hasBaton || (isNew && options.node.name === config.holder),
+            createDriver,
             onSigned: (machine, isCurrent) => this.#onSigned(machine, isCurrent),
             onUnknownProgram: (line) => this.world.checker.violate(`${line} is not simulated`),
           }),
@@ -142,7 +168,7 @@ export class Deployment {
           }) as Promise<Response>,
     );
     // Duty health has its own simulation, in test/system/watch/.
-    delete probes.openVantage;
+    if (caller.actor !== 'person') delete probes.openVantage;
     return probes;
   }
 
@@ -184,7 +210,8 @@ export class Deployment {
       this.#noteFailure();
       this.network.tick();
       world.table.converge();
-      if (this.hasBaton && this.machines.every((machine) => machine.canSign())) {
+      const able = this.machines.filter((machine) => machine.canSign());
+      if (able.length > 1 && world.config.custody !== 'gate') {
         world.checker.violate('both clients have the key');
       }
       this.#tick();
@@ -192,7 +219,7 @@ export class Deployment {
   }
 
   #noteFailure(): void {
-    if (this.#isSigning || this.#lastDutyMs < 0) return;
+    if (!this.hasLease || this.#isSigning || this.#lastDutyMs < 0) return;
     const { holder, world } = this;
     const isDown = holder.up && holder.process.stage !== 'running';
     if (isDown && ['HELD', 'RELEASED'].includes(world.lease().phase))
@@ -204,7 +231,9 @@ export class Deployment {
     if (isCurrent) {
       this.#lastDutyMs = this.nowMs;
       this.lastSigner = machine;
+      this.signers.add(machine);
     }
+    if (!this.hasLease) return;
     // With distinct keys the stash decides who signs, and the lease follows.
     if (this.model.hasDistinctKeys && machine !== this.holder) return;
     this.world.checker.onDuty(machine, 'a duty');

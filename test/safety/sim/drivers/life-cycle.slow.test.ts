@@ -1,135 +1,189 @@
 import { describe, expect, test } from 'vitest';
 import { getChain } from '../../../../chains/registries/chains.ts';
-import { downtimeLabel, formatDowntime } from '../../../../core/view/downtime.ts';
-import { advance } from '../unattended.ts';
-import type { Pace } from './client-process.ts';
-import type { Deployment } from './deployment.ts';
-import { firstStart } from './events.ts';
 import {
-  lifeSteps,
-  powerLoss,
-  recover,
-  runLifeStep,
-  start,
-  switchover,
-  waitUntil,
-  type LifeStep,
-  type StepOutcome,
-} from './life-cycle.ts';
-import { driverNames, models, type DriverName } from './models.ts';
+  downtimeLabel,
+  formatDowntime,
+  getAttemptDowntimeMs,
+} from '../../../../core/view/downtime.ts';
+import { actions, runStep, strike } from '../../../support/life-cycle/actions.ts';
+import { checkOutcome } from '../../../support/life-cycle/check.ts';
+import { beginLife, listNewMessages, type Life } from '../../../support/life-cycle/life.ts';
+import { rows, type Arrangement, type RowName } from '../../../support/life-cycle/rows.ts';
+import { listSteps, type StepName } from '../../../support/life-cycle/steps.ts';
+import { listAttempts } from '../on-call.ts';
+import { advance } from '../unattended.ts';
+import { cometbftMembers } from './clients/cometbft.ts';
+import type { Deployment } from './deployment.ts';
+import { SimEnvironment } from './environment.ts';
+import { firstStart } from './events.ts';
+import { models } from './models.ts';
+import type { DriverModel } from './network.ts';
 import { planEvent } from './plan.ts';
 import { withDeployment } from './simulate.ts';
 
-/** Every figure that the operator gets after a step is within two duties of the chain's. */
-const checkDowntime = ({ model }: Deployment, step: LifeStep, outcome: StepOutcome) => {
-  const { missedMs, downtimesMs, notices } = outcome;
+/** Rocket Pool's row ends with the installer's refusal, and the simulator has no installer. */
+const rowModels: Readonly<Record<Exclude<RowName, 'rocket-pool'>, DriverModel>> = {
+  'cometbft-one-node': models.cometbft,
+  'cometbft-two-nodes': models.cometbft,
+  'cometbft-active-active': cometbftMembers,
+  'ethereum-signer': models['ethereum-signer'],
+  'ethereum-keymanager': models['ethereum-keymanager'],
+  'eth-docker': { ...models['ethereum-signer'], isInContainer: true },
+  solana: models.solana,
+  'near-producer': models.near,
+  'near-endorser': models['near-endorser'],
+  'polkadot-insert-key': models['polkadot-insert-key'],
+  'polkadot-distinct-keys': models['polkadot-distinct-keys'],
+  lightning: models.lightning,
+};
+
+interface Run {
+  readonly life: Life;
+  readonly deployment: Deployment;
+}
+
+/**
+ * Every downtime that the operator gets in these steps must be within two duties of the chain's.
+ * @returns how many messages state one.
+ */
+const take = async (
+  { life, deployment }: Run,
+  steps: readonly StepName[],
+  action?: () => Promise<unknown>,
+) => {
+  const { model, world, missedMs: beforeMs } = deployment;
+  const known = listAttempts(world).map(({ execution }) => execution);
+  const stated: string[] = [];
+  for (const step of steps) {
+    const { messages, faults } = await runStep(life, step, action);
+    expect([...faults, ...world.violations]).toEqual([]);
+    stated.push(
+      ...messages
+        .map(({ message }) => message)
+        .filter((text) => text.includes(`${downtimeLabel}:`)),
+    );
+  }
+  const missedMs = deployment.missedMs - beforeMs;
   const toleranceMs = 2 * (model.keyDutyMs ?? model.dutyMs);
-  for (const downMs of downtimesMs.filter((figure) => figure !== null)) {
-    expect(Math.abs(downMs - missedMs), step.title).toBeLessThanOrEqual(toleranceMs);
+  const title = `${steps.join()}: ${missedMs} ms`;
+  for (const attempt of listAttempts(world).filter(({ execution }) => !known.includes(execution))) {
+    const downMs = getAttemptDowntimeMs(attempt) ?? missedMs;
+    expect(Math.abs(downMs - missedMs), title).toBeLessThanOrEqual(toleranceMs);
   }
   const allowed: string[] = [];
   for (let offMs = -toleranceMs; offMs <= toleranceMs; offMs += 100) {
     allowed.push(formatDowntime(missedMs + offMs));
   }
-  const stated = notices.filter(({ message }) => message.includes(`${downtimeLabel}:`));
-  const wrong = stated.filter(({ message }) => !allowed.some((text) => message.includes(text)));
-  expect(wrong, `${step.title}: ${missedMs} ms`).toEqual([]);
+  expect(
+    stated.filter((text) => !allowed.some((one) => text.includes(one))),
+    title,
+  ).toEqual([]);
   return stated.length;
 };
 
-const checkStep = (deployment: Deployment, step: LifeStep, outcome: StepOutcome) => {
-  const { key, endings, notices } = outcome;
-  const holder = deployment.lastSigner?.id;
-  expect(outcome, step.title).toMatchObject({
-    ...{ problem: null, violations: [], conflicts: 0, openPages: [] },
-    status: { validators: [{ lease: { phase: 'HELD', holder } }] },
-  });
-  if (step.key !== 'either') expect(key, step.title).toBe(step.key);
-  const moves = key === 'moves' ? ['Done'] : [];
-  // Baton pages for the stash's part, and refuses every move until that is done.
-  if (deployment.model.hasDistinctKeys && step !== start) {
-    expect(
-      endings.filter((name) => name === 'Done'),
-      step.title,
-    ).toEqual(moves);
-    return;
-  }
-  expect(endings, step.title).toEqual(moves);
-  const kinds = notices.map(({ attributes }) => attributes['kind']);
-  if (step.isFault)
-    expect(
-      kinds.filter((kind) => kind === 'ended'),
-      step.title,
-    ).toHaveLength(moves.length);
-  else expect(kinds, step.title).toEqual(key === 'moves' ? ['waiting', 'answered', 'ended'] : []);
-};
-
-const live = (name: DriverName, steps: readonly LifeStep[], pace: Partial<Pace> = {}) => {
-  const plan = planEvent(models[name], firstStart, { seed: 1, setup: 'approve' });
+/** @param use continues after the hand-over. */
+const protect = (
+  model: DriverModel,
+  arrangement: Arrangement,
+  use: (run: Run) => Promise<unknown>,
+) => {
+  const plan = planEvent(model, firstStart, { seed: 1, setup: 'unanswered' });
+  const policy = arrangement === 'active-active' ? 'stop' : 'hold';
   // The downtime compares the clocks of different functions, which Lambda keeps in step.
-  const changes = { pace: { ...plan.pace, ...pace }, switches: { drift: 0, maxSkewMs: 10 } };
-  return withDeployment({ ...plan, ...changes }, async (deployment) => {
-    let downtimes = 0;
-    for (const step of steps) {
-      const outcome = await runLifeStep(deployment, step);
-      checkStep(deployment, step, outcome);
-      downtimes += checkDowntime(deployment, step, outcome);
-    }
-    return { downtimes };
+  const switches = { drift: 0, maxSkewMs: 10 };
+  return withDeployment({ ...plan, arrangement, policy, switches }, async (deployment) => {
+    const run = { deployment, life: beginLife(arrangement, new SimEnvironment(deployment)) };
+    await take(run, ['watch']);
+    await take(run, ['hand over']);
+    await run.life.environment.eventually(async () => {
+      const [status] = (await run.life.environment.readStatus()).validators;
+      expect(status?.duty?.wouldHaveFailedOver.filter(({ endedMs }) => !endedMs)).toEqual([]);
+    }, 30_000);
+    await use(run);
   });
 };
 
-test.each(driverNames)('the life of %s', async (name) => {
-  const { downtimes } = await live(name, lifeSteps);
-  expect(downtimes > 0).toBe(!getChain({ id: name, chain: models[name] }).countsWork);
+test.each([
+  ...Object.entries(rowModels).map(
+    ([name, model]) => [name, model, rows[name as RowName].arrangement] as const,
+  ),
+  ['solana-alpenglow', models['solana-alpenglow'], 'standby'] as const,
+  ['any daemon', models.systemd, 'standby'] as const,
+])('the life of %s', (id, model, arrangement) =>
+  protect(model, arrangement, async (run) => {
+    let downtimes = 0;
+    for (const step of listSteps(arrangement)
+      .slice(2)
+      .filter((name) => name !== 'return')) {
+      // A single node's outage lasts until it returns.
+      downtimes += await take(run, step === 'lose power' ? [step, 'return'] : [step]);
+    }
+    const isMeasured =
+      arrangement !== 'active-active' && !getChain({ id, chain: model }).countsWork;
+    expect(downtimes > 0).toBe(isMeasured);
+  }),
+);
+
+test('a daemon may need longer for its start than the deadline of Verify', () => {
+  const model = { ...models.systemd, pace: { ...models.systemd.pace, loadMs: 250_000 } };
+  return protect(model, 'standby', (run) => take(run, ['switch over']));
 });
 
-test('a daemon may need longer for its start than the deadline of Verify', () =>
-  live('systemd', [start, switchover], { loadMs: 250_000 }));
-
 describe('proxies that cannot reach a healthy lnd', () => {
-  const breakProxies = (names: string[], meanwhile?: LifeStep): LifeStep => ({
-    title: `${names.join()} broken`,
-    key: meanwhile?.key ?? 'stays',
-    isFault: names.length > 1,
-    run: async (deployment) => {
-      const { world, network } = deployment;
-      for (const name of names) network.brokenProxies?.add(name);
-      await advance(world, 100_000);
-      expect(world.topic.listOpenPages()).toHaveLength(names.length - 1);
-      world.beforeState('Verify', () => network.brokenProxies?.delete('west'));
-      await meanwhile?.run(deployment);
-      network.brokenProxies?.clear();
-    },
-  });
+  const breakProxies = async ({ life, deployment: { world, network } }: Run, names: string[]) => {
+    for (const name of names) network.brokenProxies?.add(name);
+    await advance(world, 100_000);
+    expect(listNewMessages(life)).toHaveLength(names.length - 1);
+    expect(world.topic.listOpenPages()).toHaveLength(names.length - 1);
+    life.knownMessages = world.published.length;
+  };
 
   test('start no failover, and page only if all are broken', () =>
-    live('lightning', [start, breakProxies(['east']), breakProxies(['east', 'west'])]));
+    protect(models.lightning, 'standby', async (run) => {
+      await breakProxies(run, ['east']);
+      await breakProxies(run, ['east', 'west']);
+      run.deployment.network.brokenProxies?.clear();
+      await checkOutcome(run.life);
+      expect(listAttempts(run.deployment.world)).toEqual([]);
+    }));
 
   test('do not hide a later loss of its machine', () =>
-    live('lightning', [start, breakProxies(['east', 'west'], powerLoss)]));
+    protect(models.lightning, 'standby', async (run) => {
+      const { world, network } = run.deployment;
+      await breakProxies(run, ['east', 'west']);
+      world.beforeState('Verify', () => network.brokenProxies?.delete('west'));
+      await actions['lose power'](run.life);
+      network.brokenProxies?.clear();
+      await actions.return(run.life);
+      await checkOutcome(run.life);
+      expect([run.life.holder, world.violations]).toEqual(['birch', []]);
+    }));
 });
 
 describe('a planned restart of neard', () => {
-  const restart = (fault?: (deployment: Deployment) => Promise<unknown>): LifeStep => ({
-    title: 'the restart',
-    key: fault ? 'moves' : 'stays',
-    isFault: fault !== undefined,
-    run: async (deployment) => {
-      const { holder, network, world } = deployment;
-      network.planRestart?.(holder.name);
-      await waitUntil(deployment, () => holder.process.stage === 'loading');
-      await advance(world, 30_000);
-      expect(holder.process.stage).toBe('loading');
-      await fault?.(deployment);
-      await recover(deployment);
-    },
-  });
+  const beginRestart = async ({ life, deployment: { holder, network, world } }: Run) => {
+    network.planRestart?.(holder.name);
+    await life.environment.eventually(() => expect(holder.process.stage).toBe('loading'));
+    await advance(world, 30_000);
+    expect(holder.process.stage).toBe('loading');
+  };
 
-  test('starts no failover, and sends no message', () => live('near', [start, restart()]));
+  test('starts no failover, and sends no message', () =>
+    protect(models.near, 'standby', async (run) => {
+      await beginRestart(run);
+      await checkOutcome(run.life);
+      expect([...listNewMessages(run.life), ...listAttempts(run.deployment.world)]).toEqual([]);
+    }));
 
-  test.each<[string, (deployment: Deployment) => Promise<unknown>]>([
-    ['a crash', async ({ holder }) => holder.process.end('crash', 1)],
-    ['a loss of power', (deployment) => powerLoss.run(deployment)],
-  ])('does not excuse %s', (_, fault) => live('near', [start, restart(fault)]));
+  test('does not excuse a crash', () =>
+    protect(models.near, 'standby', async (run) => {
+      await beginRestart(run);
+      await take(run, ['crash once'], () => strike(run.life, 'crash'));
+    }));
+
+  test('does not excuse a loss of power', () =>
+    protect(models.near, 'standby', async (run) => {
+      await beginRestart(run);
+      await take(run, ['lose power', 'return']);
+    }));
 });

@@ -44,6 +44,8 @@ export interface Client {
 export interface Network extends Enrolment {
   /** `chain` in validators.yaml. */
   readonly chain: Readonly<Record<string, unknown>>;
+  /** What the operator seals, if that is not `key` itself. */
+  readonly keyFile?: string;
   createClient(site: Site): Client;
   tick(): void;
   /** A healthy node of somebody else. */
@@ -74,6 +76,8 @@ export interface DriverModel {
   readonly hasDistinctKeys?: boolean;
   /** Lines for `[Service]`, from the unit that the client ships. */
   readonly unitSettings?: string;
+  /** The unit starts the client through Docker. */
+  readonly isInContainer?: boolean;
   /** What the client's guide sets in validators.yaml. */
   readonly policy?: object;
   readonly timing?: object;

@@ -1,3 +1,4 @@
+import type { Arrangement } from '../../../support/life-cycle/rows.ts';
 import { providerKinds } from '../../../support/power/providers.ts';
 import { Prng } from '../prng.ts';
 import type { Switches } from '../world.ts';
@@ -32,6 +33,8 @@ export interface Plan {
   readonly attester: AttesterKind;
   readonly pace: Pace;
   readonly steps: readonly Step[];
+  /** If set, the run begins before Baton, with an empty table. */
+  readonly arrangement?: Arrangement;
   readonly switches?: Partial<Switches>;
 }
 

@@ -6,7 +6,7 @@ import type { Prng } from '../prng.ts';
 import { robin } from '../operators.ts';
 import { followAdvice, repair } from '../repair.ts';
 import { advance } from '../unattended.ts';
-import { isPage } from '../cloud/topic.ts';
+import { isPage } from '../../../support/pages.ts';
 import type { World } from '../world.ts';
 import { isDeclaredSafe } from './checker.ts';
 import { startDrain, type Command } from './commands.ts';

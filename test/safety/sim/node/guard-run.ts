@@ -91,6 +91,8 @@ export interface Daemon {
   /** Its part of the guard's file. */
   readonly guardFile: Readonly<Record<string, unknown>>;
   readonly createDriver?: CreateDriver | undefined;
+  /** How the guard of an active-active member reaches it. */
+  readonly driverOptions?: object | undefined;
   openSuccession(): Succession;
   setStartLock(isLocked: boolean): void;
   /** The key in the memory of its process. */
@@ -353,7 +355,7 @@ export class GuardRun {
     if (memberTable) {
       const { folder } = this.#machine.options;
       if (folder === undefined) throw new TypeError('a member needs a real folder');
-      const node = this.#connectNode();
+      const node = { ...this.#connectNode(), ...this.#machine.daemon?.driverOptions };
       return createMemberGuard(parts, { reporter, log, openKey, memberTable, folder, node });
     }
     return new Guard({

@@ -1,6 +1,5 @@
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import type { Prng } from '../prng.ts';
-import type { Signer } from './signer.ts';
 import { failure, printed, type MainProcess } from './systemd.ts';
 import type { After } from '../../../../local/systemd/host.ts';
 
@@ -10,7 +9,7 @@ import type { After } from '../../../../local/systemd/host.ts';
  */
 
 export interface DockerOptions {
-  readonly signer: Signer;
+  readonly signer: MainProcess;
   readonly after: After;
   readonly random: Prng;
   /** The container is permanent and has `--restart always`; otherwise it is run with `--rm`. */
@@ -92,9 +91,12 @@ export class Docker implements MainProcess {
   #launch(): void {
     if (this.#isRunning) return;
     this.#status = 'running';
-    this.#options.signer.start(() => {
-      this.#onContainerExit();
-    });
+    this.#options.signer.start(
+      () => {
+        this.#onContainerExit();
+      },
+      () => undefined,
+    );
   }
 
   #onContainerExit(): void {

@@ -4,6 +4,7 @@ import { toAddress } from '../../../../../chains/cometbft/protocol/identity.ts';
 import type { ConnectionOptions } from '../../../../../chains/cometbft/node/privval/connection.ts';
 import { voteTypes, type Vote } from '../../../../../chains/cometbft/node/privval/read.ts';
 import { untilAborted } from '../../../../../chains/interface/node/driver.ts';
+import { getJson } from '../../../../../chains/shared/rpc/http.ts';
 import { consensusState } from '../../../../support/chains/cometbft-round.ts';
 import { makeCommit, makeStatus, makeValidators } from '../../../../support/chains/cometbft-rpc.ts';
 import { countRepeats } from '../../../../system/chains/fakes/node-head.ts';
@@ -58,12 +59,19 @@ const ask = async (site: Site, url: string, duty?: Duty): Promise<boolean> => {
 class Hub implements Network {
   readonly chain = { kind: 'cometbft', chainId, publicKey };
   readonly key = seed;
+  readonly keyFile = seed.toString('base64');
   readonly watermark = { kind: 'consensus', height: firstHeight, round: 0, step: 3 } as const;
   readonly #nodes: { readonly site: Site; lastRequest: string }[] = [];
   readonly #signed: number[] = [];
   readonly #committed = new Set<number>();
   #ticks = firstHeight * ticksPerBlock;
   #requests = 0;
+  readonly #isAgreed: (height: number) => boolean;
+
+  /** @param isAgreed whether all nodes ask for the same block at this height. */
+  constructor(isAgreed: (height: number) => boolean = () => false) {
+    this.#isAgreed = isAgreed;
+  }
 
   get #head(): number {
     return Math.floor(this.#ticks / ticksPerBlock);
@@ -84,7 +92,7 @@ class Hub implements Network {
     return {
       commandLine: `/usr/local/bin/gaiad start --home ${site.home}`,
       guardChain: { ...this.chain, socket: 'unix:///run/privval.sock', rpc: clientUrl },
-      driverOptions: { dial },
+      driverOptions: { dial, fetchJson: getJson },
       hasKey: () => hasOwnKey,
       onStage: (stage) => {
         if (stage !== 'running' || hasOwnKey) return;
@@ -111,7 +119,10 @@ class Hub implements Network {
     this.#requests += 1;
     const isSigned = site.hasOwnKey
       ? this.#signed.at(-1) !== height
-      : await ask(site, '/vote', { height, fill: this.#requests % 256 });
+      : await ask(site, '/vote', {
+          height,
+          fill: this.#isAgreed(height) ? 0 : this.#requests % 256,
+        });
     if (!isSigned) return;
     this.#signed.push(height);
     if (height > this.#head) this.#committed.add(height);
@@ -140,7 +151,7 @@ class Hub implements Network {
   }
 
   countConflicts(): number {
-    return countRepeats(this.#signed);
+    return countRepeats(this.#signed.filter((height) => !this.#isAgreed(height)));
   }
 }
 
@@ -151,4 +162,10 @@ export const cometbft: DriverModel = {
   pace: { loadMs: 30_000, replayMs: 0, stopMs: 2_000, adminMs: 0 },
   allowsAuto: true,
   createNetwork: () => new Hub(),
+};
+
+/** Active-active members agree on every second block, and each then gets its signature. */
+export const cometbftMembers: DriverModel = {
+  ...cometbft,
+  createNetwork: () => new Hub((height) => height % 2 === 0),
 };

@@ -1,16 +1,15 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { CommandResult } from '../../../../../adapters/os/commands.ts';
-import { root } from '../../../../../adapters/os/installation.ts';
+import { Guide } from '../../../../support/guide.ts';
 import { failure, printed } from '../../operator/systemd.ts';
 import { json, type Request, type Response } from '../loopback.ts';
 import type { Client, DriverModel, Network, Site } from '../network.ts';
 
 /** lnd with the settings of its guide. Each vantage is a proxy to bitcoind, and to the lnd that runs. */
 
-const guide = readFileSync(join(root, 'docs/guides/other-chains.md'), 'utf8');
-const [, validatorsFile = ''] = /^## Lightning[^]*?```yaml\n([^]*?)```/m.exec(guide) ?? [];
+const validatorsFile = Guide.read('docs/guides/other-chains.md').block('Lightning', 'yaml');
 const [settings] = (
   parse(validatorsFile) as { validators: [Record<'chain' | 'policy' | 'timing', Network['chain']>] }
 ).validators;

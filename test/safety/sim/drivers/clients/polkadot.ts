@@ -8,6 +8,7 @@ import {
   sessionBlocks,
   type FakePolkadotNode,
 } from '../../../../system/chains/fakes/polkadot/server.ts';
+import { deriveSessionKeys } from '../../../../system/chains/fakes/polkadot/session-keys.ts';
 import { replyTo } from '../../../../system/chains/fakes/rpc-server.ts';
 import { json, type Request, type Response } from '../loopback.ts';
 import { clientUrl, publicUrl } from '../network.ts';
@@ -18,7 +19,7 @@ const blockMs = 6_000;
 /** A node reports that it is syncing only if its peers are further ahead than this. */
 const syncingLag = 5;
 const catchUp = { waits: 0, speed: 20 };
-const firstKeys = createSessionKeys('amber');
+const firstKeys = deriveSessionKeys();
 
 const serve = (node: FakePolkadotNode, { body }: Request): Response =>
   json(replyTo(body, (method, params) => node.answer(method, (params ?? []) as unknown[])));
@@ -55,7 +56,7 @@ class Relay implements Network {
     const { name, home, keyDir, process } = site;
     const [fake, mode] = [this.#fake, this.#mode];
     const hasOwnKey = site.hasOwnKey || mode === 'distinct-keys';
-    const keys = hasOwnKey ? createSessionKeys(name) : firstKeys;
+    const keys = mode === 'distinct-keys' && name !== 'amber' ? createSessionKeys(name) : firstKeys;
     const node = fake.node({ name, keystore: hasOwnKey ? join(home, 'keystore') : keyDir });
     this.#sites.set(name, site);
     if (hasOwnKey) {
@@ -138,7 +139,7 @@ class Relay implements Network {
 
   /** Polkadot's own procedure makes fresh keys each time. */
   setKeys(name: string): number {
-    const node = this.#fake.nodes.find((candidate) => candidate.name === name);
+    const node = this.#fake.nodes.findLast((candidate) => candidate.name === name);
     if (node) this.#fake.setKeys(node.rotate());
     return (2 * sessionBlocks + 3) * blockMs;
   }

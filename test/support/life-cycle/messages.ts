@@ -1,0 +1,85 @@
+import type { TopicMessage } from '../pages.ts';
+import type { Arrangement } from './rows.ts';
+import type { StepName } from './steps.ts';
+
+/** Which messages an operator must get in each step, and which may come if it takes long enough. */
+
+/** The topic's attributes name no cause, so the subject tells the messages apart. */
+const subjects = {
+  resolved: /^(resolved,|No longer) /,
+  request: /^approval needed /,
+  approved: /^approval of \S+ is approved/,
+  withdrawn: /^approval of \S+ is closed/,
+  switchover: /^switchover done/,
+  failover: /^failover done/,
+  refused: /^Refused /,
+  down: /: not signing$| is down$/,
+  noMember: / is failing$/,
+  missedDuties:
+    /: (missing .*duties|missed a proposal|delinquent|votes are lagging|heading for a penalty|low rewards)/,
+  distress: / is in distress$/,
+  silentGuard: / is missing a guard$/,
+};
+type Label = keyof typeof subjects;
+
+interface Expectation {
+  /** Exactly once each. */
+  readonly required: readonly Label[];
+  /** At most once each. */
+  readonly allowed: readonly Label[];
+}
+
+/** An outage shows in the duty health, also after its step has ended. */
+const aftermath: readonly Label[] = ['missedDuties', 'resolved'];
+
+const expectOfFault = (arrangement: Arrangement, hasMoved: boolean): Expectation => {
+  if (arrangement === 'active-active')
+    return { required: [], allowed: ['distress', 'silentGuard'] };
+  const outage: Label[] = ['down', 'distress', 'silentGuard', 'request'];
+  // Without a standby that could sign, Baton says why it cannot fail over.
+  if (arrangement !== 'standby') outage.push('refused');
+  return hasMoved
+    ? { required: ['failover'], allowed: [...outage, 'approved'] }
+    : { required: [], allowed: [...outage, 'withdrawn'] };
+};
+
+const expectOf = (arrangement: Arrangement, step: StepName, hasMoved: boolean): Expectation => {
+  if (step === 'hand over') {
+    return {
+      required: [],
+      allowed: arrangement === 'active-active' ? ['down', 'noMember'] : ['down'],
+    };
+  }
+  if (step === 'go back') return { required: [], allowed: [] };
+  if (!step.startsWith('switch')) return expectOfFault(arrangement, hasMoved);
+  return {
+    required: hasMoved ? ['request', 'approved', 'switchover'] : [],
+    // Baton pages while a standby has the active keys.
+    allowed: arrangement === 'stash' ? ['distress'] : [],
+  };
+};
+
+const toLabel = ({ subject }: TopicMessage): string =>
+  Object.entries(subjects).find(([, pattern]) =>
+    pattern.test(subject.replace(/^Baton: /, '')),
+  )?.[0] ?? subject;
+
+export const judgeMessages = (
+  facts: { arrangement: Arrangement; step: StepName; hasMoved: boolean },
+  messages: readonly TopicMessage[],
+): string[] => {
+  const { arrangement, step, hasMoved } = facts;
+  const labels = messages.map(toLabel);
+  const isUntouched = step === 'watch' || arrangement === 'refused';
+  if (isUntouched) return labels.map((label) => `${step}: unexpected: ${label}`);
+  const { required, allowed } = expectOf(arrangement, step, hasMoved);
+  const unmatched = labels.filter((label) => !aftermath.includes(label as Label));
+  const take = (label: Label): boolean =>
+    unmatched.includes(label) && unmatched.splice(unmatched.indexOf(label), 1).length > 0;
+  const missing = required.filter((label) => !take(label));
+  for (const label of allowed) take(label);
+  return [
+    ...missing.map((label) => `${step}: missing: ${label}`),
+    ...unmatched.map((label) => `${step}: unexpected: ${label}`),
+  ];
+};

@@ -1,0 +1,39 @@
+import { join } from 'node:path';
+import { rows, type Arrangement, type RowName } from '../../../support/life-cycle/rows.ts';
+import { setUpNetwork, type NodeName } from '../net.ts';
+import { Workstation } from '../workstation.ts';
+import { Machine } from './machine.ts';
+import { Operator } from './operator.ts';
+import { rigRows } from './rows.ts';
+import type { SetUp } from './set-up.ts';
+
+/** One row of the life cycle on the rig. */
+export interface Deployment {
+  readonly arrangement: Arrangement;
+  readonly station: Workstation;
+  readonly operator: Operator;
+  readonly setUp: SetUp;
+  readonly machines: readonly [amber: Machine, ...standbys: Machine[]];
+}
+
+type DeploymentOptions = Readonly<Record<'dir' | 'rootfs' | 'group' | 'installation', string>>;
+
+/** Starts a row's chain. Its machines are still off, and its account is empty. */
+export const startDeployment = async (
+  name: RowName,
+  options: DeploymentOptions,
+  log: (text: string) => void,
+): Promise<Deployment> => {
+  const { arrangement } = rows[name];
+  const row = rigRows[name];
+  setUpNetwork();
+  const station = new Workstation();
+  await station.open(join(options.installation, 'bin', 'baton'));
+  const operator = new Operator(station, log);
+  const setUp = await row.start({ ...options, operator });
+  const shared = { ...options, binds: setUp.binds, runsContainers: row.runsContainers, log };
+  const create = (node: NodeName): Machine => new Machine({ ...shared, name: node });
+  const isAlone = arrangement === 'one-node' || arrangement === 'refused';
+  const machines = [create('amber'), ...(isAlone ? [] : [create('birch')])] as const;
+  return { arrangement, station, operator, setUp, machines };
+};

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { parse, stringify } from 'yaml';
+import { homeSite } from '../../../../local/aws/sites.ts';
+import { Guide } from '../../../support/guide.ts';
+import type { Deployment } from './deployment.ts';
+import { matchClient } from './set-up.ts';
+
+/** From an empty account to a protected validator, with the manual's single commands. */
+
+const readManual = ({ setUp, machines }: Deployment): Guide => {
+  const manual = Guide.read('docs/reference/set-up-commands.md');
+  manual.substitute({
+    'hub-1': setUp.validator,
+    'gaiad.service': setUp.unit,
+    'amber birch': machines.map(({ name }) => name).join(' '),
+    // Baton cannot compare a raw key.
+    ...(setUp.sealFlags.includes('--raw') && {
+      'ok  recovery  hub-1.key.age opens, and holds the sealed key.': 'warn recovery … opens',
+    }),
+    ...(machines.length === 1 && {
+      'hub-1/birch: its guard is installed and reporting.': '…',
+    }),
+  });
+  return manual;
+};
+
+export const deploy = async (deployment: Deployment): Promise<void> => {
+  const { station, operator, setUp, machines } = deployment;
+  await operator.type(`baton eject . --region ${homeSite.region} --email operator@example.com`);
+  await station.startAccount({ allSchedules: true });
+  for (const machine of machines) {
+    for (const url of await station.listUrls()) machine.forward(url);
+    await machine.boot();
+    await station.attach(machine.name, machine.id, machine);
+    await station.allowSsh(machine.name);
+    station.aws.inventory.restartsAgent.add(machine.id);
+    await setUp.installClient(machine);
+  }
+  station.signIn('robin');
+  await operator.type('sam deploy');
+  await setUp.writeFiles();
+};
+
+export const watch = async ({ operator }: Deployment): Promise<void> => {
+  const file = parse(operator.read('validators.yaml')) as { validators: Record<string, unknown>[] };
+  const validators = file.validators.map(({ id, chain, vantages }) => ({ id, chain, vantages }));
+  operator.write('watched.yaml', stringify({ ...file, validators }));
+  await operator.type('baton apply watched.yaml --yes');
+};
+
+const readRun = ({ machines: [holder], setUp }: Deployment): Promise<string> =>
+  holder.must(`pgrep ${matchClient(setUp)}`);
+
+export const prepare = async (deployment: Deployment): Promise<void> => {
+  const { operator, setUp, machines } = deployment;
+  const manual = readManual(deployment);
+  const run = await readRun(deployment);
+  const added = await operator.follow(manual.step('Install the guards'));
+  for (const machine of machines) await setUp.afterGuard?.(machine);
+  const [, forStandby] = /birch: .*If it is a standby.*\s+(sudo .*)/.exec(added) ?? [];
+  if (forStandby) await machines[1]?.type(forStandby);
+  await operator.follow(manual.step('Install the guards', 1));
+  const [recipient] = /age1\w+/.exec(await operator.type('age-keygen -o identity.txt')) ?? [];
+  await operator.type(`baton seal ${setUp.validator} ${setUp.sealFlags} --recovery ${recipient}`);
+  assert.equal(await readRun(deployment), run, 'the client restarted before the hand-over');
+};
+
+export const handOver = async (deployment: Deployment): Promise<void> => {
+  const {
+    operator,
+    setUp,
+    machines: [holder],
+  } = deployment;
+  const manual = readManual(deployment);
+  const apply = manual.step('Hand over the node');
+  const command = manual.step('Hand over the node', 1).script.trim();
+  const printed = Promise.withResolvers<void>();
+  const applying = operator.type(apply.script.trim(), {
+    onOutput: (text) => text.includes(command) && printed.resolve(),
+  });
+  assert.equal(await Promise.race([applying, printed.promise]), undefined);
+  await setUp.beforeHandOver?.(holder);
+  await holder.type(`${command} ${setUp.handOverFlags ?? ''}`);
+  const output = await applying;
+  await holder.type(`rm -rf /var/lib/baton/${setUp.validator}/hand-over/[0-9]*`);
+  // Nothing signs before it has members, and no key ever moves.
+  if (deployment.arrangement === 'active-active') return;
+  operator.compare(apply, output);
+  await operator.follow(manual.step('Switch over'));
+};
+
+export const beRefused = async (deployment: Deployment): Promise<void> => {
+  const {
+    operator,
+    setUp,
+    machines: [holder],
+  } = deployment;
+  const describe = async (): Promise<string[]> => [
+    await readRun(deployment),
+    await holder.must(`systemctl cat ${setUp.unit}; grep -rl '"crypto"' /home | sort`),
+  ];
+  const before = await describe();
+  assert.match(await operator.type('baton node add amber', { exitCode: 7 }), /Rocket Pool/);
+  assert.deepEqual(await describe(), before);
+};

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { waitForSigners } from '../../../support/life-cycle/check.ts';
+import type { Environment, FleetStatus, MachineEvent } from '../../../support/life-cycle/life.ts';
+import type { Deployment } from './deployment.ts';
+import { beRefused, deploy, handOver, prepare, watch } from './enter.ts';
+import type { Machine } from './machine.ts';
+import { matchClient } from './set-up.ts';
+
+/** The life cycle's machines and commands on the rig. */
+
+const limitMs = 600_000;
+
+const eventually: Environment['eventually'] = async (check, pauseMs = 500) => {
+  const endMs = Date.now() + limitMs;
+  for (;;) {
+    try {
+      return await check();
+    } catch (error) {
+      if (Date.now() > endMs) throw error;
+      await sleep(pauseMs);
+    }
+  }
+};
+
+const cause = async (
+  { setUp }: Deployment,
+  event: MachineEvent,
+  machine: Machine,
+): Promise<unknown> => {
+  if (event === 'cut power') return machine.cutPower();
+  if (event === 'restore power') return machine.restorePower();
+  // Baton cuts the power if the fence command is slow, and that ends both faults.
+  if ((event === 'repair' || event === 'kill if hung') && !machine.isUp()) return undefined;
+  const client = matchClient(setUp);
+  const file = setUp.vitalFile ?? setUp.program;
+  const scripts = {
+    crash: `pkill -KILL ${client}`,
+    break: `mount --bind -o ro /bin/false ${file}; pkill -KILL ${client}`,
+    repair: `! cmp -s /bin/false ${file} || umount --lazy ${file}`,
+    hang: `pkill -STOP ${client}`,
+    'kill if hung': `pkill -KILL --runstates T ${client} || [ $? = 1 ]`,
+  };
+  return machine.type(scripts[event]);
+};
+
+const reboot = async (machine: Machine): Promise<void> => {
+  await machine.sh('systemctl poweroff');
+  await eventually(() => assert(!machine.isUp(), `${machine.name} does not shut down`));
+  await machine.boot();
+};
+
+export const toEnvironment = (deployment: Deployment): Environment => {
+  const { arrangement, station, operator, setUp, machines } = deployment;
+  const { validator } = setUp;
+  const [amber, ...standbys] = machines;
+  const getMachine = (node: string): Machine =>
+    machines.find(({ name }) => name === node) ?? assert.fail(`there is no machine ${node}`);
+  const environment: Environment = {
+    nodes: [amber.name, ...standbys.map(({ name }) => name)],
+    eventually,
+    listMessages: () => station.aws.cloud.published,
+    findSigners: () => setUp.findSigners(machines),
+    countConflicts: () => setUp.countConflicts(),
+    cause: (event, node) => cause(deployment, event, getMachine(node)),
+    registerKeys: async (node) => setUp.registerKeys?.(getMachine(node)),
+    watch: async () => {
+      await deploy(deployment);
+      await waitForSigners(environment, [amber.name]);
+      await watch(deployment);
+    },
+    handOver: async () => {
+      if (arrangement === 'refused') return beRefused(deployment);
+      await prepare(deployment);
+      await handOver(deployment);
+    },
+    goBack: async (holder) => {
+      await operator.type(`age -d -i identity.txt -o recovered ${validator}.key.age`);
+      await setUp.goBack(getMachine(holder), operator.read('recovered'));
+      await waitForSigners(environment, [holder]);
+      // Active-active members lose their guards before the key is back.
+      if (arrangement !== 'active-active') {
+        await operator.type(`baton node remove --all --validator ${validator}`);
+      }
+      await Promise.all(machines.map(reboot));
+    },
+    readStatus: async () => {
+      await operator.type('baton status --json >status.json');
+      return JSON.parse(operator.read('status.json')) as FleetStatus;
+    },
+    requestMove: (kind, meanwhile) =>
+      Promise.all([operator.type(`baton ${kind} ${validator} --reason "a test"`), meanwhile()]),
+    approve: (plan) => operator.typeAsApprover(`baton approve ${validator} --plan ${plan}`),
+    readmit: (node) =>
+      operator.type(`baton readmit ${validator} ${node} --reason "It is repaired."`),
+    setMember: (subcommand, node) => operator.type(`baton gate ${subcommand} ${validator} ${node}`),
+  };
+  return environment;
+};

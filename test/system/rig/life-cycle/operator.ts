@@ -1,0 +1,102 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { parse } from 'yaml';
+import { answerPrompt, type Typing } from '../../../integration/accounts/terminal.ts';
+import { findMissingLines, type GuideStep } from '../../../support/guide.ts';
+import type { Workstation } from '../workstation.ts';
+import { machineIds, type Machine } from './machine.ts';
+
+/** Types the manual's commands in the stack's folder, as Robin. Alex approves. */
+
+const limitMs = 1_500_000;
+const answers = { 'Where was the key': 'Only on amber; the copy for sealing is deleted.' };
+
+interface CommandOptions extends Pick<Typing, 'onOutput'> {
+  readonly exitCode?: number;
+}
+
+export class Operator {
+  /** Lines of the manual's outputs that the commands did not print. */
+  readonly missingLines: string[] = [];
+  readonly #station: Workstation;
+  readonly #log: (text: string) => void;
+
+  constructor(station: Workstation, log: (text: string) => void) {
+    this.#station = station;
+    this.#log = log;
+  }
+
+  /** Confirms every question. @throws Error if the command ends with another exit code. */
+  async type(line: string, { exitCode, ...options }: CommandOptions = {}): Promise<string> {
+    const answer = (prompt: string): string | undefined =>
+      this.#station.answerMfa(prompt) ??
+      /Type (\S+) to (retire it|close its arbiter): $/.exec(prompt)?.[1] ??
+      answerPrompt(prompt, answers);
+    this.#log(`$ ${line}`);
+    const output = await this.#station.must(line, { ...options, answer, limitMs }, exitCode);
+    if (!/^sam |--json/.test(line)) this.#log(output);
+    return output;
+  }
+
+  typeAsApprover(line: string): Promise<string> {
+    this.#station.signIn('alex');
+    const output = this.type(line);
+    this.#station.signIn('robin');
+    return output;
+  }
+
+  /** Types a step of the manual, here or on a machine, and compares its output. */
+  async follow(step: GuideStep, machine?: Machine): Promise<string> {
+    let output = '';
+    if (machine) output = await machine.type(step.script);
+    else for (const command of step.commands) output += await this.type(command);
+    this.compare(step, output);
+    return output;
+  }
+
+  compare(step: GuideStep, output: string): void {
+    this.missingLines.push(...findMissingLines(step.output ?? '', output));
+  }
+
+  /** The way back where the operator restores the key. @param restore follows the instructions. */
+  async handBack(
+    names: { validator: string; unit: string },
+    holder: Machine,
+    restore: (instructions: string) => Promise<unknown>,
+  ): Promise<void> {
+    await this.type(`baton retire ${names.validator} --stop`);
+    await restore(await holder.runInstaller(names, '--hand-back'));
+    await holder.type(`systemctl daemon-reload; systemctl enable --now ${names.unit}`);
+  }
+
+  read(path: string): string {
+    return readFileSync(join(this.#station.cwd, path), 'utf8');
+  }
+
+  write(path: string, text: string): void {
+    const file = join(this.#station.cwd, path);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text, { mode: 0o600 });
+  }
+
+  /** Has `baton init` write the files, for a guide that shows only a part of the validator. */
+  async init(options: {
+    validator: string;
+    shown: string;
+    vantages: readonly string[];
+    unit: string;
+    guard: object;
+  }): Promise<void> {
+    const { shown, unit, guard } = options;
+    const validator = {
+      id: options.validator,
+      holder: 'amber',
+      nodes: Object.entries(machineIds).map(([name, id]) => ({ name, id, power: true })),
+      vantages: options.vantages.map((url, index) => ({ name: `rpc-${index + 1}`, url })),
+      policy: { approvers: ['role/baton-approver'] },
+      ...(parse(shown) as object),
+    };
+    this.write('answers.json', JSON.stringify({ validator, unit, guard }));
+    await this.type('baton init --answers answers.json --yes');
+  }
+}

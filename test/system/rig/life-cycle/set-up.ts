@@ -1,0 +1,50 @@
+import type { NodeName } from '../net.ts';
+import type { Machine } from './machine.ts';
+import type { Operator } from './operator.ts';
+
+/** What differs between the rows of the life cycle: a chain, a client, and their guide's steps. */
+
+export interface SetUpOptions {
+  /** A scratch folder. */
+  readonly dir: string;
+  /** The folder in which the package is installed. */
+  readonly installation: string;
+  readonly operator: Operator;
+}
+
+/** Judges from the chain and the clients, without asking Baton. */
+export interface Witness {
+  /** Waits for a new duty. @returns the machines that signed it, or none if the chain lacks it. */
+  findSigners(machines: readonly Machine[]): Promise<NodeName[]>;
+  /** What the chain would punish, since it began. */
+  countConflicts(): Promise<number>;
+}
+
+export interface SetUp extends Witness {
+  readonly validator: string;
+  readonly unit: string;
+  /** The first word of the client's command line. */
+  readonly program: string;
+  /** A file without which the client cannot start, if that is not its program. */
+  readonly vitalFile?: string;
+  /** The host's files, and their paths on the machines. */
+  readonly binds: readonly (readonly [from: string, to: string])[];
+  /** What follows `baton seal VALIDATOR`. */
+  readonly sealFlags: string;
+  readonly handOverFlags?: string;
+  /** Writes validators.yaml, the guards' files and the key to the operator's folder. */
+  writeFiles(): void | Promise<void>;
+  /** Installs the client as it runs before Baton. Only amber has the key. */
+  installClient(machine: Machine): Promise<void>;
+  /** What the guide asks for on a machine once it has its guard. */
+  afterGuard?(machine: Machine): Promise<void>;
+  /** What the guide asks for on amber just before the hand-over command. */
+  beforeHandOver?(amber: Machine): Promise<void>;
+  /** Only where each node has keys of its own: makes the chain accept this one's. */
+  registerKeys?(machine: Machine): Promise<void>;
+  /** Ends Baton's signing, and starts the holder's client with the key of the recovery copy. */
+  goBack(holder: Machine, recovered: string): Promise<void>;
+}
+
+/** The arguments with which pgrep and pkill find the client. */
+export const matchClient = ({ program }: SetUp): string => `-f '^${program}( |$)'`;

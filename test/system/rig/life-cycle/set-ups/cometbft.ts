@@ -1,0 +1,130 @@
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseDocument } from 'yaml';
+import { systemClock as clock } from '../../../../../adapters/os/clock.ts';
+import { homeSite } from '../../../../../local/aws/sites.ts';
+import { cometbftBinary } from '../../../../../local/testnet/binary.ts';
+import { active, editToml, standby, Testnet } from '../../../../../local/testnet/testnet.ts';
+import { Guide } from '../../../../support/guide.ts';
+import type { Arrangement } from '../../../../support/life-cycle/rows.ts';
+import { chainAddress, nodeAddress } from '../../net.ts';
+import { machineIds, type Machine } from '../machine.ts';
+import type { Operator } from '../operator.ts';
+import type { SetUp, SetUpOptions, Witness } from '../set-up.ts';
+
+/** docs/guides/cosmos.md, with real CometBFT as one of four validators. */
+
+const names = { validator: 'hub-1', unit: 'gaiad.service', program: '/usr/local/bin/gaiad' };
+const home = '/var/lib/gaia/.gaia';
+const configFile = `${home}/config/config.toml`;
+const unitFile = `/etc/systemd/system/${names.unit}`;
+const keyFile = 'priv_validator_key.json';
+const commitMs = 3_000;
+const hosts: Readonly<Record<number, string>> = {
+  [active]: nodeAddress.amber,
+  [standby]: nodeAddress.birch,
+};
+
+/** Only a node's own log tells that a vote on the chain is its own. */
+const hasVoted = async (machine: Machine, height: number): Promise<boolean> => {
+  const { stdout } = await machine.sh(`journalctl -u ${names.unit} -o cat -n 1500`);
+  return new RegExp(`igned and pushed vote.*Vote\\{\\S+ ${height}/`).test(stdout);
+};
+
+const createWitness = (net: Testnet): Witness => ({
+  findSigners: async (machines) => {
+    const height = (await net.head()) + 2;
+    await net.waitHeight(height + 1);
+    if (!(await net.signedAt(height))) return [];
+    const voted = await Promise.all(machines.map((machine) => hasVoted(machine, height)));
+    return machines.filter((_, index) => voted[index]).map(({ name }) => name);
+  },
+  countConflicts: async () => net.evidence(1, await net.head()),
+});
+
+const handBack = async (operator: Operator, holder: Machine, key: string): Promise<void> => {
+  const [retire, restore] = Guide.read('docs/operations/keys.md').steps('Back to a plain key file');
+  for (const command of retire?.commands.filter((line) => line.startsWith('baton')) ?? []) {
+    await operator.type(command);
+  }
+  holder.write(`/root/${keyFile}`, key, 0o600);
+  holder.write('/root/state.json', operator.read('state.json'));
+  await holder.type(restore?.script ?? 'false');
+};
+
+/** The manual's way back by hand, which begins with the removal of the guards. */
+const leaveArbiter = async (operator: Operator, holder: Machine, key: string): Promise<void> => {
+  await operator.type('baton gate close hub-1');
+  await operator.type('baton retire hub-1');
+  await operator.type('baton export-state hub-1 --format cometbft > state.json');
+  await operator.type('baton node remove --all --validator hub-1');
+  holder.write(`${home}/config/${keyFile}`, key, 0o600);
+  holder.write(`${home}/data/priv_validator_state.json`, operator.read('state.json'));
+  holder.write(configFile, editToml(holder.read(configFile), [['', 'priv_validator_laddr', '""']]));
+  await holder.type(`chown -R gaia: ${home}
+    rm -f ${unitFile}.d/baton.conf ${unitFile}.d/baton-socket.conf
+    systemctl unmask ${names.unit}; mv ${unitFile}.uninstalled ${unitFile}
+    systemctl daemon-reload; systemctl enable --now ${names.unit}`);
+};
+
+export const startCometbft = async (
+  { dir, operator }: SetUpOptions,
+  arrangement: Arrangement,
+): Promise<SetUp> => {
+  const binary = await cometbftBinary(() => undefined);
+  const places = {
+    host: (node: number) => hosts[node] ?? chainAddress,
+    socket: () => '',
+    rpcHost: '127.0.0.1',
+  };
+  const net = new Testnet({ dir: join(dir, 'chain'), binary, clock, places });
+  await net.prepare({ guarded: false, commitMs, gossipMs: 100 });
+  net.startPeers();
+  const guide = Guide.read('docs/guides/cosmos.md');
+  guide.substitute({
+    'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=': net.publicKey,
+    'cosmoshub-4': net.chainId,
+    'https://rpc.first.example.com': net.getRpcUrl(1),
+    'https://rpc.second.example.net': net.getRpcUrl(2),
+    'i-0a1b2c3d4e5f60718': machineIds.amber,
+    'i-0b2c3d4e5f6071829': machineIds.birch,
+    'eu-west-1': homeSite.region,
+    'eu-north-1': homeSite.region,
+    ...(arrangement === 'active-active' && {
+      'holder: amber': 'custody: gate\n    holder: amber',
+      'onControlPlaneLoss: hold': 'onControlPlaneLoss: stop',
+      '"onControlPlaneLoss": "hold"': '"onControlPlaneLoss": "stop", "custody": "gate"',
+    }),
+  });
+  return {
+    ...names,
+    ...createWitness(net),
+    binds: [[binary, names.program]],
+    sealFlags: `--key-file ${keyFile}`,
+    writeFiles: () => {
+      const file = parseDocument(guide.file('validators.yaml'));
+      if (arrangement === 'one-node') file.deleteIn(['validators', 0, 'nodes', 1]);
+      operator.write('validators.yaml', String(file));
+      for (const name of Object.keys(machineIds)) {
+        operator.write(`guards/${name}/hub-1.json`, guide.file('guards/birch/hub-1.json'));
+      }
+      operator.write(keyFile, net.key);
+    },
+    installClient: async (machine) => {
+      const source = net.homes[machine.name === 'amber' ? active : standby]?.dir ?? '';
+      cpSync(source, join(machine.root, home), { recursive: true });
+      const config = editToml(machine.read(configFile), [
+        ['', 'log_level', '"consensus:debug,*:error"'],
+        ['rpc', 'laddr', '"tcp://127.0.0.1:26657"'],
+      ]);
+      machine.write(configFile, config);
+      machine.write(unitFile, guide.file(unitFile));
+      if (machine.name === 'birch') await machine.type(`rm ${home}/config/${keyFile}`);
+      await machine.type(`useradd --system --home-dir /var/lib/gaia gaia
+        chown -R gaia: /var/lib/gaia
+        systemctl enable --now ${names.unit}`);
+    },
+    goBack: (holder, key) =>
+      (arrangement === 'active-active' ? leaveArbiter : handBack)(operator, holder, key),
+  };
+};

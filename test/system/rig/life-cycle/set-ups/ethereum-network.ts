@@ -1,0 +1,93 @@
+import { join } from 'node:path';
+import { systemClock as clock } from '../../../../../adapters/os/clock.ts';
+import { Guide } from '../../../../support/guide.ts';
+import { findConflicts } from '../../../ethereum/prysm/conflicts.ts';
+import { installEthereum } from '../../../ethereum/prysm/install.ts';
+import { PrysmNet } from '../../../ethereum/prysm/net.ts';
+import { RecordingProxy } from '../../../ethereum/prysm/proxy.ts';
+import { indices, mainnetRoot, writeSharedFolder } from '../../ethereum-files.ts';
+import type { NodeName } from '../../net.ts';
+import type { Machine } from '../machine.ts';
+import type { Witness } from '../set-up.ts';
+
+/** A chain of real Prysm and geth. Each machine reaches the beacon node through a recorder. */
+
+/** A busy machine needs longer slots. */
+const secondsPerSlot = Number(process.env['BATON_SLOT_SECONDS'] ?? 4);
+
+const isEveryKeyLive = async ({ url }: PrysmNet, epoch: number): Promise<boolean> => {
+  const response = await fetch(`${url}/eth/v1/validator/liveness/${epoch}`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(indices.map(String)),
+  });
+  const { data } = (await response.json()) as { data: { is_live: boolean }[] };
+  return data.filter((key) => key.is_live).length === indices.length;
+};
+
+const createWitness = (net: PrysmNet, recorders: Record<NodeName, RecordingProxy>): Witness => ({
+  findSigners: async (machines) => {
+    // The epoch whose last votes the next blocks include.
+    const from = await net.nowSlot();
+    const epoch = Math.floor(from / net.slotsPerEpoch);
+    await net.untilSlot((epoch + 1) * net.slotsPerEpoch + 1);
+    if (!(await isEveryKeyLive(net, epoch))) return [];
+    const hasVoted = (name: NodeName): boolean =>
+      recorders[name].published.some(
+        (duty) => duty.kind === 'vote' && duty.target === epoch && duty.slot > from,
+      );
+    return machines.map(({ name }) => name).filter(hasVoted);
+  },
+  countConflicts: async () => {
+    const { amber, birch } = recorders;
+    const conflicts = findConflicts([...amber.published, ...birch.published]);
+    return conflicts.length + amber.unknown + birch.unknown;
+  },
+});
+
+export const startEthereumNetwork = async (dir: string) => {
+  const programs = await installEthereum(() => undefined);
+  const options = { programs, clock, validators: 24, firstOwn: indices.length, secondsPerSlot };
+  // Every key of so small a chain is in the sync committee, and its aggregates would cost a core.
+  const settings = ['TARGET_AGGREGATORS_PER_SYNC_SUBCOMMITTEE: 1'];
+  const net = new PrysmNet({ ...options, fork: 'electra', settings });
+  await net.start();
+  const createProxy = (name: string) => new RecordingProxy({ name, target: net.url });
+  const recorders = { amber: createProxy('amber'), birch: createProxy('birch') };
+  const beaconUrls = { amber: await recorders.amber.start(), birch: await recorders.birch.start() };
+  const site = join(dir, 'site');
+  await writeSharedFolder(site, net);
+  const guide = Guide.read('docs/guides/ethereum.md');
+  guide.substitute({
+    [mainnetRoot]: net.genesisValidatorsRoot,
+    'slotsPerEpoch: 32': `slotsPerEpoch: ${net.slotsPerEpoch}`,
+    '"slotsPerEpoch": 32': `"slotsPerEpoch": ${net.slotsPerEpoch}`,
+    'validator --mainnet': 'validator --chain-config-file=/opt/site/config.yml',
+    'https://beacon.east.example.com': net.url,
+    'https://beacon.west.example.com': await createProxy('west').start(),
+  });
+  return {
+    guide,
+    recorders,
+    beaconUrls,
+    shared: {
+      ...createWitness(net, recorders),
+      validator: 'pool-1',
+      unit: 'prysm-validator.service',
+      sealFlags: `--key-file ${site}/validator_keys --password-file ${site}/password.txt`,
+      binds: [
+        [programs.validator, '/usr/local/bin/validator'],
+        [site, '/opt/site'],
+      ] as const,
+    },
+  };
+};
+
+/** Writes `validator_keys` and `password.txt` from the recovery copy. */
+export const unpackKeystores = (machine: Machine, folder: string, recovered: string): void => {
+  const copy = JSON.parse(recovered) as Record<'keystores' | 'passwords', string[]>;
+  for (const [index, keystore] of copy.keystores.entries()) {
+    machine.write(`${folder}/validator_keys/keystore-${index}.json`, keystore);
+  }
+  machine.write(`${folder}/password.txt`, copy.passwords[0] ?? '');
+};

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import type { Guide } from '../../../../support/guide.ts';
+import { importWallet } from '../../ethereum-files.ts';
+import { machineIds, type Machine } from '../machine.ts';
+import type { SetUp, SetUpOptions } from '../set-up.ts';
+import { startEthereumNetwork, unpackKeystores } from './ethereum-network.ts';
+
+/** docs/guides/ethereum.md, with Prysm's validator client under its own unit. */
+
+const unitFile = '/etc/systemd/system/prysm-validator.service';
+const feeRecipient = '0x00000000000000000000000000000000000000a1';
+const headings = {
+  plain: 'Set up the machines',
+  signer: "Set up the standby's client",
+  keymanager: 'Mode keymanager',
+  wayBack: 'Back to a wallet',
+};
+
+const readFiles = (guide: Guide, mode: 'signer' | 'keymanager') => {
+  const validators = guide.file('validators.yaml');
+  const guard = guide.file('guards/amber/pool-1.json');
+  if (mode === 'signer') return { validators, guard };
+  const file = JSON.parse(guard) as { chain: object };
+  const replaced = ['signerPort', 'feeRecipients', 'declareSource'];
+  const kept = Object.entries(file.chain).filter(([field]) => !replaced.includes(field));
+  const keymanager: unknown = JSON.parse(guide.file('keymanager'));
+  const timing = guide.file('timing');
+  return {
+    validators: `${validators.replace('mode: signer', `mode: ${mode}`)}    timing: ${timing}`,
+    guard: JSON.stringify({
+      ...file,
+      chain: { ...Object.fromEntries(kept), mode, keymanager },
+      timing: JSON.parse(timing) as unknown,
+    }),
+  };
+};
+
+export const startEthereum = async (
+  { dir, operator }: SetUpOptions,
+  mode: 'signer' | 'keymanager',
+): Promise<SetUp> => {
+  const { guide, shared, recorders, beaconUrls } = await startEthereumNetwork(dir);
+  const installUnit = (machine: Machine, heading: string): void =>
+    machine.write(unitFile, guide.file(unitFile, heading));
+  return {
+    ...shared,
+    program: '/usr/local/bin/validator',
+    writeFiles: () => {
+      const { validators, guard } = readFiles(guide, mode);
+      operator.write('validators.yaml', validators);
+      for (const name of Object.keys(machineIds)) {
+        operator.write(`guards/${name}/pool-1.json`, guard);
+      }
+    },
+    installClient: async (machine) => {
+      machine.forward(beaconUrls[machine.name], '3500');
+      if (machine.name === 'amber') {
+        installUnit(machine, mode === 'signer' ? headings.plain : headings.keymanager);
+        await machine.type(`${importWallet}\nsystemctl enable --now ${shared.unit}`);
+        return;
+      }
+      installUnit(machine, headings[mode]);
+      await operator.follow(guide.step(headings.signer), machine);
+      if (mode === 'keymanager') await operator.follow(guide.step(headings.keymanager), machine);
+    },
+    afterGuard: async (machine) => {
+      if (machine.name === 'amber') return;
+      await operator.follow(guide.step("Start the standby's client"), machine);
+    },
+    beforeHandOver: async (amber) => installUnit(amber, headings[mode]),
+    goBack: async (holder, recovered) => {
+      assert.deepEqual([...recorders.birch.registered], [feeRecipient]);
+      await operator.follow(guide.step(headings.wayBack));
+      unpackKeystores(holder, '/var/lib/prysm/restore', recovered);
+      holder.write('/var/lib/prysm/restore/state.json', operator.read('state.json'));
+      if (mode === 'signer') holder.write('/var/lib/prysm/wallet-password.txt', 'of-a-new-wallet');
+      installUnit(holder, headings.plain);
+      await operator.follow(guide.step(headings.wayBack, 1), holder);
+    },
+  };
+};

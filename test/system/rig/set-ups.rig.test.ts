@@ -1,0 +1,49 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { root } from '../../../adapters/os/installation.ts';
+import { recordResult } from '../../support/life-cycle/results.ts';
+import { rowNames } from '../../support/life-cycle/rows.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
+import { ensureVenv } from '../../infra/deploy/tools.ts';
+import { runIsolated } from './isolate.ts';
+import { rigRows } from './life-cycle/rows.ts';
+import { findMissingRequirement, rigPackages, rootfs } from './rootfs.ts';
+
+/**
+ * The life cycle of every set-up, with the installed package, on machines that boot systemd.
+ * BATON_ROW selects one row, and BATON_RIG_PREFIX names npm's prefix of a package that is installed.
+ */
+
+const rowMs = 90 * 60_000;
+vi.setConfig({ testTimeout: 2 * rowMs });
+
+const installPackage = (): string => {
+  const prefix = tempDirForTest('baton-installed-');
+  // Lightning's machines run its example scripts.
+  chmodSync(prefix, 0o755);
+  const install = 'npm run release && npm install -g --prefix "$0" ./dist/release/*.tgz';
+  execFileSync('sh', ['-c', install, prefix], { cwd: root, stdio: 'pipe' });
+  return prefix;
+};
+
+const selected = rowNames.filter((name) => name === (process.env['BATON_ROW'] ?? name));
+
+test.each(selected)('the life of %s', async (row) => {
+  expect(findMissingRequirement()).toBeNull();
+  const { build, runsContainers } = rigRows[row];
+  const installation = process.env['BATON_RIG_PREFIX'] ?? installPackage();
+  await build(installation);
+  await ensureVenv(root, console.error);
+  const packages = [...rigPackages, ...(runsContainers ? ['docker.io', 'busybox-static'] : [])];
+  const logFolder = join(root, '.cache/rig/logs/life-cycle', row);
+  const faults = await runIsolated<string[]>({
+    program: join(import.meta.dirname, 'life-cycle', 'child.ts'),
+    flags: { row, installation, rootfs: rootfs(packages) },
+    timeoutMs: rowMs,
+    logFolder,
+  }).catch((error: unknown) => [String(error)]);
+  if (process.env['BATON_RECORD']) recordResult(row, faults.length === 0);
+  expect(faults, `see ${logFolder}`).toEqual([]);
+});
