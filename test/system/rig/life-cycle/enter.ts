@@ -100,6 +100,6 @@ export const beRefused = async (deployment: Deployment): Promise<void> => {
     await holder.must(`systemctl cat ${setUp.unit}; grep -rl '"crypto"' /home | sort`),
   ];
   const before = await describe();
-  assert.match(await operator.type('baton node add amber', { exitCode: 7 }), /Rocket Pool/);
+  assert.match(await operator.type('baton node add amber', { exitCode: 6 }), /Rocket Pool/);
   assert.deepEqual(await describe(), before);
 };

@@ -134,6 +134,7 @@ export const startRocketPool = async (options: SetUpOptions): Promise<SetUp> => 
   const service = {
     image: 'localhost/client',
     container_name: 'rocketpool_validator',
+    environment: ['CC_CLIENT=prysm', 'VC_ADDITIONAL_FLAGS='],
     volumes: [`${folder}/data/validators:/validators`, `${folder}/scripts:/setup:ro`],
     entrypoint: 'sh',
     command: '/setup/start-vc.sh',
