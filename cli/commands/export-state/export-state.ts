@@ -17,7 +17,7 @@ import {
 /** The state is meant for another signer, which must not start beside the key's new owner. */
 const requireKeyUnmoved = async (
   context: Context,
-  { config, carriedTo }: Retirement,
+  { config, carriedTo }: Pick<Retirement, 'config' | 'carriedTo'>,
 ): Promise<void> => {
   const claims = await readClaims(context, listKeys(config));
   const owner =
@@ -43,11 +43,12 @@ export const exportState = async (
   const retired = await context.records.past.retirement(validator);
   const { config } = retired ?? (await requireConfig(context, validator));
   const formatState = getStateWriter(config, options.format);
-  if (retired) await requireKeyUnmoved(context, retired);
+  const hasLease = config.custody === 'release';
+  // A closed arbiter frees its key even before the retirement.
+  if (retired || !hasLease) await requireKeyUnmoved(context, retired ?? { config });
   const watermark = await readFinalWatermark(context, config, (lease) =>
     requireNoLaterSignature(context, config, lease, options),
   );
-  const hasLease = config.custody === 'release';
   if (retired && hasLease && !isEnded(await context.lease.read(validator))) {
     context.output.progress(
       `! The holder of ${validator} signs again when its guard starts. Before you start another signer, end the lease: baton retire ${validator} --stop`,

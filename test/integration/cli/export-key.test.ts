@@ -170,6 +170,7 @@ test('a closed arbiter does not export a key that another validator has taken ov
   await enrolled({ custody: 'gate' });
   await run('gate', 'close', 'hub-1', '--yes');
   expect(await enrolKey('hub-2')).toBe('ok');
+  expect(await run('export-state', 'hub-1', '--format', 'cometbft')).toBe('KeyInUse');
   await run('retire', 'hub-1', '--yes');
   const exportKey = (id: string) =>
     first.type('export-key', id, '--to', keyArn('2'), '--out', join(dir, 'taken.json'), '--yes');
