@@ -5,7 +5,7 @@ import {
   type ProbeState,
   type ShadowFailover,
 } from './record.ts';
-import { clearConditions } from './stored.ts';
+import { clearConditions, listConditionTypes } from './stored.ts';
 
 /** Turns the failover verdict into alerts, for a validator that no failover acts on. */
 
@@ -113,7 +113,7 @@ const toConditions = (record: HealthRecord, probe: ProbeState, isPrepared: boole
 
 const updateShadowFailovers = (
   failovers: readonly ShadowFailover[],
-  { state, atMs, head }: ProbeState,
+  { state, atMs, head }: Pick<ProbeState, 'state' | 'atMs' | 'head'>,
 ): ShadowFailover[] | null => {
   const last = failovers.at(-1);
   if (last === undefined || last.endedMs !== undefined) {
@@ -136,13 +136,20 @@ export const applyVerdict = (
   };
 };
 
-/**
- * For a validator that has gained nodes, and no longer fails. The outage that was open at its
- * enrolment, usually the hand-over, is dropped, because no probe recorded its end.
- */
-export const clearVerdict = (record: HealthRecord, nowMs: number): HealthRecord => {
+/** Ends the outage that was open when a validator gained nodes, which is usually its hand-over. */
+export const clearVerdict = (
+  record: HealthRecord,
+  state: 'healthy' | 'inactive',
+  nowMs: number,
+): HealthRecord => {
   const cleared = clearConditions(record, ['NotSigning', 'ChainHalted', 'Unobservable'], nowMs);
-  const ended = record.shadowFailovers?.filter(({ endedMs }) => endedMs !== undefined) ?? [];
-  const isOpen = ended.length < (record.shadowFailovers?.length ?? 0);
-  return isOpen ? { ...cleared, shadowFailovers: ended } : cleared;
+  const ended = updateShadowFailovers(record.shadowFailovers ?? [], {
+    state,
+    atMs: nowMs,
+    head: null,
+  });
+  if (ended === null) return cleared;
+  // Earlier releases closed only the alert, so the end of such an outage is unknown.
+  const endsNow = listConditionTypes(record).includes('NotSigning');
+  return { ...cleared, shadowFailovers: endsNow ? ended : ended.slice(0, -1) };
 };

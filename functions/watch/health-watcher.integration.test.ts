@@ -169,7 +169,7 @@ describe('a validator without nodes', () => {
     ]);
     expect((await stack.records.health.read(solo.id))?.record).toMatchObject({
       conditions: [],
-      shadowFailovers: [{ head: 100 }],
+      shadowFailovers: [{ head: 100, endedMs: expect.any(Number) as number }],
     });
   });
 });

@@ -253,7 +253,7 @@ export class HealthWatcher {
       if (state === 'unobservable' || state === 'halted') continue;
       if (this.#store.setInactive(id, state === 'inactive')) this.#monitor.readSoon(id);
       if (state === 'healthy' || state === 'inactive') {
-        this.#monitor.updateRecord(id, (record) => clearVerdict(record, nowMs));
+        this.#monitor.updateRecord(id, (record) => clearVerdict(record, state, nowMs));
       }
     }
   }
