@@ -333,7 +333,7 @@ const listNodeFindings = (
   }
   // The other members hide this one's failure from the chain.
   if (config?.custody === 'gate' && current.signing && !current.synced) {
-    const text = `The node of the member ${name} does not respond or is behind the chain, so it may sign nothing. On ${name}:`;
+    const text = `The node of the member ${name} does not respond or is behind the chain, so it misses duties. On ${name}:`;
     return [act('in distress', text, `sudo journalctl -u ${unit} -n 50`)];
   }
   const isArmed = current.armed && current.armedTerm === lease?.releasedTerm;
