@@ -3,7 +3,8 @@ import { judgeMessages } from './messages.ts';
 import type { StepName } from './steps.ts';
 
 const approval = ['approval needed for v', 'approval of v is approved'];
-const [switchover, failover] = ['switchover done', 'failover done'];
+const switchover = 'switchover done';
+const failover = 'failover done';
 
 test.each<[StepName, string[], number]>([
   ['switch over', [...approval, switchover], 0],

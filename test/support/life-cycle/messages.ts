@@ -74,8 +74,12 @@ export const judgeMessages = (
   if (isUntouched) return labels.map((label) => `${step}: unexpected: ${label}`);
   const { required, allowed } = expectOf(arrangement, step, hasMoved);
   const unmatched = labels.filter((label) => !aftermath.includes(label as Label));
-  const take = (label: Label): boolean =>
-    unmatched.includes(label) && unmatched.splice(unmatched.indexOf(label), 1).length > 0;
+  const take = (label: Label): boolean => {
+    const index = unmatched.indexOf(label);
+    if (index === -1) return false;
+    unmatched.splice(index, 1);
+    return true;
+  };
   const missing = required.filter((label) => !take(label));
   for (const label of allowed) take(label);
   return [

@@ -79,9 +79,11 @@ export class ClientMachine extends Machine implements Daemon {
 
   #install(hasOwnKey: boolean): void {
     const { name, options } = this;
-    const [client, keyDir] = [this.#client, this.#keyDir];
+    const client = this.#client;
+    const keyDir = this.#keyDir;
     const { unitSettings = '', isInContainer, hasDistinctKeys } = client.model;
-    const [home, stateDir] = [join(client.folder, name), options.folder ?? ''];
+    const home = join(client.folder, name);
+    const stateDir = options.folder ?? '';
     if (!hasDistinctKeys) rmSync(home, { recursive: true, force: true });
     for (const folder of [home, stateDir]) mkdirSync(folder, { recursive: true });
     this.#isEnabled = hasOwnKey || getChain(options.config).standbyRuns === true;

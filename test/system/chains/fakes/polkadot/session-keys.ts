@@ -51,10 +51,16 @@ export const createSessionKeys = (name: string, owner: string = stash): SessionK
   return toSessionKeys(keys, owner);
 };
 
+const getScheme = (type: string): 'ed25519' | 'ecdsa' | 'sr25519' => {
+  if (type === 'gran') return 'ed25519';
+  if (type === 'beef') return 'ecdsa';
+  return 'sr25519';
+};
+
 /** The keys that the secrets of `listKeys` really derive, so that `baton seal` accepts them. */
 export const deriveSessionKeys = (): SessionKeys => {
   const keys = keyTypes.map((type) => {
-    const scheme = type === 'gran' ? 'ed25519' : type === 'beef' ? 'ecdsa' : 'sr25519';
+    const scheme = getScheme(type);
     const options = {
       seed: hdkd.DEV_MINI_SECRET,
       curve: hdkd[scheme],

@@ -339,10 +339,9 @@ export class SolanaCluster {
       ...{ activatedStake: 10 * account.activatedStake, lastVote: this.slot - landingSlots },
       ...{ nodePubkey: address, votePubkey: address },
     }));
-    return {
-      current: [...(isDelinquent ? [] : found), ...(vote === undefined ? others : [])],
-      delinquent: isDelinquent ? found : [],
-    };
+    const listedOthers = vote === undefined ? others : [];
+    if (isDelinquent) return { current: listedOthers, delinquent: found };
+    return { current: [...found, ...listedOthers], delinquent: [] };
   }
 
   async close(): Promise<void> {
