@@ -95,6 +95,21 @@ describe('fence', () => {
     expect(await world.clock.run(passing)).toMatchObject({ state: 'pending' });
     expect([world.powerOffs, world.lease?.phase]).toEqual([offs, 'FENCING']);
   });
+  test.each([
+    [2, 12_000, 0],
+    [2, 29_000, 1],
+    [1, 12_000, 1],
+  ])(
+    'where only the command proves a stop, a guard that knows term %i has after %i ms %i power cuts',
+    async (floor, waitedMs, cuts) => {
+      const evidence = ['stopped', 'powered-off'];
+      const world = createWorld({ approvers: ['role/approver'], evidence });
+      world.reports.set(amber, makeReport({ floor: t(floor) }));
+      world.commandResult = { outcome: 'pending' };
+      expect(await call(world, fence, { ...input, waitedMs })).toMatchObject({ state: 'pending' });
+      expect(world.powerOffs).toBe(cuts);
+    },
+  );
   test.each<[string, number, string[], string]>([
     ['stopping', 20 * 60_000, ['powered-off'], 'pending'],
     ['stopping', 24 * 60_000, ['powered-off'], 'exhausted'],

@@ -58,6 +58,10 @@ const readPing = async ({
   return pass.isPingFinished ? 'finished' : 'unfinished';
 };
 
+/** The guard has seen this term, so its machine is up, but only the command can prove the stop. */
+const awaitsCommand = ({ config, lease, report }: ProofSearch): boolean =>
+  !acceptsEvidence(config.policy, 'relinquished') && (report?.floor ?? 0) >= lease.term;
+
 const readAgentLife = async (search: ProofSearch): Promise<AgentLife> => {
   const latest = search.pass.commands?.latest;
   if (latest === 'failed') {
@@ -67,7 +71,8 @@ const readAgentLife = async (search: ProofSearch): Promise<AgentLife> => {
   const ping = await readPing(search);
   if (ping === 'finished') return 'working';
   const isUndelivered = latest === 'queued' && search.waitedMs >= deliveryMs;
-  return ping === 'unfinished' || isUndelivered ? 'silent' : 'unknown';
+  if (ping === 'unfinished' || isUndelivered) return 'silent';
+  return awaitsCommand(search) ? 'working' : 'unknown';
 };
 
 /**

@@ -15,10 +15,11 @@ export type GuardLife = 'silent' | 'working' | 'unknown';
 
 /**
  * What is known about the holder's SSM agent. SSM's ping status and EC2's status checks lag by
- * minutes, and SSM may show `InProgress` for a machine that is gone. So only a finished command
- * shows life.
+ * minutes, and SSM may show `InProgress` for a machine that is gone. So a command in progress
+ * shows no life.
  * - `silent`: it had time to respond to a command, and has not.
- * - `working`: it has finished Watch's ping, and the fence command has not ended yet.
+ * - `working`: the fence command has not ended yet, and the agent has finished Watch's ping, or a
+ *   guard that can give no proof itself has seen this term.
  * - `failed`: the fence command has ended without a proof.
  * - `unknown`: anything else.
  */
