@@ -10,6 +10,7 @@ import { withThrowawayExceptions } from '../middleware/throwaway.ts';
 import type { Task } from '../middleware/handler.ts';
 import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';
 import * as make from '../middleware/make.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { recordDecision } from './record-decision.ts';
 
 /** Records the decision of an approver whom API Gateway identified by the request's signature. */
@@ -23,7 +24,7 @@ export const answer: Task<
   | 'metrics'
   | 'notify'
   | 'singleOperator'
-> = (input, deps, signal) => recordDecision(input, deps, signal);
+> = (input, deps, signal) => recordDecision({ ...input, noticeMs: durationMs(4_000) }, deps, signal);
 
 /** A response hides AWS's own message from an operator, but the self-test is there to quote it. */
 const answerWithExceptions: typeof answer = async (input, ...rest) => {

@@ -39,8 +39,8 @@ type DecisionDeps = Pick<
   | 'singleOperator'
 >;
 
-/** Short, because the approver is waiting for the response. */
-const noticeTimeoutMs = durationMs(800);
+/** Slack waits only 3 s for the response. */
+const slackNoticeMs = durationMs(800);
 /** The function behind the endpoint has 15 s in total. */
 const defaultProbeMs = durationMs(10_000);
 
@@ -167,11 +167,10 @@ const notifyApprovers = async (
 ): Promise<void> => {
   const { validator, execution } = record;
   const subject = `Baton: ${describeSubject(record)} is ${record.state}`;
-  const limited = AbortSignal.any([signal, deps.clock.timeout(noticeTimeoutMs)]);
   await deps.notify.send(
     {
       kind: 'answered',
-      ...(await readRequestScope(deps, record, limited)),
+      ...(await readRequestScope(deps, record, signal)),
       page: record.id,
       over: isClosed(record),
       validator,
@@ -179,7 +178,7 @@ const notifyApprovers = async (
       subject,
       message: sentence,
     },
-    limited,
+    signal,
   );
 };
 
@@ -234,13 +233,14 @@ const requireBatchInForce = async (
  * @param options.by the caller, as identified by whatever verified the signature.
  * @param options.id the record that this decision is for. If absent, the pending one.
  * @param options.probeMs how long the chain may be probed before an attestation is accepted.
+ * @param options.noticeMs the time for the notice, which resolves the request's page.
  */
 export const recordDecision = async (
-  options: { by: string; request: DecisionRequest; id?: string; probeMs?: DurationMs },
+  options: { by: string; request: DecisionRequest; id?: string; probeMs?: DurationMs; noticeMs?: DurationMs },
   deps: DecisionDeps,
   signal: AbortSignal,
 ): Promise<DecisionResult> => {
-  const { by, request } = options;
+  const { by, request, noticeMs = slackNoticeMs } = options;
   const addressed = await requireOpenRecord(deps, request, options.id, signal);
   const record = await findAnnounced(deps, addressed, signal);
   const decision: Decision = {
@@ -281,8 +281,9 @@ export const recordDecision = async (
     );
   const resume = (token: string): Promise<void> =>
     resumeExecution(deps, { ...stored, token }, signal);
+  const noticeSignal = AbortSignal.any([signal, deps.clock.timeout(noticeMs)]);
   const notification = Promise.all([
-    duplicate === null ? notifyApprovers(deps, stored, sentence, signal) : undefined,
+    duplicate === null ? notifyApprovers(deps, stored, sentence, noticeSignal) : undefined,
     passOnDecisions(deps, { announced: stored, resume }, signal),
   ]);
   if (isClosed(stored)) {
