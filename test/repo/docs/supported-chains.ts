@@ -10,7 +10,7 @@ const chains: Readonly<Record<Row['chain'], { title: string; guide: string; clie
     client: 'real CometBFT',
   },
   ethereum: { title: 'Ethereum', guide: 'ethereum.md', client: 'real Prysm' },
-  solana: { title: 'Solana', guide: 'other-chains.md#solana', client: 'a fake' },
+  solana: { title: 'Solana', guide: 'other-chains.md#solana', client: 'real agave' },
   near: { title: 'NEAR', guide: 'other-chains.md#near', client: 'a fake' },
   polkadot: { title: 'Polkadot', guide: 'other-chains.md#polkadot', client: 'a fake' },
   lightning: { title: 'Lightning', guide: 'other-chains.md#lightning', client: 'real lnd' },

@@ -32,7 +32,7 @@ const selected = rowNames.filter((name) => name === (process.env['BATON_ROW'] ??
 
 test.each(selected)('the life of %s', async (row) => {
   expect(findMissingRequirement()).toBeNull();
-  const { build, runsContainers } = rigRows[row];
+  const { build, runsContainers, lacksRealClient } = rigRows[row];
   const installation = process.env['BATON_RIG_PREFIX'] ?? installPackage();
   await build(installation);
   await ensureVenv(root, console.error);
@@ -44,6 +44,6 @@ test.each(selected)('the life of %s', async (row) => {
     timeoutMs: rowMs,
     logFolder,
   }).catch((error: unknown) => [String(error)]);
-  if (process.env['BATON_RECORD']) recordResult(row, faults.length === 0);
+  if (process.env['BATON_RECORD'] && !lacksRealClient) recordResult(row, faults.length === 0);
   expect(faults, `see ${logFolder}`).toEqual([]);
 });

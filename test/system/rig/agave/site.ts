@@ -39,10 +39,11 @@ export const timing = { stopMs: 5_000, coolDownMs: 1_000, quietWaitMs: 0 };
 const guardFile = '/root/guard.json';
 const leaderKeys = { staked: randomPair(), voter: randomPair() };
 const schedule = `${leaderKeys.staked.address},${leaderKeys.voter.address}`;
+export const nodeEnvironment = `STAKED_IDENTITY=${keys.staked.address} LEADER=${schedule}`;
 export const nodeProgram = '/usr/local/bin/agave-node';
 /** With the leader's pause between two blocks, a slot takes about 400 ms. */
 const ticks = { perSlot: '6', ms: '45' };
-const gossipPorts = { leader: 8_000, amber: 8_100, birch: 8_200 };
+export const gossipPorts = { leader: 8_000, amber: 8_100, birch: 8_200 };
 type ClusterNode = keyof typeof gossipPorts;
 
 export const getRpcPort = (name: ClusterNode): number => gossipPorts[name] + 90;
@@ -53,14 +54,16 @@ export const rpcTimeout = (): AbortSignal => systemClock.timeout(durationMs(10_0
 export const readSlot = (name: ClusterNode): Promise<number> =>
   fetchSlot(callRpc, getRpcUrl(name), rpcTimeout()).catch(() => 0);
 
-const formatNetworkFlags = (name: ClusterNode): string =>
-  `--gossip-port ${gossipPorts[name]} --rpc-port ${getRpcPort(name)} --private-rpc --full-rpc-api --allow-private-addr --no-xdp --log -`;
+const loopback = '127.0.0.1';
+
+const formatNetworkFlags = (name: ClusterNode, address = loopback): string =>
+  `--bind-address ${address} --gossip-port ${gossipPorts[name]} --rpc-port ${getRpcPort(name)} --private-rpc --full-rpc-api --allow-private-addr --no-xdp --log -`;
 
 export const formatSettings = (name: NodeName, flags = spareFlags): Settings => ({
   [unitFile]: formatUnit(
     'User=sol',
     'LimitNOFILE=16384',
-    `Environment=STAKED_IDENTITY=${keys.staked.address} LEADER=${schedule}`,
+    `Environment=${nodeEnvironment}`,
     `ExecStart=${nodeProgram} ${flags} --vote-account ${keys.voter.address} --ledger ${ledger} \\`,
     `  --entrypoint 127.0.0.1:${gossipPorts.leader} ${formatNetworkFlags(name)}`,
   ),
@@ -69,6 +72,7 @@ export const formatSettings = (name: NodeName, flags = spareFlags): Settings => 
 export class Leader {
   readonly ledger: string;
   readonly #dir: string;
+  readonly #address: string;
   readonly #env = {
     PATH: process.env['PATH'],
     LD_LIBRARY_PATH: agaveFiles.lib,
@@ -77,14 +81,15 @@ export class Leader {
   };
   #process: ChildProcess | undefined;
 
-  /** Writes the genesis. */
-  constructor(dir: string) {
+  /** Writes the genesis. `stake` is that of the protected validator, in SOL. */
+  constructor(dir: string, { address = loopback, stake = 220_000 } = {}) {
     this.#dir = dir;
+    this.#address = address;
     this.ledger = join(dir, 'ledger');
     const args = [
       ...['genesis', this.ledger, ticks.perSlot, ticks.ms],
       ...[this.#save(leaderKeys.staked), this.#save(leaderKeys.voter), '780000'],
-      ...[this.#save(keys.staked), this.#save(keys.voter), '220000'],
+      ...[this.#save(keys.staked), this.#save(keys.voter), String(stake)],
     ];
     execFileSync(agaveFiles.node, args, { env: this.#env });
   }
@@ -100,7 +105,7 @@ export class Leader {
     const args = [
       ...['--identity', this.#save(staked), '--authorized-voter', this.#save(voter)],
       ...['--vote-account', voter.address, '--ledger', this.ledger],
-      ...`${flags} ${formatNetworkFlags('leader')}`.split(' '),
+      ...`${flags} ${formatNetworkFlags('leader', this.#address)}`.split(' '),
     ];
     this.#process = spawn(agaveFiles.node, args, { env: this.#env, stdio: ['ignore', log, log] });
   }

@@ -38,7 +38,7 @@ const findRequest = (text: string): string | undefined =>
   /approve \S+ --plan [\da-f]{12}/.exec(text)?.[0];
 
 /** Baton needs two vantages, and a fourth node would need another core. */
-const relayLeaderRpc = (): string => {
+export const relayLeaderRpc = (): string => {
   createServer((socket) => {
     pipeline(socket, connect(getRpcPort('leader'), '127.0.0.1'), socket, () => undefined);
   }).listen(relayPort, '127.0.0.1');

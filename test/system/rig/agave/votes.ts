@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createEndpoint } from '../../../../chains/shared/rpc/round-cache.ts';
 import { fetchVoteAccount } from '../../../../chains/solana/observe/vote-accounts.ts';
-import { clientLog, readFile } from '../hand-over/site.ts';
+import { clientLog, listLoggedDuties, readFile } from '../hand-over/site.ts';
 import type { ValidatorMachine } from '../hand-over/validator-machine.ts';
 import { waitFor } from '../hand-over/wait.ts';
 import type { NodeName } from '../net.ts';
+import type { RigNode } from '../node.ts';
 import { getRpcUrl, keys, readSlot, rpcTimeout } from './site.ts';
 
 /** What the validators did, read from their own logs and the chain. */
@@ -29,8 +30,8 @@ interface LoggedVote {
   readonly atMs: number;
 }
 
-export const listVotes = (machine: ValidatorMachine): LoggedVote[] =>
-  machine.listDuties().map((duty) => {
+export const listVotes = (machine: RigNode): LoggedVote[] =>
+  listLoggedDuties(machine).map((duty) => {
     const [slot = NaN, atMs = NaN] = duty.split('@').map(Number);
     return { node: machine.name, slot, atMs };
   });
@@ -44,7 +45,7 @@ export const waitForSync = ({ name }: ValidatorMachine): Promise<boolean> =>
     return head > 8 && (await readSlot(name)) >= head - 1;
   });
 
-const readLandedVote = async (): Promise<number> => {
+export const readLandedVote = async (): Promise<number> => {
   const endpoint = createEndpoint(getRpcUrl('leader'), rpcTimeout());
   return (await fetchVoteAccount(endpoint, keys.voter.address))?.lastVote ?? NaN;
 };

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { cometbftBinary } from '../../../../local/testnet/binary.ts';
 import type { RowName } from '../../../support/life-cycle/rows.ts';
 import { lightningPrograms } from '../../clients/lightning-net.ts';
+import { isAgaveBuilt } from '../../clients/solana-build.ts';
 import { installEthereum } from '../../ethereum/prysm/install.ts';
 import { installCompose } from '../compose.ts';
 import { buildFakeClient } from '../hand-over/clients/build.ts';
@@ -22,6 +23,8 @@ interface RigRow {
   readonly build: (installation: string) => Promise<unknown>;
   start(options: SetUpOptions): Promise<SetUp>;
   readonly runsContainers?: boolean;
+  /** A fake stands in for the client that the manual names, so the result is not recorded. */
+  readonly lacksRealClient?: boolean;
 }
 
 const cometbft = { build: () => cometbftBinary(console.error) };
@@ -45,7 +48,7 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
   'ethereum-keymanager': { ...prysm, start: (options) => startEthereum(options, 'keymanager') },
   'eth-docker': { ...docker, start: startEthDocker },
   'rocket-pool': { ...docker, start: startRocketPool },
-  solana: { ...fake, start: startSolana },
+  solana: { ...fake, start: startSolana, lacksRealClient: !isAgaveBuilt() },
   'near-producer': { ...fake, start: (options) => startNear(options, 'producer') },
   'near-endorser': { ...fake, start: (options) => startNear(options, 'endorser') },
   'polkadot-insert-key': { ...fake, start: (options) => startPolkadot(options, 'insert-key') },

@@ -297,6 +297,10 @@ export class SolanaCluster {
 
   #accountInfo([address, options]: unknown[]): { context: unknown; value: unknown } {
     const context = { apiVersion: fakedClient.version, slot: this.slot };
+    if (address === this.identity.address) {
+      const value = { data: ['', 'base64'], executable: false, lamports: this.lamports };
+      return { context, value };
+    }
     if (address !== this.voteAccount) return { context, value: null };
     if ((options as { encoding?: unknown } | undefined)?.encoding !== 'jsonParsed') {
       throw new RpcError(-32600, 'the account is too large for base58');

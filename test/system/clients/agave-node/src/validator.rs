@@ -28,11 +28,11 @@ use std::{
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
 /// The other ports follow the gossip port.
-fn bind(identity: &Pubkey, gossip_port: u16) -> Result<Node> {
+fn bind(identity: &Pubkey, address: IpAddr, gossip_port: u16) -> Result<Node> {
     let one = NonZero::<usize>::MIN;
     let config = NodeConfig {
-        advertised_ip: LOOPBACK,
-        bind_ip_addrs: BindIpAddrs::new(vec![LOOPBACK])?,
+        advertised_ip: address,
+        bind_ip_addrs: BindIpAddrs::new(vec![address])?,
         gossip_port,
         port_range: (gossip_port + 1, gossip_port + 50),
         num_quic_endpoints: one,
@@ -90,6 +90,7 @@ pub fn run() -> Result<()> {
     let identity = args.identity_keypair;
     let rpc_port: u16 = value_of(&flags, "rpc_port").ok_or("no --rpc-port")?;
     let gossip_port = value_of(&flags, "gossip_port").ok_or("no --gossip-port")?;
+    let address = value_of(&flags, "bind_address").ok_or("no --bind-address")?;
     let vote_account = pubkey_of(&flags, "vote_account").ok_or("no --vote-account")?;
     let voters = keypairs_of(&flags, "authorized_voter_keypairs")
         .unwrap_or_else(|| vec![identity.insecure_clone()]);
@@ -121,7 +122,7 @@ pub fn run() -> Result<()> {
     admin_rpc_service::run(&args.ledger_path, admin.clone());
 
     let validator = Validator::new(
-        bind(&identity.pubkey(), gossip_port)?,
+        bind(&identity.pubkey(), address, gossip_port)?,
         Arc::new(identity),
         &args.ledger_path,
         &vote_account,

@@ -1,53 +1,52 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { Guide } from '../../../../support/guide.ts';
 import { randomPair } from '../../../chains/fakes/solana/pair.ts';
-import { SolanaCluster } from '../../../chains/fakes/solana/server.ts';
-import { stakedPair } from '../../hand-over/clients/agave.ts';
-import { writeTimeline } from '../../hand-over/site.ts';
+import { isAgaveBuilt } from '../../../clients/solana-build.ts';
 import { machineIds, type Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
-import { FakeNetwork, getFakeClient } from './fake-network.ts';
+import { startAgaveCluster, startFakeCluster } from './solana-clusters.ts';
 
-/** The guide's section on Solana, with a fake agave. */
+/** The guide's section on Solana, with real agave where it is built. */
 
-const names = { validator: 'sol-1', unit: 'sol.service', program: '/home/sol/bin/agave-validator' };
+const names = { validator: 'sol-1', unit: 'sol.service' };
 const unitFile = `/etc/systemd/system/${names.unit}`;
 const keyFile = 'validator-keypair.json';
 const spareFile = 'spare-identity.json';
+const voterFile = '/home/sol/voter.json';
 
-export const startSolana = async ({
-  dir,
-  installation,
-  operator,
-}: SetUpOptions): Promise<SetUp> => {
-  const cluster = new SolanaCluster(stakedPair);
-  const addNode = (name: string) => cluster.node({ name, ledger: join(dir, name) });
-  const [first, second] = [addNode('first'), addNode('second')];
-  await Promise.all([first.start(), second.start()]);
-  const network = new FakeNetwork(cluster.slot, 400, (signers) => {
-    for (const node of signers) cluster.take({ slot: cluster.slot + 1, node });
-    cluster.tick();
-  });
+/** @param key as it is sealed. @returns what replaces the spare file in the client's flags. */
+const writeKeypairs = (machine: Machine, key: string): string => {
+  const sealed = JSON.parse(key) as { identity?: unknown; voter?: unknown };
+  machine.write(`/home/sol/${keyFile}`, JSON.stringify(sealed.identity ?? sealed), 0o600);
+  if (!sealed.voter) return keyFile;
+  machine.write(voterFile, JSON.stringify(sealed.voter), 0o600);
+  return `${keyFile} --authorized-voter ${voterFile}`;
+};
+
+export const startSolana = async (options: SetUpOptions): Promise<SetUp> => {
+  const { operator } = options;
+  const cluster = await (isAgaveBuilt() ? startAgaveCluster(options) : startFakeCluster(options));
+  const { identity, voter, vantages } = cluster;
+  const ownKey = voter ? `{"identity": ${identity.text}, "voter": ${voter.text}}` : identity.text;
   const spares = { amber: randomPair(), birch: randomPair() };
   const guide = Guide.read('docs/guides/other-chains.md');
   guide.substitute({
     '4uhcVJyU9pJkvQyS88uRDiswHXSCkY3zQawwpjk2NsNY': cluster.genesisHash,
     '3ZT31jkAGhUaw8jsy4bTknwBMP8i4Eueh52By4zXcsVw': cluster.voteAccount,
-    'https://rpc.first.example.com': first.url,
-    'https://rpc.second.example.net': second.url,
+    AKnL4NNf3DGWZJS6cPknBuEGnVsV4A4m5tgebLHaRSZ9: identity.address,
+    'https://rpc.first.example.com': vantages[0],
+    'https://rpc.second.example.net': vantages[1],
     'i-0a1b2c3d4e5f60718': machineIds.amber,
     'i-0b2c3d4e5f6071829': machineIds.birch,
   });
   const configure = async (machine: Machine, key?: string): Promise<void> => {
-    machine.write(unitFile, guide.file(unitFile).replace(spareFile, key ? keyFile : spareFile));
-    if (key) machine.write(`/home/sol/${keyFile}`, key, 0o600);
+    const unit = cluster.adaptUnit(guide.file(unitFile), machine);
+    machine.write(unitFile, key ? unit.replace(spareFile, writeKeypairs(machine, key)) : unit);
     await machine.type('chown sol: /home/sol /home/sol/*; systemctl daemon-reload');
   };
   return {
     ...names,
-    ...network.witness,
-    binds: [[getFakeClient(installation), names.program]],
+    ...cluster,
     sealFlags: `--key-file ${keyFile}`,
     writeFiles: () => {
       operator.write('validators.yaml', guide.file('validators.yaml'));
@@ -55,13 +54,13 @@ export const startSolana = async ({
         guide.substitute({ '9hSR6S7WPtxmTojgo6GG3k4yDPecgJY292j7xrsUGWBu': address });
         operator.write(`guards/${name}/sol-1.json`, guide.file('guards/amber/sol-1.json'));
       }
-      operator.write(keyFile, stakedPair.text);
+      operator.write(keyFile, ownKey);
     },
     installClient: async (machine) => {
-      writeTimeline(machine, network.timeline);
+      cluster.prepare(machine);
       machine.write(`/home/sol/${spareFile}`, spares[machine.name].text, 0o600);
-      await machine.type('useradd sol; install -d -o sol /mnt/ledger /mnt/accounts');
-      await configure(machine, machine.name === 'amber' ? stakedPair.text : undefined);
+      await machine.type('useradd sol; mkdir -p /mnt/ledger /mnt/accounts; chown -R sol: /mnt/*');
+      await configure(machine, machine.name === 'amber' ? ownKey : undefined);
       await machine.type(`systemctl enable --now ${names.unit}`);
     },
     beforeHandOver: (amber) => configure(amber),
