@@ -16,6 +16,7 @@ export class Gate {
   #phase: GatePhase = 'closed';
   #isActivated = false;
   #isStartReserved = false;
+  #hasStartedClient = false;
 
   constructor(driver: Driver, options: GateOptions) {
     this.#driver = driver;
@@ -26,8 +27,14 @@ export class Gate {
     return this.#phase;
   }
 
+  /** The activation that is under way has got as far as the client's start. */
+  get hasStartedClient(): boolean {
+    return this.#phase === 'opening' && this.#hasStartedClient;
+  }
+
   #enter(phase: Exclude<GatePhase, 'open'>): void {
     this.#phase = phase;
+    this.#hasStartedClient = false;
     const { usedRun } = this.#driver;
     this.#options.succession?.record(phase === 'closed' ? { kind: 'keyless', usedRun } : null);
     if (phase !== 'closing') this.#lockStart(phase === 'opening');
@@ -53,6 +60,7 @@ export class Gate {
 
   /** Lifts the start lock for a start that the driver has ordered. */
   async startClient(start: () => Promise<boolean>): Promise<boolean> {
+    this.#hasStartedClient = true;
     this.#options.setStartLock?.(false);
     try {
       return await start();

@@ -29,6 +29,7 @@ interface OpeningGuard {
 export class Opener {
   readonly #guard: OpeningGuard;
   #failure: OpenFailure | null = null;
+  #hasFailedAfterStart = false;
   /** The last term that this guard process declared, unless the client may have lost its record. */
   #declaredTerm: Term | null = null;
 
@@ -36,8 +37,12 @@ export class Opener {
     this.#guard = guard;
   }
 
-  /** Why the gate has failed to open. */
+  /**
+   * Why the gate has failed to open. Null while another attempt has got past that failure, because
+   * Verify would otherwise take the key from a client that is merely slow to start.
+   */
   get distress(): Distress | null {
+    if (this.#guard.gate.hasStartedClient && !this.#hasFailedAfterStart) return null;
     return this.#failure?.distress ?? null;
   }
 
@@ -107,6 +112,7 @@ export class Opener {
         const isRechecked = gate.phase !== 'closed' && driver.keyMode === 'hot';
         const wasInterrupted = gate.phase === 'closing';
         this.#failure = describeOpenFailure(error, isRechecked || wasInterrupted);
+        this.#hasFailedAfterStart = gate.hasStartedClient;
       }
       gate.onOpenFailed(error);
       throw error;
