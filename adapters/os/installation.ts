@@ -9,6 +9,9 @@ import { join } from 'node:path';
 export const root = join(import.meta.dirname, '..', '..');
 export const isPackage = import.meta.filename.endsWith('.js');
 
+/** The runbooks link to the rest of the manual, which the package has beside `dist`. */
+export const runbooksFolder = join(root, isPackage ? '../..' : '', 'docs', 'runbooks');
+
 export const toBundleName = (path: string): string =>
   path.replace(/\.ts$/, '').replaceAll('/', '-');
 

@@ -28,6 +28,8 @@ export interface Notice {
   readonly severity?: 'critical' | 'warning' | 'info';
   readonly subject: string;
   readonly message: string;
+  /** The name of a runbook, whose address becomes the last line. */
+  readonly runbook?: string;
   readonly validator?: string;
   readonly execution?: string;
   /**

@@ -40,8 +40,8 @@ export const buildIncidentPage = (incident: Incident): Notice => ({
     ),
     'Baton resolves this page when all of them sign again.',
     'Next: baton status',
-    'Runbook: docs/runbooks/ValidatorFailing.md',
   ].join('\n'),
+  runbook: 'ValidatorFailing',
 });
 
 export const buildIncidentResolution = ({

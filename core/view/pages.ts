@@ -71,19 +71,10 @@ export interface DuePage {
   readonly notice: Notice & { readonly page: string };
 }
 
-export const formatPage = (
+const formatPage = (
   { headline, outage }: ValidatorStatus,
-  { text, command, concern }: StatusFinding,
-): string =>
-  [
-    headline,
-    outage,
-    text,
-    command && `Next: ${command}`,
-    `Runbook: docs/runbooks/${runbookByConcern[concern]}.md`,
-  ]
-    .filter(Boolean)
-    .join('\n');
+  { text, command }: StatusFinding,
+): string => [headline, outage, text, command && `Next: ${command}`].filter(Boolean).join('\n');
 
 const downConcerns: readonly Concern[] = ['down', 'kept down', 'stuck'];
 /** These come with a dead node. Distress may mean a second signer, so it always pages by itself. */
@@ -115,6 +106,7 @@ const buildPage = (
   // Deterministic, so that a page that is resent after a lost note has the same key.
   const page = hashJson([validator, concern, problems[concern]?.sinceMs]).slice(0, 32);
   const message = formatPage(status, finding);
+  const runbook = runbookByConcern[concern];
   if (members.length === 1) {
     return {
       concern,
@@ -127,6 +119,7 @@ const buildPage = (
         ...joinOutage(first, concern),
         subject: `Baton: ${validator}${network === undefined ? '' : ` on ${network}`} is ${concern}`,
         message,
+        runbook,
       },
     };
   }
@@ -141,6 +134,7 @@ const buildPage = (
       ...scope,
       subject: `Baton: ${title}`,
       message: `${title}: ${names}.\nAll of them: baton status\n${message}`,
+      runbook,
     },
   };
 };

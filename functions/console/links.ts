@@ -1,3 +1,4 @@
+import { formatRunbookLine } from '../../core/approvals/runbook.ts';
 import { html, type Html, type Value } from './html.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 
@@ -49,5 +50,5 @@ export const runbookLink = (mode: Mode, name: string): Html => {
   if (mode.kind === 'page') return html`<a href="/runbooks/${name}">Runbook ${name}</a>`;
   return mode.runbooks
     ? html`<a href="${mode.runbooks}${name}.md">Runbook ${name}</a>`
-    : html`Runbook: docs/runbooks/${name}.md`;
+    : html`${formatRunbookLine(name)}`;
 };

@@ -240,7 +240,6 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
     ...request.lines.map(formatRequestLine),
     `Next: ${request.command}   (or: ${request.deny})`,
     status && `Status: ${status}`,
-    'Runbook: docs/runbooks/ApprovalWaiting.md',
   ];
   const notice = {
     kind: 'waiting' as const,
@@ -248,6 +247,7 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
     execution: plan.execution,
     ...addressNotice(record, { config, incident, outagePage }),
     message: lines.filter(Boolean).join('\n'),
+    runbook: 'ApprovalWaiting',
   };
   const message = buildSlackMessage(record, {
     nowMs,

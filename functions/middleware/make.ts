@@ -175,8 +175,9 @@ export const decisionSender = (): DecisionSender =>
   new DecisionSender(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
 export const taskCanceller = (): TaskCanceller =>
   new TaskCanceller(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
+export const runbooks = (): string => readEnv('BATON_RUNBOOKS_URL');
 export const notify = (): Notify =>
-  new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC') });
+  new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC'), runbooksUrl: runbooks() });
 let cachedSlackParameter: SlackParameter | undefined;
 export const slackSettings = (): SlackParameter =>
   (cachedSlackParameter ??= new SlackParameter({
@@ -223,5 +224,4 @@ export const relay = (): Relay => {
 };
 export const validatorsMeasured = (): number => readEnv('BATON_VALIDATORS_MEASURED');
 export const watchShards = (): number => readEnv('BATON_WATCH_SHARDS');
-export const runbooks = (): string => readEnv('BATON_RUNBOOKS_URL');
 export const alarmPrefix = (): string => readEnv('BATON_ALARM_PREFIX');

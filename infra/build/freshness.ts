@@ -14,7 +14,6 @@ const sourceFolders = [
   'infra',
   'cli',
   'statemachines',
-  'docs/runbooks',
 ];
 const sourceFiles = ['template.yaml', 'package.json', 'package-lock.json'];
 const recordFile = join('dist', 'built-from.txt');

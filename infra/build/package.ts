@@ -29,7 +29,6 @@ const listAssets = (): string[] => [
   'statemachines',
   'infra/documents',
   'guard/systemd',
-  'docs/runbooks',
   ...globSync('{cli,functions,local}/**', {
     cwd: root,
     exclude: ['**/*.{ts,md,snap}', '**/fixtures/**', 'cli/bin.js', 'local/**/*.mjs'],

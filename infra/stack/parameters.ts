@@ -202,7 +202,7 @@ export const parameters = {
   RunbooksUrl: matching(
     '^(https://[A-Za-z0-9._~:/%-]+/)?$',
     'empty, or an https address that ends with a slash',
-    "URL of your team's copy of docs/runbooks, ending in a slash. The dashboard links each " +
+    "URL of your team's copy of docs/runbooks, ending in a slash. Pages and the dashboard link each " +
       'problem to its runbook there.',
   ),
   LogRetentionDays: {

@@ -1,4 +1,5 @@
 import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
+import { formatRunbookLine } from '../../../core/approvals/runbook.ts';
 import { logFailure } from '../../os/failure-log.ts';
 import { getNoticeAttributes, type Notice } from '../../../core/approvals/notice.ts';
 import { toPrintable, toOneLine } from '../../../core/safety/text.ts';
@@ -23,19 +24,23 @@ const toMessageAttributes = (
 export class Notify {
   readonly #client: SNSClient;
   readonly #topic: string;
+  readonly #runbooksUrl: string | undefined;
 
-  constructor(options: { client: SNSClient; topic: string }) {
+  constructor(options: { client: SNSClient; topic: string; runbooksUrl?: string }) {
     this.#client = options.client;
     this.#topic = options.topic;
+    this.#runbooksUrl = options.runbooksUrl;
   }
 
   /** Like `send`, but rejects with the error of SNS. */
   async publish(notice: Notice, signal?: AbortSignal): Promise<void> {
+    const { message, runbook } = notice;
+    const lines = runbook ? [message, formatRunbookLine(runbook, this.#runbooksUrl)] : [message];
     await this.#client.send(
       new PublishCommand({
         TopicArn: this.#topic,
         Subject: toOneLine(notice.subject).slice(0, maxSubjectLength),
-        Message: toPrintable(notice.message),
+        Message: toPrintable(lines.join('\n')),
         MessageAttributes: toMessageAttributes(notice),
       }),
       withSignal(signal),

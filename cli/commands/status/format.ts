@@ -22,7 +22,7 @@ import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../../core/view/status.ts';
 import { formatList, formatNext } from '../../../core/format.ts';
 import { toOneLine } from '../../../core/safety/text.ts';
-import { root } from '../../../adapters/os/installation.ts';
+import { runbooksFolder } from '../../../adapters/os/installation.ts';
 import { formatPlannedMove } from '../../operations/move/planned-move.ts';
 
 /** Formats the status of validators for a terminal. */
@@ -77,7 +77,7 @@ const formatSummary = ({
           }),
         ]),
     ...(index === 0 && level !== 'note'
-      ? [`    runbook: ${join(root, 'docs', 'runbooks', `${runbookByConcern[concern]}.md`)}`]
+      ? [`    runbook: ${join(runbooksFolder, `${runbookByConcern[concern]}.md`)}`]
       : []),
   ]),
 ];

@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { root, runbooksFolder } from '../../../adapters/os/installation.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { ClientInfo } from '../../../core/guard/client.ts';
@@ -22,7 +23,6 @@ import { toUnobserved } from './finding.ts';
 /** Reads the facts that check-stack.ts checks. */
 
 const readMs = durationMs(10_000);
-const root = join(import.meta.dirname, '..', '..', '..');
 export const documentNames = ['fence', 'rejoin', 'inspect'] as const;
 
 /**
@@ -61,7 +61,7 @@ const compareDocuments = (reader: StackReader, signal: AbortSignal): Promise<Doc
   );
 
 const listRunbooks = async (): Promise<string[]> =>
-  (await readdir(join(root, 'docs', 'runbooks')))
+  (await readdir(runbooksFolder))
     .filter((file) => file.endsWith('.md') && file !== 'README.md')
     .map((file) => file.slice(0, -3));
 

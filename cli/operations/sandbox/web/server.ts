@@ -1,6 +1,7 @@
 import { createServer } from 'node:http';
 import { readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { runbooksFolder } from '../../../../adapters/os/installation.ts';
 import { toPage } from '../../../../functions/console/page.ts';
 import { BatonError } from '../../../../core/errors.ts';
 import { parseWith } from '../../../../core/parse.ts';
@@ -23,9 +24,8 @@ import { renderRunbook } from './runbook.ts';
 const readMs = durationMs(20_000);
 const pollMs = durationMs(500);
 
-const runbooks = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'runbooks');
-const runbookFiles = readdirSync(runbooks);
-const readRunbook = (file: string): string => readFileSync(join(runbooks, file), 'utf8');
+const runbookFiles = readdirSync(runbooksFolder);
+const readRunbook = (file: string): string => readFileSync(join(runbooksFolder, file), 'utf8');
 
 const fleetFilter = contract.input.pick({ find: true, show: true, sort: true });
 const invalid = (what: string) => ({
