@@ -21,7 +21,7 @@ const describeFailing = ({ details, vantages }: ProbeState): Condition => {
   const caveat = isConfirmed ? '' : ', once a second vantage had agreed';
   return {
     severity: 'critical',
-    message: `The validator has stopped signing. ${details}\nBaton only watches this validator. With a standby, it would have started a failover${caveat}.`,
+    message: `The validator has stopped signing. ${details}\nThis alert starts no failover. A stack that protects the validator would start one${caveat}; baton status shows whether yours does.`,
     action:
       'Check the node and its signer now. Do not start a second node while this one may still sign.',
   };

@@ -94,8 +94,8 @@ describe('the message for a pending request', () => {
         { type: 'header', text: plain(wording('hub-1')) },
         ...planSections,
         time,
-        buttons,
         caution,
+        buttons,
         evidence,
         commandsSection,
         footer,
@@ -111,8 +111,8 @@ describe('the message for a pending request', () => {
       ).blocks.slice(4),
     ).toEqual([
       time,
-      buttons,
       caution,
+      buttons,
       evidence,
       commandsSection,
       section(wording('alex', then)),
@@ -120,8 +120,8 @@ describe('the message for a pending request', () => {
     ]);
     expect(buildSlackMessage(waiting({ quorum: 2 }), at()).blocks.slice(4)).toEqual([
       time,
-      buttons,
       caution,
+      buttons,
       commandsSection,
       section(wording()),
       footer,
@@ -156,6 +156,7 @@ describe('the message for a pending request', () => {
         ...planSections,
         attestationRisk,
         time,
+        caution,
         {
           type: 'actions',
           elements: [
@@ -169,20 +170,19 @@ describe('the message for a pending request', () => {
             denial,
           ],
         },
-        section(wording()),
         section(wording('baton attest hub-1', 'baton deny hub-1 --attestation')),
         section(wording()),
         footer,
       ],
     });
   });
-  test('repeats a long line in full below the buttons', () => {
-    const cause = 'word '.repeat(200).trim();
-    const sentence = `What will happen: Baton stops amber. What happened: ${cause}`;
+  test('continues a long line below the buttons, and repeats nothing', () => {
+    const details = `east, west: ${'word '.repeat(200).trim()}`;
+    const sentence = `What will happen: Baton stops amber. What happened: It is down. ${details}`;
     const { blocks } = buildSlackMessage(waiting({ sentence }), at());
-    expect(JSON.stringify(blocks[1])).toContain('word word');
-    expect(JSON.stringify(blocks[1])).not.toContain(cause);
-    expect(blocks.slice(4, 6)).toMatchObject([{ type: 'actions' }, section(wording(cause))]);
+    expect(JSON.stringify(blocks[1])).toMatch(/It is down\.(?!.*east)/);
+    expect(blocks.slice(5, 7)).toMatchObject([{ type: 'actions' }, section(wording(details))]);
+    expect(JSON.stringify(blocks[6])).not.toContain('It is down');
   });
   test('lets no reason pose as a label', () => {
     const sentence = 'What will happen: Baton stops amber. What happened: *Power cut:* None.';

@@ -41,7 +41,7 @@ const maxLineLength = 2_900;
 const summaryLength = 520;
 /** A line also needs room for its label, and leaves part of its last row empty. */
 const lineOverhead = 40;
-const continued = '… (more below)';
+const continued = ' (more below)';
 const maxHeaderLength = 150;
 const maxConfirmLength = 300;
 /** A quorum is at most ten, plus one denial. */
@@ -95,11 +95,9 @@ const formatEvidence = (accepts: readonly EvidenceKind[]): string =>
   accepts.map((kind) => `${kind} (${evidenceLabels[kind]})`).join(', ');
 
 const cautions = {
-  approval:
-    'Make sure that no machine outside Baton has this key. Another node gets the key only after Baton has proof that the holder has stopped. Until then the validator does not sign.',
+  approval: 'No machine outside Baton may have this key.',
   attestation: 'Attest only what you did and checked yourself.',
-  batch:
-    'Make sure that no machine outside Baton has these keys. Baton makes the listed moves and no others. Each validator stops signing until Baton has proof that its holder has stopped.',
+  batch: 'No machine outside Baton may have these keys.',
 };
 
 /** No formatting or emoji, so that a reason cannot pose as anything else. */
@@ -233,7 +231,23 @@ const getSummaryLineLength = (lines: readonly RequestLine[]): number => {
   return Infinity;
 };
 
-/** The buttons come early. A line that is shortened above them is repeated in full below them. */
+/** Splits a long line after a sentence, or else after a word. */
+const splitLine = (
+  line: RequestLine,
+  maxLength: number,
+): { above: RequestLine; below?: RequestLine } => {
+  const { label, text } = line;
+  if (text.length <= maxLength) return { above: line };
+  const room = text.slice(0, maxLength - continued.length);
+  const sentences = /^.*\.(?= )/.exec(room)?.[0];
+  const start = sentences ?? room.replace(/(?<=\S) \S{0,30}$/, '');
+  return {
+    above: { label, text: `${start}${sentences ? '' : '…'}${continued}` },
+    below: { label: `${label}, continued`, text: text.slice(start.length).trimStart() },
+  };
+};
+
+/** The buttons come early. A line that does not fit above them continues below them. */
 const buildPendingBlocks = (record: DisplayRecord, context: MessageContext): KnownBlock[] => {
   const { expiresAtMs, purpose, accepts, batch } = record;
   const lines = listRequestLines(record);
@@ -242,26 +256,20 @@ const buildPendingBlocks = (record: DisplayRecord, context: MessageContext): Kno
     (line) => line.label !== requestLabels.approvers && !isCommandLine(line),
   );
   const maxLength = getSummaryLineLength(summary);
-  const isLong = ({ text }: RequestLine): boolean => text.length > maxLength;
-  const shorten = ({ label, text }: RequestLine): RequestLine => ({
-    label,
-    text: `${text.slice(0, maxLength - continued.length).replace(/(?<=\S) \S{0,30}$/, '')}${continued}`,
-  });
+  const parts = summary.map((line) => splitLine(line, maxLength));
   const commands = getDecisionCommands(record);
   return [
-    ...summary.map((line) => buildLine(isLong(line) ? shorten(line) : line)),
+    ...parts.map(({ above }) => buildLine(above)),
     section(
       `*Deadline:* ${formatSlackDate(expiresAtMs)}, ${formatTimeLeft(expiresAtMs - context.nowMs)}`,
     ),
+    section(`*Before you decide:* ${cautions[batch ? 'batch' : purpose]}`),
     buildButtons(record),
-    ...summary
-      .filter(isLong)
-      .map(({ label, text }) => buildLine({ label: `${label}, in full`, text })),
+    ...parts.flatMap(({ below }) => (below ? buildLine(below) : [])),
     ...lines.filter(isCommandLine).map(buildLine),
     ...(context.status
       ? [section(`*Status:* ${withLocalTimes(escapeMarkdown(context.status, 1_000))}`)]
       : []),
-    section(`*Before you decide:* ${cautions[batch ? 'batch' : purpose]}`),
     // The validators of a list may accept different evidence.
     ...(purpose === 'approval' && accepts && !batch
       ? [section(`*Accepted proofs:* ${formatEvidence(accepts)}`)]

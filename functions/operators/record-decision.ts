@@ -126,10 +126,25 @@ const findPendingDuplicate = (
 const isSelfApproved = ({ decisions, requester }: ApprovalRecord): boolean =>
   decisions.some((decision) => isSelfApproval(decision, requester));
 
-const describeSubject = ({ purpose, validator, batch }: ApprovalRecord): string =>
-  batch
-    ? `${purpose} of the list of ${pluralize(batch.moves, 'move')}`
-    : `${purpose} of ${validator}`;
+const describeSubject = ({ purpose, validator, batch }: ApprovalRecord): string => {
+  const subject = batch ? `a list of ${pluralize(batch.moves, 'move')}` : validator;
+  return `the ${purpose === 'approval' ? 'plan' : purpose} for ${subject}`;
+};
+
+/** Who has decided what, and what is still missing. */
+const describeDecision = (
+  record: ApprovalRecord,
+  { by, answer }: Decision,
+  counted: number,
+): string => {
+  const { batch, quorum, state } = record;
+  const name = getPrincipalName(by);
+  if (answer === 'deny') return `${name} has denied ${describeSubject(record)}.`;
+  const verb = isSelfApproved(record) ? 'self-approved' : 'approved';
+  const missing =
+    batch && state === 'pending' ? describeMissingApprovals(record, batch.policies) : '';
+  return `${name} has ${verb} ${describeSubject(record)} (${counted} of ${quorum}). ${missing}`.trimEnd();
+};
 
 const resumeExecution = async (
   { decisionSender }: DecisionDeps,
@@ -236,7 +251,13 @@ const requireBatchInForce = async (
  * @param options.noticeMs the time for the notice, which resolves the request's page.
  */
 export const recordDecision = async (
-  options: { by: string; request: DecisionRequest; id?: string; probeMs?: DurationMs; noticeMs?: DurationMs },
+  options: {
+    by: string;
+    request: DecisionRequest;
+    id?: string;
+    probeMs?: DurationMs;
+    noticeMs?: DurationMs;
+  },
   deps: DecisionDeps,
   signal: AbortSignal,
 ): Promise<DecisionResult> => {
@@ -269,16 +290,7 @@ export const recordDecision = async (
       deps.singleOperator,
     ));
   const counted = stored.decisions.filter(({ answer }) => answer === 'approve').length;
-  const state = isSelfApproved(stored) ? 'self-approved' : stored.state;
-  const missing =
-    stored.batch && stored.state === 'pending'
-      ? ` ${describeMissingApprovals(stored, stored.batch.policies)}`
-      : '';
-  const sentence =
-    `${by} answers ${request.answer} to the ${describeSubject(stored)}: ${counted} of ${stored.quorum}, ${state}.${missing}`.slice(
-      0,
-      2_000,
-    );
+  const sentence = describeDecision(stored, decision, counted).slice(0, 2_000);
   const resume = (token: string): Promise<void> =>
     resumeExecution(deps, { ...stored, token }, signal);
   const noticeSignal = AbortSignal.any([signal, deps.clock.timeout(noticeMs)]);

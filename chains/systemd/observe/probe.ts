@@ -75,7 +75,7 @@ const evaluate = (
   const message =
     isSigning || previousDuty === null
       ? `Last duty ${progress}, head ${head}.`
-      : `No duty since ${previousDuty}, head ${head}.`;
+      : `It last signed at ${previousDuty}, and the head is ${head}.`;
   const { result, memory } = advancedHead(head, progress, isSigning, message);
   // The daemon publishes only its last duty, so each probe that finds a new head is one sample.
   const done = isSigning ? 1 : 0;

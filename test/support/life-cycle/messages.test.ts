@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { judgeMessages } from './messages.ts';
 import type { StepName } from './steps.ts';
 
-const approval = ['approval needed for v', 'approval of v is approved'];
+const approval = ['approval needed for v', 'the plan for v is approved'];
 const switchover = 'switchover done';
 const failover = 'failover done';
 

@@ -8,7 +8,7 @@ import type { StepName } from './steps.ts';
 const subjects = {
   resolved: /^(resolved,|No longer) /,
   request: /^approval needed /,
-  approved: /^approval of \S+ is approved/,
+  approved: /^the plan for \S+ is approved/,
   withdrawn: /^approval of \S+ is closed/,
   switchover: /^switchover done/,
   failover: /^failover done/,
