@@ -11,7 +11,7 @@ import { samconfigFile } from '../../io/samconfig.ts';
 import { defaultFile } from '../../operations/discovery/fleet.ts';
 import { saveEntries } from '../../operations/discovery/save.ts';
 import { promptAnswers, readAnswers, type AnswerOptions, type Answers } from './answers.ts';
-import { createFolder, requireEmpty, updateFolder } from './folder.ts';
+import { createFolder, requireRoom, updateFolder } from './folder.ts';
 import { fillSamconfig } from './samconfig.ts';
 import type { ejectJson } from './json.ts';
 
@@ -108,18 +108,16 @@ const create = async (
   folder: string,
   options: EjectOptions,
 ): Promise<ResultText> => {
-  requireEmpty(folder);
-  const answers = await collectAnswers(output, options);
   const from = await findOrBuildStack();
+  requireRoom(from, folder);
+  const answers = await collectAnswers(output, options);
   const shipped = readFileSync(join(from, samconfigFile), 'utf8');
   await createFolder(from, folder, async () => {
     writeFileSync(join(folder, samconfigFile), fillSamconfig(shipped, answers));
     await saveEntries(answers.entries, join(folder, defaultFile));
   });
   const lines = [describeFolder(folder), monitoringNote];
-  return answers.region === undefined && !answers.email && answers.entries.length === 0
-    ? { lines, next: `cd ${folder} && sam deploy --guided` }
-    : { lines: [...lines, ...formatNextSteps(folder, answers, options)] };
+  return { lines: [...lines, ...formatNextSteps(folder, answers, options)] };
 };
 
 /**

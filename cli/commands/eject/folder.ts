@@ -1,6 +1,7 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { BatonError } from '../../../core/errors.ts';
+import { formatList } from '../../../core/format.ts';
 import { samconfigFile } from '../../io/samconfig.ts';
 import { defaultFile } from '../../operations/discovery/fleet.ts';
 
@@ -13,10 +14,16 @@ const cannotWrite = (folder: string, cause: unknown): BatonError =>
     fix: 'Name a new folder: baton eject FOLDER',
   });
 
-/** @throws BatonError InputInvalid. */
-export const requireEmpty = (folder: string): void => {
+const listNewPaths = (from: string, folder: string): string[] =>
+  [...readdirSync(from), defaultFile].map((name) => join(folder, name));
+
+/** @throws BatonError InputInvalid if the stack would replace something. */
+export const requireRoom = (from: string, folder: string): void => {
   try {
-    if (existsSync(folder) && readdirSync(folder).length > 0) throw new Error('it is not empty');
+    const taken = listNewPaths(from, folder).filter((path) =>
+      lstatSync(path, { throwIfNoEntry: false }),
+    );
+    if (taken.length > 0) throw new Error(`that would replace ${formatList(taken)}`);
   } catch (cause) {
     throw cannotWrite(folder, cause);
   }
@@ -45,12 +52,11 @@ export const createFolder = (
   finish: () => Promise<void>,
 ): Promise<void> =>
   withoutInterruption(async () => {
-    requireEmpty(folder);
+    requireRoom(from, folder);
     let written: string[] = [];
     try {
       const created = mkdirSync(folder, { recursive: true });
-      const names = [...readdirSync(from), defaultFile];
-      written = created === undefined ? names.map((name) => join(folder, name)) : [created];
+      written = created === undefined ? listNewPaths(from, folder) : [created];
       cpSync(from, folder, { recursive: true });
       await finish();
     } catch (cause) {
