@@ -98,3 +98,17 @@ jobs:
           name: logs-${{ matrix.part || 'ci' }}
           path: .cache/ci/**/*.log
           include-hidden-files: true
+
+  # The commands for a real stack run on an operator's laptop.
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run test:package -- laptop

@@ -127,6 +127,13 @@ export class NodeSandbox implements LocalMachine {
     return file;
   }
 
+  /** The end of what a unit has printed. */
+  readLastLine(unit: string): string {
+    const file = join(this.root, 'log', `${unit}.log`);
+    const text = existsSync(file) ? readFileSync(file, 'utf8').trimEnd() : '';
+    return text.slice(text.lastIndexOf('\n') + 1);
+  }
+
   unit(name: string, spec: UnitSpec): void {
     this.write(join(unitFolder, name), formatUnit(spec));
   }

@@ -20,7 +20,7 @@ import type { DrillOptions, DrillResult } from './options.ts';
 import { untilSigned, untilStandbyReady, untilWatched } from './ready.ts';
 import { scenarios, type Scenario } from '../../operations/sandbox/scenarios.ts';
 import { formatFindings } from './summary.ts';
-import { startWorld, type World } from '../../operations/sandbox/world.ts';
+import { startWorld, type World, rethrowWithGuardLogs } from '../../operations/sandbox/world.ts';
 
 /**
  * Runs one drill: starts a healthy validator, injects a fault, follows Baton's response, and checks
@@ -64,8 +64,8 @@ class Drill {
   }
 
   async becomeHealthy(): Promise<void> {
-    const { chain, cloud, getContext } = this.#world;
-    await untilSigned(this.#options.clock, chain);
+    const { chain, cloud, amber, getContext } = this.#world;
+    await untilSigned(this.#options.clock, chain).catch(rethrowWithGuardLogs([amber]));
     this.report(
       this.#scenario.cold
         ? 'amber is signing, and has no standby. birch is a new machine that is not in the configuration.'

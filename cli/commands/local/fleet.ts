@@ -21,7 +21,7 @@ import {
 import { startDrillSlack } from '../../operations/sandbox/slack.ts';
 import type { Testnet } from '../../../local/testnet/testnet.ts';
 import { until } from '../../../local/until.ts';
-import { createSandbox, setUpNode } from '../../operations/sandbox/world.ts';
+import { createSandbox, setUpNode, rethrowWithGuardLogs } from '../../operations/sandbox/world.ts';
 import type { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { toConsoleDeps } from '../../operations/sandbox/web/deps.ts';
 import { startWeb } from '../../operations/sandbox/web/server.ts';
@@ -153,7 +153,7 @@ const untilSigning = async (
   const head = await chain.head();
   await until(clock, readyMs, `the first signature of ${spec.id}`, () =>
     chain.firstSignedAbove(head),
-  );
+  ).catch(rethrowWithGuardLogs(nodes));
   for (const node of nodes) {
     await until(
       clock,

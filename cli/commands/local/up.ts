@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { requireSandboxPrograms } from '../../../local/node/programs.ts';
 import type { CommandResult, Output } from '../../io/output.ts';
 import { getPrincipalName } from '../../../core/safety/approval.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
@@ -128,6 +129,7 @@ export const runLocalCloud = async (
   options: Parameters<typeof loadFleetSpec>[0],
   output: Output,
 ): Promise<CommandResult<typeof localJson>> => {
+  requireSandboxPrograms();
   const progress = (line: string): void => output.progress(line);
   const specs = await loadFleetSpec(options, progress);
   const ready = Promise.withResolvers<RunningFleet>();

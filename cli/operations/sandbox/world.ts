@@ -1,6 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { BatonError } from '../../../core/errors.ts';
+import { requireSandboxPrograms } from '../../../local/node/programs.ts';
 import { cloudContext } from './context.ts';
 import type { Context } from '../context.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
@@ -80,6 +82,18 @@ export const createSandbox = (
   });
 };
 
+/** A guard that cannot run says why only in its log, so a failed wait quotes that. */
+export const rethrowWithGuardLogs =
+  (nodes: readonly DrillNode[]) =>
+  (error: unknown): never => {
+    if (!(error instanceof BatonError)) throw error;
+    const lines = nodes.map(
+      ({ name, validator, sandbox }) =>
+        `The last line of the guard on ${name}: ${sandbox.readLastLine(guardUnitName(validator))}`,
+    );
+    throw new BatonError(error.code, [error.message, ...lines].join('\n'), error);
+  };
+
 interface NodeSetup {
   readonly guarded: boolean;
   readonly deployment: Deployment;
@@ -157,6 +171,7 @@ const withDefaultTiming = (scenario: Scenario): Scenario => ({
 
 export const startWorld = async (options: WorldOptions): Promise<World> => {
   const { clock, progress, guarded } = options;
+  requireSandboxPrograms();
   const dir = mkdtempSync(join(tmpdir(), 'baton-'));
   const cleanups: (() => Promise<void>)[] = [
     async () => {

@@ -61,17 +61,32 @@ const sealEthereumKey = async (shell: Shell): Promise<void> => {
   expect(await decrypter.decrypt(copy, 'text')).toContain(blsSecret);
 };
 
-export const testMainCommands = (getShell: () => Shell): void => {
-  test('the drill runs', async () => {
-    expect(await runBaton(getShell(), 'drill')).toMatch(drillSucceeded);
-  });
-
+/** These need nothing from Linux. */
+export const testLaptopCommands = (getShell: () => Shell): void => {
   test('watch finds a validator', async () => {
     const chain = new PlainCometbft(systemClock);
     const server = createServer(chain.handle);
     onTestFinished(() => closeServer(server));
     const target = `--rpc ${await listen(server)} --validator ${chain.members[0]?.address}`;
     expect(await runBaton(getShell(), `watch ${target} --once`)).toMatch(/ ok +healthy +active /);
+  });
+
+  test('eject fills a new repository, and replaces no file', async () => {
+    const shell = getShell();
+    await shell.runOrThrow('git init -q repository; mkdir taken; echo mine >taken/template.yaml');
+    await runBaton(shell, 'eject repository');
+    expect(existsSync(join(shell.cwd, 'repository/template.yaml'))).toBe(true);
+    const { code, output } = await shell.run('baton eject taken');
+    expect([code, output]).toEqual([2, expect.stringContaining('taken/template.yaml')]);
+    expect(await shell.runOrThrow('cat taken/*')).toBe('mine\n');
+  });
+};
+
+export const testMainCommands = (getShell: () => Shell): void => {
+  testLaptopCommands(getShell);
+
+  test('the drill runs', async () => {
+    expect(await runBaton(getShell(), 'drill')).toMatch(drillSucceeded);
   });
 
   test('local fences a frozen machine and takes it back, and seals an Ethereum key', async () => {
