@@ -593,12 +593,20 @@ if [ ! -e "$mount_file" ] && [ -z "$(ls -A /run/baton 2>/dev/null)" ] && [ -z "$
 fi
 # A new guard uses the proxy of whatever installs it, usually the SSM agent. An upgrade keeps the
 # route that works. Only root may read the file, because the URL may contain a password.
+quote() { printf "'%s'" "$(printf '%s' "$1" | tr -d '\r\n' | sed "s/'/%27/g")"; }
 proxy=${https_proxy:-${HTTPS_PROXY:-}}
 if [ -n "$proxy" ] && [ -z "$now" ] && [ ! -e "$proxy_file" ]; then
-  quote() { printf "'%s'" "$(printf '%s' "$1" | tr -d '\r\n' | sed "s/'/%27/g")"; }
   printf 'https_proxy=%s\nno_proxy=%s\n' "$(quote "$proxy")" "$(quote "${no_proxy:-${NO_PROXY:-}}")" |
     place /dev/stdin "$proxy_file" 0600
   log "The guard uses the proxy in $proxy_file."
+fi
+# Outside EC2 the guard has only the SSM agent's credentials, and the agent tells its scripts where.
+if [ -z "$now" ] && [ -n "${SSM_Job:-}" ] && grep -qE '"node": *"mi-' "$config" && ! grep -qs '^AWS_' "$proxy_file"; then
+  {
+    cat "$proxy_file" 2>/dev/null || true
+    [ -z "${AWS_PROFILE:-}" ] || log "AWS_PROFILE=$(quote "$AWS_PROFILE")"
+    [ -z "${AWS_SHARED_CREDENTIALS_FILE:-}" ] || log "AWS_SHARED_CREDENTIALS_FILE=$(quote "$AWS_SHARED_CREDENTIALS_FILE")"
+  } | place /dev/stdin "$proxy_file" 0600
 fi
 
 # --- The switch. Any failure from here on restores the previous release.

@@ -10,6 +10,8 @@ export interface ScriptResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
+  /** The agent could not write the script to the disk. */
+  readonly neverStarted?: true;
 }
 
 export interface LocalMachine {

@@ -32,6 +32,12 @@ export interface SentCommand {
 
 const noResult: ScriptResult = { exitCode: -1, stdout: '', stderr: '' };
 const maxOutputLength = 24_000;
+const truncationMarker = '--output truncated--';
+
+const truncate = (text: string): string =>
+  text.length > maxOutputLength
+    ? text.slice(0, maxOutputLength - truncationMarker.length) + truncationMarker
+    : text;
 
 export class CommandLog {
   readonly #commands: SentCommand[] = [];
@@ -66,7 +72,10 @@ export class CommandLog {
   }
 
   finish(command: SentCommand, result: ScriptResult): void {
-    this.end(command, result.exitCode === 0 ? 'Success' : 'Failed', result);
+    const { exitCode, stderr, neverStarted } = result;
+    if (exitCode === 0) return this.end(command, 'Success', result);
+    const ofAgent = neverStarted ? '' : `failed to run commands: exit status ${exitCode}`;
+    this.end(command, 'Failed', { ...result, stderr: stderr + ofAgent });
   }
 
   #viewAt(
@@ -135,8 +144,8 @@ export class CommandLog {
       Status: statusByDetails[details],
       StatusDetails: details,
       ResponseCode: result.exitCode,
-      StandardOutputContent: result.stdout.slice(0, maxOutputLength),
-      StandardErrorContent: result.stderr.slice(0, maxOutputLength),
+      StandardOutputContent: truncate(result.stdout),
+      StandardErrorContent: truncate(result.stderr),
     };
   }
 }

@@ -169,7 +169,7 @@ describe('registering a hybrid machine', () => {
 
   test('creates an activation once SSM knows the new role', async () => {
     const { sent, setup } = setupWith({}, new Refusal('ValidationException'), created);
-    expect(await setup.register('cedar', 'node')).toEqual({ id: 'new', code: 'secret' });
+    expect(await setup.activate('cedar', 'node')).toEqual({ id: 'new', code: 'secret' });
     expect(sent).toEqual([list, create, create]);
   });
   test('replaces the unused activations of exactly that name, from every page', async () => {
@@ -182,7 +182,7 @@ describe('registering a hybrid machine', () => {
       {},
       created,
     );
-    expect(await setup.register('cedar', 'node')).toEqual({ id: 'new', code: 'secret' });
+    expect(await setup.activate('cedar', 'node')).toEqual({ id: 'new', code: 'secret' });
     expect(sent).toEqual([
       list,
       request('DescribeActivations', { Filters, NextToken: 'next' }),
@@ -199,12 +199,12 @@ describe('registering a hybrid machine', () => {
       { ActivationList: [activation('a1')] },
       listAgents({ InstanceId }),
     );
-    expect(await setup.register('cedar', 'node')).toBe(InstanceId);
+    expect(await setup.findRegistered('cedar')).toBe(InstanceId);
     expect(sent).toEqual([list, queryAgent('ActivationIds', 'a1')]);
   });
   test('fails at once without permission', async () => {
     const name = 'AccessDeniedException';
     const { setup } = setupWith({}, new Refusal(name), created);
-    await expect(setup.register('cedar', 'node')).rejects.toMatchObject({ name });
+    await expect(setup.activate('cedar', 'node')).rejects.toMatchObject({ name });
   });
 });

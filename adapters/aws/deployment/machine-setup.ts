@@ -164,11 +164,7 @@ export class MachineSetup {
     }
   }
 
-  /**
-   * Returns the machine that has registered under this name. If there is none, replaces any unused
-   * activations with a new one, because SSM shows an activation code only once.
-   */
-  async register(name: string, role: string): Promise<NodeId | HybridActivation> {
+  async #listActivations(name: string): Promise<string[]> {
     const { ssm } = this.#clients;
     const earlier: string[] = [];
     for await (const page of paginateDescribeActivations(
@@ -181,9 +177,25 @@ export class MachineSetup {
           .flatMap((activation) => activation.ActivationId ?? []),
       );
     }
-    for (const ActivationId of earlier) {
-      const agent = await this.#findAgent('ActivationIds', ActivationId);
+    return earlier;
+  }
+
+  /** The machine that has registered with an activation of this name. */
+  async findRegistered(name: string): Promise<NodeId | undefined> {
+    for (const activation of await this.#listActivations(name)) {
+      const agent = await this.#findAgent('ActivationIds', activation);
       if (agent) return nodeId.parse(agent.InstanceId);
+    }
+    return undefined;
+  }
+
+  /**
+   * Replaces the earlier activations of this name, because SSM shows a code only once. That
+   * deregisters no machine.
+   */
+  async activate(name: string, role: string): Promise<HybridActivation> {
+    const { ssm } = this.#clients;
+    for (const ActivationId of await this.#listActivations(name)) {
       await ssm.send(new DeleteActivationCommand({ ActivationId }));
     }
     const input = { DefaultInstanceName: name, IamRole: role, RegistrationLimit: 1 };

@@ -65,6 +65,14 @@ const lastLine = (text: string): string => {
   return trimmed.slice(trimmed.lastIndexOf('\n') + 1);
 };
 
+const agentExitLine = /failed to run commands: exit status \d+\s*$/;
+
+/** The agent appends a line of its own, and prints nothing at all if it cannot start the script. */
+const findErrorLine = (errors: string): string =>
+  lastLine(errors.replace(agentExitLine, '')) ||
+  lastLine(errors) ||
+  'the SSM agent ended the command without output, as it does on a full disk or after a loss of power';
+
 const parseSuccess = (text: string): CommandResult => {
   try {
     return { outcome: 'done', output: JSON.parse(text) as unknown };
@@ -219,7 +227,7 @@ export class Command {
       const details = invocation.StatusDetails ?? status;
       if (status === 'Failed' && details === status) {
         return parseFailure(
-          outputLine === '' ? lastLine(invocation.StandardErrorContent ?? '') : outputLine,
+          outputLine === '' ? findErrorLine(invocation.StandardErrorContent ?? '') : outputLine,
           this.#options.maxReasonLength,
         );
       }

@@ -1,7 +1,6 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { NodeConfig } from '../../../core/config/config.ts';
-import { BatonError } from '../../../core/errors.ts';
 import {
   describeFences,
   listFailedFences,
@@ -19,7 +18,6 @@ import type { OpenHost } from './describe-survey.ts';
 import { describeNodes, isDescribed } from './describe.ts';
 import {
   hasBegunEnrolment,
-  Pause,
   readConfig,
   reportResult,
   requireConsent,
@@ -60,17 +58,6 @@ const restartAgent = ({ hosts }: Setup, { name }: NodeConfig): Promise<boolean> 
     .run(restartAgentScript, { action: 'restarting the SSM agent' })
     .then(() => true, logAndReturn(`Restarting the SSM agent of ${name}`, false));
 
-const registerMachine = async (setup: Setup, name: string, command: string): Promise<void> => {
-  setup.context.output.progress(`${setup.validator}/${name}: registering it with SSM`);
-  const options = { action: 'registering with SSM', timeoutMs: 600_000 };
-  try {
-    await setup.hosts.open(name).run(command.replace(/^sudo /, ''), options);
-  } catch (error) {
-    if (!(error instanceof BatonError)) throw error;
-    throw new Pause(`${error.message}.`, `Within a day, run on ${name}: ${command}`);
-  }
-};
-
 export const addPhase: Phase = {
   title: 'Install the guards',
   change:
@@ -86,17 +73,10 @@ export const addPhase: Phase = {
       validator,
       all: true,
       restartAgent: (node) => restartAgent(setup, node),
+      openHost: (node) => setup.hosts.open(node),
+      yes: answers !== undefined,
     };
-    const first = await addNodes(context, [], { ...options, yes: answers !== undefined });
-    const unregistered = first.json.nodes.flatMap(({ name, register }) =>
-      register === null ? [] : [{ name, register }],
-    );
-    for (const { name, register } of unregistered) await registerMachine(setup, name, register);
-    const hasRegistered = unregistered.length > 0;
-    reportResult(
-      setup,
-      hasRegistered ? await addNodes(context, [], { ...options, yes: true }) : first,
-    );
+    reportResult(setup, await addNodes(context, [], options));
   },
 };
 

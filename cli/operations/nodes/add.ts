@@ -1,8 +1,5 @@
 import { sha256Hex } from '../../../adapters/aws/deployment/install-bucket.ts';
-import type {
-  HybridActivation,
-  FoundMachine,
-} from '../../../adapters/aws/deployment/machine-setup.ts';
+import type { FoundMachine } from '../../../adapters/aws/deployment/machine-setup.ts';
 import { withRetries } from '../../../adapters/aws/poll.ts';
 import { hasId } from '../../../core/config/draft.ts';
 import { siteName } from '../../../core/config/site.ts';
@@ -17,6 +14,7 @@ import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
 import { isEnded } from '../../../core/safety/lease.ts';
 import { type Context, requireYes } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
+import type { SshHost } from '../ssh/host.ts';
 import {
   parseAccount,
   type Admin,
@@ -36,6 +34,7 @@ import {
   getNodeRole,
   requireRoomInRoles,
 } from './node-role.ts';
+import { registerMachine } from './register.ts';
 import { deploySite, machineRole, describeSite, listSites } from './sites.ts';
 import { setupFailed, pollUntil, runStep } from './step.ts';
 import type { CommandResult, JsonOutput } from '../../io/output.ts';
@@ -45,6 +44,8 @@ export interface AddOptions extends AdminOptions, NodeChoice {
   /** Allow stopping the validator on a node where it signs. */
   readonly stop?: boolean;
   readonly restartAgent?: RestartAgent;
+  /** With it, a machine outside EC2 is registered through SSH. */
+  readonly openHost?: (node: string) => SshHost;
 }
 
 type NewNode = NodeEntry & { readonly guard: GuardFile };
@@ -62,7 +63,7 @@ const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine
   if (!machine) {
     throw invalid(
       `${siteName(site)} has no machine ${node.id}`,
-      'Correct its id, account or region in validators.yaml.',
+      'Correct its id, account or region in validators.yaml. To register a machine outside EC2 again, delete its id and principal.',
     );
   }
   if ((machine.stack ?? admin.home.stack) !== admin.home.stack) {
@@ -236,9 +237,6 @@ const describeOwnKey = async (admin: Admin, entry: NewNode): Promise<string[]> =
   ];
 };
 
-const registerCommand = ({ id, code }: HybridActivation, region: string): string =>
-  `sudo ssm-setup-cli -register -activation-code '${code}' -activation-id ${id} -region ${region}`;
-
 /**
  * `baton node add`: gives machines a role, a tag and a guard. They get no key: a custodian seals
  * and applies afterwards.
@@ -280,18 +278,16 @@ export const addNodes = async (
   const registered: NewNode[] = [];
   for (const entry of entries) {
     const { config, node } = entry;
-    const site = admin.at(node);
-    const register = () =>
-      site.machines.register(`${admin.home.stack}/${entryLabel(entry)}`, machineRole(admin, site));
+    const register = () => registerMachine(admin, entry, options.openHost?.(node.name));
     const id = hasId(node)
       ? node.id
-      : await runStep(admin, `${entryLabel(entry)}: looking for its registration`, register);
+      : await runStep(admin, `${entryLabel(entry)}: registering it with SSM`, register);
     if (typeof id !== 'string') {
       nodes.push({
         validator: config.id,
         name: node.name,
         id: null,
-        register: registerCommand(id, site.region),
+        register: id.command,
       });
       continue;
     }

@@ -1,6 +1,7 @@
 import { isRefusal, withRetries } from '../../../adapters/aws/poll.ts';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { formatSiteHint } from '../../../core/config/site.ts';
+import { minAgentVersion } from '../../../core/guard/ssm-agent.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import type { Admin } from './admin.ts';
 import { entryLabel, type NodeEntry } from './entries.ts';
@@ -9,8 +10,6 @@ import { isOlder } from './versions.ts';
 
 /** The SSM agents of the nodes, through which Baton installs. */
 
-/** The first SSM agent that passes parameters as environment variables. */
-const minAgentVersion = '3.3.2746.0';
 /** An agent that found no role at its start sleeps for 25 to 30 minutes before it tries again. */
 const wakeMinutes = 31;
 const minuteMs = 60_000;

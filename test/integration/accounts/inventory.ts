@@ -56,7 +56,7 @@ export class Inventory {
   /** Simulates running the printed registration command on a machine. */
   register(command: string, node: string): void {
     const [, code, id = '', region] =
-      /-activation-code '(\S+)' -activation-id (\S+) -region ([\w-]+)/.exec(command) ?? [];
+      /-register -y -code (\S+) -id (\S+) -region ([\w-]+)/.exec(command) ?? [];
     const found = this.activations.get(id);
     if (!found || found.code !== code || found.region !== region || found.node) {
       throw new Error('InvalidActivation');

@@ -206,7 +206,7 @@ test('a stack whose policies read four tags refuses a fifth validator, and names
 test('an activation waits until SSM knows the new role', async () => {
   const { admin, site } = await setUp();
   await deploySite(admin, site);
-  expect(await site.machines.register('birch', machineRole(admin, site))).toHaveProperty('code');
+  expect(await site.machines.activate('birch', machineRole(admin, site))).toHaveProperty('code');
 });
 
 test.each([

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { systemClock as clock, randomHex } from '../../../adapters/os/clock.ts';
+import { agentFiles } from '../../../core/guard/ssm-agent.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { ensureVenv } from '../../infra/deploy/tools.ts';
@@ -18,7 +19,7 @@ import { RigMachine } from './machine.ts';
 import { removeGroup } from './node.ts';
 import { rootfs } from './rootfs.ts';
 import { SshClient } from './ssh.ts';
-import { SsmPrograms } from './ssm-programs.ts';
+import { SsmPrograms, runAsAgent } from './ssm-programs.ts';
 
 /**
  * An operator's terminal with `baton`, the real SAM CLI and `ssh`, an empty local account whose
@@ -28,11 +29,8 @@ import { SsmPrograms } from './ssm-programs.ts';
 type Account = Awaited<ReturnType<typeof startEmptyAccount>>;
 type StationMachine = Pick<RigMachine, 'run' | 'initPid' | 'powerOff'> & Partial<LocalMachine>;
 
-/**
- * A file replaces EC2's metadata service. On bare metal the real agent writes exactly this file.
- */
-const credentialsPath = (id: string): string =>
-  id.startsWith('i-') ? '/etc/instance-credentials' : '/root/.aws/credentials';
+/** This file replaces EC2's metadata service. */
+const instanceCredentials = '/etc/instance-credentials';
 
 const buildCloudInitScript = (id: string): string => {
   const { account: accountId, region } = homeSite;
@@ -54,7 +52,11 @@ export class Workstation {
   /** Every script that SSM ran, with its parameters and its output. */
   readonly ssmTraffic: string[] = [];
   readonly #ssh = new SshClient(join(this.dir, 'ssh'));
-  readonly #ssmPrograms = new SsmPrograms(() => this.aws.inventory);
+  readonly #ssmPrograms = new SsmPrograms({
+    restart: (name) => this.aws.inventory.restartAgent(this.#getId(name)),
+    register: (name, args) => this.#register(name, args),
+  });
+  readonly #usedIds = new Set<string>();
   readonly #machines = new Map<string, { id: string; machine: StationMachine }>();
   readonly #signIns = new Map<string, SignIn>();
   #signedIn: SignIn | undefined;
@@ -168,7 +170,7 @@ export class Workstation {
     const { id = '', machine } = this.#machines.get(name) ?? {};
     if (!machine) throw new Error(`${name} has not booted`);
     await this.#ssh.connect(name, machine, this.#buildEnv(id));
-    await this.on(name, await this.#ssmPrograms.buildInstallScript(id));
+    await this.on(name, await this.#ssmPrograms.buildInstallScript(name));
     // The machine would otherwise describe the hardware that the rig runs on.
     await this.on(name, '[ ! -d /sys/class/dmi ] || mount -t tmpfs none /sys/class/dmi');
     if (!id.startsWith('i-')) return;
@@ -200,8 +202,39 @@ export class Workstation {
     rmSync(this.dir, { recursive: true, force: true });
   }
 
+  #getId(name: string): string {
+    return this.#machines.get(name)?.id ?? '';
+  }
+
+  /** A machine first gets the id that the test has given it, and then a new one each time. */
+  #register(name: string, args: string): string {
+    const entry = this.#machines.get(name) ?? assert.fail(`${name} has not booted`);
+    const id = this.#usedIds.has(entry.id) ? `mi-0${randomHex(8)}` : entry.id;
+    this.aws.inventory.register(args, id);
+    this.#usedIds.add(id);
+    entry.id = id;
+    return id;
+  }
+
+  /** @returns the variables by which the agent tells a script where it has put them. */
+  async #writeCredentials(name: string, arn: string): Promise<Record<string, string>> {
+    const isEc2 = this.#getId(name).startsWith('i-');
+    const file = isEc2 ? instanceCredentials : '/root/.aws/credentials';
+    const readProfile = `jq -r '.Profile.ShareProfile // ""' ${agentFiles.settings}`;
+    const named = isEc2 ? '' : await this.on(name, readProfile);
+    const profile = named || 'default';
+    await this.on(
+      name,
+      `mkdir -p /root/.aws; touch ${file}
+      awk '/^\\[/ { isOwn = $0 == "[${profile}]" } !isOwn' ${file} >/keys.$$ &&
+        printf %s '${credentialsFile(this.aws.cloud, { [profile]: arn })}' >>/keys.$$ &&
+        mv /keys.$$ ${file}`,
+    );
+    return { AWS_SHARED_CREDENTIALS_FILE: file, ...(named && { AWS_PROFILE: named }) };
+  }
+
   #buildEnv(id: string): Record<string, string> {
-    const file = id.startsWith('i-') ? { AWS_SHARED_CREDENTIALS_FILE: credentialsPath(id) } : {};
+    const file = id.startsWith('i-') ? { AWS_SHARED_CREDENTIALS_FILE: instanceCredentials } : {};
     return { ...this.aws.endpoints, ...file };
   }
 
@@ -215,20 +248,12 @@ export class Workstation {
       boot: async () => booted.machine.boot?.(),
       powerOff: () => booted.machine.powerOff(),
       run: async (script, given, limitMs) => {
-        const keys = credentialsFile(this.aws.cloud, {
-          default: `arn:aws:sts::${account}:assumed-role/${role}/${id}`,
-        });
-        await this.on(
-          name,
-          `mkdir -p /root/.aws; echo '${keys}' >/keys; mv /keys ${credentialsPath(id)}`,
-        );
+        const arn = `arn:aws:sts::${account}:assumed-role/${role}/${id}`;
+        const credentials = await this.#writeCredentials(name, arn);
         const job = Buffer.from(given['SSM_Job'] ?? '', 'base64url').toString();
         this.jobs.push(`${name} ${/^act=(.*)/m.exec(job)?.[1]}`);
-        const result = await booted.machine.run(
-          script,
-          { ...this.#buildEnv(id), ...given },
-          limitMs,
-        );
+        const env = { ...this.#buildEnv(id), ...credentials, ...given };
+        const result = await runAsAgent(booted.machine, { script, env, limitMs });
         this.ssmTraffic.push(script, ...Object.values(given), job, result.stdout, result.stderr);
         return result;
       },
