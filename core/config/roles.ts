@@ -20,3 +20,12 @@ export const isIamUser = (arn: string): boolean => arn.includes(':user/');
 /** True for a session of IAM Identity Center. */
 export const isPermissionSet = (arn: string): boolean =>
   arn.includes(':assumed-role/AWSReservedSSO_');
+
+/** The entries of `policy.approvers` for a role, whichever way its people sign in. */
+export const listRoleApprovers = (stack: string, role: StackRole): string[] => [
+  `role/${stack}-${role}`,
+  `permission-set/${stack}-${role}`,
+];
+
+export const namesOperatorRole = (approvers: readonly string[], stack: string): boolean =>
+  approvers.some((approver) => approver.endsWith(`/${stack}-operator`));

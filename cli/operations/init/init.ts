@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import { explainTiming } from '../../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { listRoleApprovers } from '../../../core/config/roles.ts';
 import { listVantageWarnings } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { tryParseJson } from '../../../core/parse.ts';
@@ -73,7 +74,7 @@ export const readFleet = (text: string | undefined, out: string): Fleet => {
 const completeAnswers = (answers: InitAnswers, stackName: string): InitAnswers => {
   if ('node' in answers) return answers;
   const { chain, policy = {} } = answers.validator;
-  const approvers = [`role/${stackName}-operator`];
+  const approvers = listRoleApprovers(stackName, 'operator');
   const validator = {
     ...answers.validator,
     ...(chain !== undefined && { chain: resolveNetwork(chain) }),

@@ -7,6 +7,7 @@ import type {
   ValidatorConfig,
   Vantage,
 } from '../../../core/config/config.ts';
+import { listRoleApprovers, namesOperatorRole } from '../../../core/config/roles.ts';
 import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
@@ -125,14 +126,14 @@ const promptVantages = async (
   return vantages;
 };
 
-const proposeChoices = (entry: Entry, approver: string | undefined): Choices => {
+const proposeChoices = (entry: Entry, approvers: string[] | undefined): Choices => {
   const { verdict } = entry.policy ?? {};
   const timing = { ...proposeTiming(entry.chain), ...entry.timing };
   return {
     policy: {
       mode: 'approve',
       ...entry.policy,
-      ...(approver !== undefined && { approvers: [approver], quorum: 1 }),
+      ...(approvers && { approvers, quorum: 1 }),
       ...(verdict?.vantages === 1 && { verdict: { ...verdict, vantages: minVantages } }),
     },
     ...(Object.keys(timing).length > 0 && { timing }),
@@ -194,15 +195,14 @@ export const choosePolicy = async (
   entry: Entry,
   machines: Machines,
 ): Promise<{ readonly proposed: Choices; readonly singleOperator: boolean }> => {
-  const operator = `role/${stackName}-operator`;
   const hasApprovers = (entry.policy?.approvers ?? []).length > 0;
   const singleOperator =
     !hasApprovers &&
     (await source.isSingleOperator(
-      fleet.validators.some(({ policy }) => policy.approvers.includes(operator)),
+      fleet.validators.some(({ policy }) => namesOperatorRole(policy.approvers, stackName)),
     ));
-  const approver = singleOperator ? operator : `role/${stackName}-approver`;
-  const proposed = proposeChoices(entry, hasApprovers ? undefined : approver);
+  const ofRole = listRoleApprovers(stackName, singleOperator ? 'operator' : 'approver');
+  const proposed = proposeChoices(entry, hasApprovers ? undefined : ofRole);
   // The rest of the policy is left out, because the next questions can still correct it.
   const { approvers, quorum, evidence, assumptions } = proposed.policy ?? {};
   const proofs = { approvers, quorum, assumptions, ...(evidence && { evidence }) };
