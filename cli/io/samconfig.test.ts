@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseDeployTarget } from './samconfig.ts';
+import { parseDeployTarget, replaceOverride } from './samconfig.ts';
 
 const target = { stack: 'ours', region: 'eu-west-1' };
 
@@ -40,4 +40,18 @@ region = "us-east-1"`,
 
 test('a file that is not TOML names nothing', () => {
   expect(parseDeployTarget('mine')).toEqual({});
+});
+
+test.each([
+  String.raw`parameter_overrides = "Monitoring=\"full\" DryRun=\"VALUE\" SingleOperator=\"true\""`,
+  'parameter_overrides = "DryRun=VALUE"',
+  'parameter_overrides = [\n  "NoDryRun=true",\n  "DryRun=VALUE",\n]',
+  'parameter_overrides = "ParameterKey=DryRun,ParameterValue=VALUE"',
+  '# DryRun=true is the default.\r\nparameter_overrides = "DryRun=VALUE"\r',
+  'parameter_overrides = "Monitoring=full"',
+])('only the default environment gets a new value in %s', (line) => {
+  const other = '[dev.deploy.parameters]\nparameter_overrides = "DryRun=true"\n';
+  const toFile = (value: string): string =>
+    `${other}[default.deploy.parameters]\n\n${line.replace('VALUE', value)}\n${other}`;
+  expect(replaceOverride(toFile('true'), 'DryRun', 'false')).toBe(toFile('false'));
 });

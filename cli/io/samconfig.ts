@@ -1,7 +1,8 @@
+import { join } from 'node:path';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { readOptionalText } from './files.ts';
+import { readOptionalText, writeAtomically } from './files.ts';
 
-/** Reads where `sam deploy` puts the stack. People and `sam deploy --save-params` both edit the file. */
+/** The settings of `sam deploy`. People and `sam deploy --save-params` both edit the file. */
 
 export const samconfigFile = 'samconfig.toml';
 
@@ -42,4 +43,36 @@ export const readDeployTarget = async (): Promise<DeployTarget> => {
     ),
   );
   return text === undefined || guardVersion === undefined ? {} : parseDeployTarget(text);
+};
+
+/** The default environment's tables for `sam deploy`, each up to the next table. */
+const deployTables =
+  /^[ \t]*\[default\.(?:deploy|global)\.parameters\].*\r?\n(?:(?![ \t]*\[).*\r?\n?)*/gm;
+
+/** Changes a parameter's value wherever a plain `sam deploy` would set it, and adds none. */
+export const replaceOverride = (text: string, name: string, value: string): string => {
+  const override = new RegExp(
+    `(?<!^[ \\t]*#.*)(\\b${name}(?:,ParameterValue)? ?= ?[\\\\"']*)\\w+`,
+    'gm',
+  );
+  return text.replaceAll(deployTables, (table) => table.replaceAll(override, `$1${value}`));
+};
+
+/**
+ * Keeps a later `sam deploy` in the folder from undoing a parameter of this stack.
+ * @returns whether the file had another value.
+ */
+export const correctOverride = async (
+  folder: string,
+  { stack, region }: DeployTarget,
+  { name, value }: { readonly name: string; readonly value: string },
+): Promise<boolean> => {
+  const file = join(folder, samconfigFile);
+  const text = (await readOptionalText(file)) ?? '';
+  const target = parseDeployTarget(text);
+  const isSameStack = target.stack === stack && (target.region ?? region) === region;
+  const corrected = replaceOverride(text, name, value);
+  if (!isSameStack || corrected === text) return false;
+  await writeAtomically(corrected, file, { exactly: text });
+  return true;
 };

@@ -1,5 +1,6 @@
 import { BatonError } from '../../../core/errors.ts';
 import { durationMs } from '../../../core/safety/time.ts';
+import { correctOverride, samconfigFile } from '../../io/samconfig.ts';
 import { connectAdmin } from '../../operations/nodes/admin.ts';
 import { pollUntil, runStep } from '../../operations/nodes/step.ts';
 import type { Setup } from './phase.ts';
@@ -20,13 +21,16 @@ export const waitForStackUpdate = async ({ context }: Setup): Promise<void> => {
   });
 };
 
-/** A later `sam deploy` keeps the value, unless samconfig.toml names the parameter. */
+/** The file comes first, because a later run skips this once the stack has the value. */
 export const setStackParameter = async (
   { context, options }: Setup,
   name: string,
   value: string,
 ): Promise<void> => {
   const admin = await connectAdmin(context, options);
+  if (await correctOverride(admin.ejected.folder, admin.home, { name, value })) {
+    context.output.progress(`~ ${samconfigFile}: ${name}=${value}`);
+  }
   await runStep(admin, `Deploying ${name}=${value}, which takes a few minutes`, () =>
     admin.at().stacks.setParameter(admin.home.stack, name, value),
   );

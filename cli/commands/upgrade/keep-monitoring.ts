@@ -1,16 +1,10 @@
-import { join } from 'node:path';
-import { readOptionalText, writeAtomically } from '../../io/files.ts';
-import { parseDeployTarget, samconfigFile } from '../../io/samconfig.ts';
+import { correctOverride } from '../../io/samconfig.ts';
 
 interface UpgradedStack {
   readonly stack: string;
   readonly region: string;
   readonly parameters: Readonly<Record<string, string | undefined>>;
 }
-
-/** The override as `baton eject` writes it, in the default environment. */
-const ejectedOverride =
-  /^(\[default\.deploy\.parameters\]\n(?:(?!\[).*\n)*?parameter_overrides = "Monitoring=)essential/m;
 
 /**
  * `baton eject` works offline, and takes every new folder for a new stack. If the folder is for a
@@ -22,11 +16,5 @@ export const keepFullMonitoring = async (
   { stack, region, parameters }: UpgradedStack,
 ): Promise<boolean> => {
   if (parameters['Monitoring'] === 'essential') return false;
-  const file = join(folder, samconfigFile);
-  const text = (await readOptionalText(file)) ?? '';
-  const target = parseDeployTarget(text);
-  const isSameStack = target.stack === stack && (target.region ?? region) === region;
-  if (!isSameStack || !ejectedOverride.test(text)) return false;
-  await writeAtomically(text.replace(ejectedOverride, '$1full'), file, { exactly: text });
-  return true;
+  return correctOverride(folder, { stack, region }, { name: 'Monitoring', value: 'full' });
 };
