@@ -10,6 +10,7 @@ import type { ClientSetup } from './client-setup.ts';
 import { writeDropIn, type NodeMachine } from './machine.ts';
 import { readMarker } from '../state/marker.ts';
 import type { HandOverRecord } from './record.ts';
+import { planRecoveredKey } from './recovered-key.ts';
 import { putLink, readLink } from './replace.ts';
 
 /** Every client but CometBFT starts only under its guard, which gives it the key. */
@@ -102,8 +103,11 @@ export const boundSetup: ClientSetup = {
     }
   },
 
-  planWayBack: async (machine, { options, record }) => {
-    if (options.keyFiles.length === 0) return () => unlinkDaemonKey(machine, record);
-    throw refuse('with --hand-back, --key-file is only for CometBFT', 'Leave it out.');
+  planWayBack: async (machine, input) => {
+    const restore = input.options.keyFiles.length > 0 ? planRecoveredKey(machine, input) : null;
+    return () => {
+      unlinkDaemonKey(machine, input.record);
+      return restore?.();
+    };
   },
 };

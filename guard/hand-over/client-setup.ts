@@ -22,6 +22,9 @@ export interface ClientSetup {
   isConnected(machine: NodeMachine, inventory: Inventory): boolean;
   /** The client is stopped, and its key has moved. */
   connect(machine: NodeMachine, inventory: Inventory, record: HandOverRecord): Promise<void>;
-  /** Refuses, or returns what undoes `connect` once the sign state and the kept files are back. */
-  planWayBack(machine: NodeMachine, input: WayBackInput): Promise<() => void>;
+  /**
+   * Refuses, or returns what undoes `connect` once the sign state and the kept files are back. That
+   * may return the setting with which the client loads its key.
+   */
+  planWayBack(machine: NodeMachine, input: WayBackInput): Promise<() => string | void>;
 }

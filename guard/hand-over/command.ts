@@ -19,7 +19,7 @@ import { rehearseAdminCall } from '../machine/rehearsal.ts';
 import { requireCanSign } from '../machine/signing-fault.ts';
 import { createValidatorUnit } from '../unit/unit-host.ts';
 import { handBack } from './hand-back.ts';
-import { handOver, setUpStandby } from './hand-over.ts';
+import { handOver, setUpStandby, planHandOver } from './hand-over.ts';
 import { namedPlacesFile, takeInventory, type Inventory } from './inventory.ts';
 import { describeInventory } from './key-search.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
@@ -116,9 +116,12 @@ const namePlaces = async (machine: NodeMachine, options: HandOptions): Promise<v
 };
 
 const actions: Readonly<
-  Record<string, (machine: NodeMachine, options: HandOptions) => Promise<void>>
+  Record<string, (machine: NodeMachine, options: HandOptions) => Promise<unknown>>
 > = {
   over: handOver,
+  // Before the enrolment there is no lease, and this action has no credentials.
+  'check-over': (machine, options) =>
+    planHandOver({ ...machine, readLease: async () => undefined }, options),
   back: handBack,
   standby: setUpStandby,
   release: releaseStandby,

@@ -138,7 +138,7 @@ export const keepFiles = (
 };
 
 /** Creates the folder and those above it, which a client may have removed when they were empty. */
-const provideFolder = (path: string, record: HandOverRecord, content: Ownership): void => {
+export const provideFolder = (path: string, record: HandOverRecord, content: Ownership): void => {
   const recorded = record.folders?.find((folder) => folder.path === path);
   if (existsSync(path) && !recorded) return;
   const owner = recorded ?? { ...content, mode: 0o700 };

@@ -170,6 +170,11 @@ const startWithCompanions = async (machine: NodeMachine): Promise<void> => {
   }
 };
 
+const describeMissingKey = ({ files: [first] }: HandOverRecord): string => {
+  const place = first ? ` The key was in ${first.path}, with the owner ${first.uid}.` : '';
+  return `Give it its key and its own settings again.${place}`;
+};
+
 /** @returns what is left for the operator, and whether the validator was started. */
 const giveKeyBack = async (
   machine: NodeMachine,
@@ -193,6 +198,7 @@ const giveKeyBack = async (
 
   const instructions: string[] = [];
   let isStarted = false;
+  let keyInstruction = describeMissingKey(record);
   const stop = async (): Promise<void> => {
     writeRecord(stateDir, record);
     await leaveLease(machine);
@@ -215,7 +221,7 @@ const giveKeyBack = async (
     const [first, ...others] = restoreFiles(stateDir, record);
     const more = others.length > 0 ? ` and ${pluralize(others.length, 'other file')}` : '';
     if (first !== undefined) print(`Restored ${first}${more}.`);
-    disconnect();
+    keyInstruction = disconnect() ?? keyInstruction;
   };
   const finish = async (): Promise<void> => {
     const { state, foreign } = await inspect();
@@ -223,9 +229,7 @@ const giveKeyBack = async (
     if (foreign && !record.hadSigner && lease) {
       instructions.push(`It stays stopped, because ${foreign.cause}. ${foreign.fix}`);
     }
-    if (!needsNoKeyFile && state !== 'own') {
-      instructions.push('Give it its key and its own settings again.');
-    }
+    if (!needsNoKeyFile && state !== 'own') instructions.push(keyInstruction);
     const canStart = instructions.length === 0;
     if (canStart && record.wasEnabled) await setEnabled(machine, true);
     isStarted = canStart && (record.wasRunning || lease !== undefined);

@@ -208,12 +208,12 @@ const start = async (machine: NodeMachine): Promise<void> => {
   if (isGuardSigner(machine.config)) await startValidator(machine);
 };
 
-/** Checks everything, and then takes the steps, unless the node is handed over already. */
-const takeKey = async (
+/** Checks everything, and changes nothing. @returns what takes the steps that are left. */
+const planTakingKey = async (
   machine: NodeMachine,
   inventory: Inventory,
   options: HandOptions,
-): Promise<void> => {
+): Promise<() => Promise<void>> => {
   const { config } = machine;
   const { unit, chain } = config;
   const { stateDir } = config.paths;
@@ -232,8 +232,10 @@ const takeKey = async (
   paths.forEach(requireMovable);
   const hasKey = inventory.state === 'own' || paths.length > 0;
   if (!hasKey && !unfinished && setup.isConnected(machine, inventory)) {
-    namedPlacesFile.write(stateDir, inventory.named);
-    return start(machine);
+    return () => {
+      namedPlacesFile.write(stateDir, inventory.named);
+      return start(machine);
+    };
   }
 
   const stateFile = options.state ?? unfinished?.stateFile;
@@ -269,21 +271,25 @@ const takeKey = async (
     writeRecord(stateDir, { ...record, plan: { ...plan, isFinished: true } });
     removeMarker(stateDir);
   };
-  await runSteps(machine, [
-    ['Recording the plan', recordPlan],
-    [`Stopping ${unit}`, stop],
-    ['Carrying the sign state over', carryState],
-    ['Moving the key aside', moveKey],
-    ['Connecting the client to its guard', () => setup.connect(machine, inventory, record)],
-    ['Verifying that the client has no key', finish],
-    ['Starting the guard', () => start(machine)],
-  ]);
+  return () =>
+    runSteps(machine, [
+      ['Recording the plan', recordPlan],
+      [`Stopping ${unit}`, stop],
+      ['Carrying the sign state over', carryState],
+      ['Moving the key aside', moveKey],
+      ['Connecting the client to its guard', () => setup.connect(machine, inventory, record)],
+      ['Verifying that the client has no key', finish],
+      ['Starting the guard', () => start(machine)],
+    ]);
 };
 
-export const handOver = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
-  const { config, print } = machine;
-  const { stateDir } = config.paths;
-  await requireReady(machine, readRecord(stateDir) !== null);
+/** Every check of the hand-over. It changes nothing, so `baton protect` runs it before it asks. */
+export const planHandOver = async (
+  machine: NodeMachine,
+  options: HandOptions,
+): Promise<{ search: Copies; takeKey: () => Promise<void> }> => {
+  const { config } = machine;
+  await requireReady(machine, readRecord(config.paths.stateDir) !== null);
   // The guard will need the table to get the key.
   const lease = await machine.readLease();
   requireNamedPaths(machine, options);
@@ -299,7 +305,14 @@ export const handOver = async (machine: NodeMachine, options: HandOptions): Prom
       hasStateFile: options.state !== undefined,
     });
   }
-  await takeKey(machine, inventory, options);
+  return { search, takeKey: await planTakingKey(machine, inventory, options) };
+};
+
+export const handOver = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
+  const { config, print } = machine;
+  const { stateDir } = config.paths;
+  const { search, takeKey } = await planHandOver(machine, options);
+  await takeKey();
   warnOfCopies(machine, search);
   print(`Handed over: ${config.unit} signs only through its guard.`);
   if (listKeptFiles(readRecord(stateDir)).length === 0) return;
@@ -318,6 +331,7 @@ export const setUpStandby = async (machine: NodeMachine): Promise<void> => {
   if (inventory.state !== 'none' || !(await isRunning(machine, unit))) return;
   const { signerLink } = getHandOverRules(chain);
   if (await signerLink?.isPlainFullNode(toLinkContext(machine, inventory))) {
-    await takeKey(machine, inventory, { keyFiles: [] });
+    const takeKey = await planTakingKey(machine, inventory, { keyFiles: [] });
+    await takeKey();
   }
 };

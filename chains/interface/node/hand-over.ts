@@ -3,7 +3,7 @@ import type { Clock } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { DriverConfig, Health } from './driver.ts';
 import type { ClientLaunch, Obstacle, Outsider } from './launch.ts';
-import type { ForeignFile, InspectLayout, LayoutContext } from './layout.ts';
+import type { ForeignFile, InspectLayout, LayoutContext, ClientLayout } from './layout.ts';
 import type { RunProgram } from '../../shared/node/node.ts';
 import type { SignerLink } from './signer-link.ts';
 import type { StateTransfer } from './transfer.ts';
@@ -18,6 +18,21 @@ export interface StartContext {
   /** Reads a property of the client's unit. */
   readonly property: (name: string) => Promise<string>;
   readonly run: RunProgram;
+}
+
+export interface RecoveryContext {
+  readonly config: DriverConfig;
+  readonly layout: ClientLayout;
+  /** Where this node had its key files before its hand-over. Empty on a former standby. */
+  readonly taken: readonly string[];
+}
+
+export interface RecoveredKey {
+  readonly files: readonly { readonly path: string; readonly bytes: Buffer }[];
+  /** A path that belongs to the client's user. */
+  readonly ownedLike: string;
+  /** What makes the client load the files, if its settings do not name them. */
+  readonly setting: string;
 }
 
 export interface HandOverRules {
@@ -54,6 +69,8 @@ export interface HandOverRules {
   allowStart?(config: DriverConfig): void;
   /** Tells the driver which files it must leave where they are. */
   keepForeignFiles?(config: DriverConfig, files: readonly ForeignFile[]): void;
+  /** Lays the recovery copy out as the client reads it. @throws if it is another key. */
+  unpackRecovered?(recovered: Buffer, context: RecoveryContext): RecoveredKey;
   /** For the way back: what a guard that was killed or fenced has left in the stopped client. */
   removeGuardKeys?(config: DriverConfig): void;
 }

@@ -1,9 +1,11 @@
+import { join } from 'node:path';
 import { getProgramName } from '../../shared/node/client-search.ts';
 import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import { listFlagValues } from '../../interface/node/launch.ts';
 import { parseNode } from '../config.ts';
-import { inspectLayout, isNeard } from './layout.ts';
+import { readOwnKey } from '../keys/own-key.ts';
+import { inspectLayout, isNeard, keyName } from './layout.ts';
 import { parseStatus } from '../protocol/node-rpc.ts';
 
 export const nearHandOver: HandOverRules = {
@@ -20,6 +22,15 @@ export const nearHandOver: HandOverRules = {
     return (
       getProgramName(program).includes('near') || listFlagValues({ args }, ['--home']).length > 0
     );
+  },
+  unpackRecovered: (recovered, { config, taken }) => {
+    const node = parseNode(config.chain);
+    const [path = join(node.home, keyName)] = taken;
+    return {
+      files: [{ path, bytes: Buffer.from(readOwnKey(recovered, node)) }],
+      ownedLike: node.home,
+      setting: `Set "validator_key_file": "${path}" in ${join(node.home, 'config.json')}.`,
+    };
   },
   safeStart: 'the chain is 30 blocks past its present height',
 };

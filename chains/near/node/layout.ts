@@ -20,7 +20,7 @@ import { keyFile } from '../keys/own-key.ts';
 
 /** neard loads the file that `validator_key_file` names in the config.json of its home. */
 
-const keyName = 'validator_key.json';
+export const keyName = 'validator_key.json';
 
 interface Home {
   readonly folder: string;

@@ -1,15 +1,39 @@
+import { dirname, join } from 'node:path';
 import { durationMs } from '../../../core/safety/time.ts';
-import type { HandOverRules } from '../../interface/node/hand-over.ts';
+import type {
+  HandOverRules,
+  RecoveredKey,
+  RecoveryContext,
+} from '../../interface/node/hand-over.ts';
 import { listFlagValues } from '../../interface/node/launch.ts';
+import { refuse } from '../../interface/node/transfer.ts';
 import { getProgramName } from '../../shared/node/client-search.ts';
 import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode } from '../config.ts';
+import { parseSessionKeys } from '../keys/session-keys.ts';
 import { KeyInspector } from './key-inspector.ts';
 import { inspectLayout, isNode } from './layout.ts';
 import { listSandboxObstacles } from './sandbox.ts';
 import { fetchHeader, fetchHealth } from '../protocol/node-rpc.ts';
 
 const inspectionMs = durationMs(10_000);
+
+const unpackRecovered = (recovered: Buffer, context: RecoveryContext): RecoveredKey => {
+  const { config, layout, taken } = context;
+  const keys = parseSessionKeys(recovered, parseNode(config.chain).sessionKeys ?? '');
+  const [keystore] = [...taken.map(dirname), ...layout.unusedPlaces];
+  if (keystore === undefined) {
+    throw refuse("the node's own keystore was not found", 'Add --home DIR with its base path.');
+  }
+  return {
+    files: keys.map((key) => ({
+      path: join(keystore, Buffer.from(key.type).toString('hex') + key.public.slice(2)),
+      bytes: Buffer.from(JSON.stringify(key.suri)),
+    })),
+    ownedLike: dirname(keystore),
+    setting: `Start it with --keystore-path ${keystore} instead of the guard's folder.`,
+  };
+};
 
 export const polkadotHandOver: HandOverRules = {
   readProgress: async ({ chain }, _, signal) => {
@@ -36,5 +60,6 @@ export const polkadotHandOver: HandOverRules = {
       ? `${distress?.message}. On a standby, run this afterwards: systemctl start ${unit}`
       : null;
   },
+  unpackRecovered,
   safeStart: 'finality is 10 blocks past the present head',
 };
