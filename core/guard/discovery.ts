@@ -56,6 +56,10 @@ const discoveredUnit = discoveredClient.extend({
   user: orUnknown(name),
   isRunning: z.boolean(),
   isInContainer: z.boolean(),
+  /** Those that the client loads from its files. Absent if there are none, or some are unreadable. */
+  publicKeys: orUnknown(
+    z.array(publicKey.or(z.string().regex(/^(0x[0-9a-f]{64,96}|[\w+/]{43}=)$/))),
+  ),
   unsupported: unsupportedSetup.optional(),
 });
 export type DiscoveredUnit = z.infer<typeof discoveredUnit>;
@@ -63,8 +67,18 @@ export type DiscoveredUnit = z.infer<typeof discoveredUnit>;
 export const discovery = z.object({
   /** Null for a machine that AWS does not know yet, and absent if its files do not tell. */
   id: nodeId.nullish(),
-  /** Absent if its files name no Region. */
+  /** Absent if its files name no Region. Outside EC2, only Baton's registration names the account. */
   site: z.object({ region: regionName.optional(), account: accountId.optional() }).optional(),
+  /** Equal for two names of one machine. Copies of a disk share every other id. */
+  bootId: orUnknown(z.guid()),
+  /** Null if the SSM agent is not installed. */
+  agent: z
+    .object({
+      version: orUnknown(z.string().regex(/^\d{1,6}(\.\d{1,6}){3}$/)),
+      /** Its settings limit the pause after a failed renewal of its credentials. */
+      retriesSoon: z.boolean(),
+    })
+    .nullish(),
   /** Each unit that runs a client of the chain, or would. */
   units: z.array(discoveredUnit),
   /** Units that may hide a client. The cause stays on the machine, because it quotes commands. */

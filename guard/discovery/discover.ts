@@ -1,7 +1,11 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readClientFile } from '../../adapters/os/client-files.ts';
-import type { DiscoverClient, DiscoveryContext } from '../../chains/interface/node/discovery.ts';
+import type {
+  DiscoverClient,
+  DiscoveryContext,
+  LoadedKeys,
+} from '../../chains/interface/node/discovery.ts';
 import type { ClientLaunch, Invocation } from '../../chains/interface/node/launch.ts';
 import { getNodeCode } from '../../chains/registries/nodes.ts';
 import {
@@ -18,7 +22,9 @@ import {
   type Discovery,
   type DiscoveryQuery,
 } from '../../core/guard/discovery.ts';
+import { KeyWalk } from '../hand-over/key-walk.ts';
 import { createLaunchHost, type LaunchHost } from '../launch/host.ts';
+import { inspectAgent } from './agent.ts';
 import { identifyMachine } from './machine.ts';
 import { readServices, type Service } from './services.ts';
 
@@ -37,13 +43,29 @@ const keepCommon = (first: unknown, second: unknown): unknown => {
   return Object.fromEntries(fields.map((name) => [name, keepCommon(first[name], second[name])]));
 };
 
+/** Empty unless the list is whole. */
+const listPublicKeys = async (keys: LoadedKeys): Promise<string[]> => {
+  const found = new Set<string>();
+  const walk = new KeyWalk({
+    purpose: 'places',
+    excluded: [],
+    recognize: async (file) => {
+      const publicKeys = await keys.read(file);
+      for (const publicKey of publicKeys ?? []) found.add(publicKey);
+      return publicKeys === null ? 'possible' : 'other';
+    },
+  });
+  const unreadable = await walk.find(keys.places);
+  return unreadable.length === 0 && walk.failure === null ? [...found] : [];
+};
+
 /** What runs counts for more than what the next start would run. */
-const findClient = (
+const findClient = async (
   { unit, user, launch }: Service,
   discoverClient: DiscoverClient,
   context: Omit<DiscoveryContext, 'isComplete'>,
-): DiscoveredUnit | null => {
-  const read = (program: Invocation): DiscoveredClient | null =>
+): Promise<DiscoveredUnit | null> => {
+  const read = (program: Invocation): ReturnType<DiscoverClient> =>
     discoverClient(program, { ...context, isComplete: isComplete(program, launch) });
   for (const which of ['running', 'next'] as const) {
     const found = pickClients(launch[which], launch, (program) => read(program) !== null);
@@ -51,8 +73,13 @@ const findClient = (
     const programs = found.filter(({ args: [program = ''] }) => !isScript(program));
     const [first, ...others] = (programs.length > 0 ? programs : found).map(read);
     if (!first) continue;
+    const isCertain = others.every((other) =>
+      isDeepStrictEqual(other?.keys?.places, first.keys?.places),
+    );
+    const publicKeys = first.keys && isCertain ? await listPublicKeys(first.keys) : [];
     return {
       ...(others.reduce(keepCommon, first) as DiscoveredClient),
+      ...(publicKeys.length > 0 && { publicKeys }),
       unit,
       user,
       isRunning: which === 'running',
@@ -81,7 +108,7 @@ const findUnits = async (
   for (const service of services) {
     const { unit, isActive } = service;
     try {
-      const client = findClient(service, discoverClient, { chain, neighbours });
+      const client = await findClient(service, discoverClient, { chain, neighbours });
       const unsupported = getNodeCode(chain).handOver.findUnsupported?.(service.launch);
       if (client) units.push({ ...client, ...(unsupported && { unsupported }) });
       else if (mayHideClient(service)) unreadUnits.push({ unit, isActive });
@@ -97,6 +124,8 @@ const findUnits = async (
 export const discover = async (chain: DiscoveryQuery, host: LaunchHost): Promise<Discovery> =>
   discovery.parse({
     ...identifyMachine({ read: (path) => readClientFile(join(host.root, path)) }),
+    bootId: readClientFile(join(host.root, '/proc/sys/kernel/random/boot_id'))?.trim(),
+    agent: await inspectAgent(host),
     ...(await findUnits(chain, host)),
   });
 

@@ -1,5 +1,6 @@
 import { accountId, regionName } from '../../core/config/site.ts';
 import type { Discovery } from '../../core/guard/discovery.ts';
+import { agentFiles } from '../../core/guard/ssm-agent.ts';
 import { readPath, tryParseAnyJson } from '../../core/parse.ts';
 import { nodeId } from '../../core/safety/ids.ts';
 import { readDmi, type MachineFiles } from '../machine/machine-identity.ts';
@@ -19,9 +20,12 @@ export const identifyMachine = (machine: MachineFiles): Pick<Discovery, 'id' | '
     return (path) => readPath(document, path.split('.'));
   };
   // The SSM agent prefers its registration, also on EC2.
-  const registration = openJson('/var/lib/amazon/ssm/registration');
+  const registration = openJson(agentFiles.registration);
   const registered = nodeId.safeParse(registration('ManagedInstanceID')).data;
-  if (registered !== undefined) return { id: registered, site: toSite(registration('Region')) };
+  if (registered !== undefined) {
+    const [id, account] = machine.read(agentFiles.origin)?.split(' ') ?? [];
+    return { id: registered, site: toSite(registration('Region'), id === registered && account) };
+  }
 
   const cloudInit = openJson('/run/cloud-init/instance-data.json');
   // Other clouds also give ids of the form i-…, so an id alone proves nothing.

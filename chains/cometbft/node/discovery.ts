@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { DiscoverClient } from '../../interface/node/discovery.ts';
 import { isOtherNetwork } from '../../shared/node/genesis.ts';
 import { findLocalUrl } from '../../shared/node/local-url.ts';
+import { readPublicKey } from './layout.ts';
 import {
   findNodeHome,
   findOverride,
@@ -20,5 +21,12 @@ export const discoverClient: DiscoverClient = (command, { chain, isComplete }) =
     name: getDaemonName(command),
     home: home.folder,
     guard: { rpc: isRpcKnown ? findLocalUrl(command, home.rpcAddress) : null },
+    keys: {
+      places: home.signerAddress === '' ? [home.keyFile] : [],
+      read: ({ text }) => {
+        const publicKey = readPublicKey(text);
+        return publicKey ? [publicKey.toString('base64')] : [];
+      },
+    },
   };
 };

@@ -25,7 +25,7 @@ import { readNodeStatus } from './node-status.ts';
 const keyFile = z.object({ priv_key: z.object({ value: z.string() }) });
 
 /** Reads priv_validator_key.json, and the base64 key of tmkms. */
-const readPublicKey = (text: string): Buffer | null => {
+export const readPublicKey = (text: string): Buffer | null => {
   const encoded = tryParseJson(keyFile, text)?.priv_key.value ?? text.trim();
   const bytes = Buffer.from(z.base64().safeParse(encoded).data ?? '', 'base64');
   const publicKey = [32, 64].includes(bytes.length)

@@ -1,9 +1,15 @@
-import type { DiscoverClient, DiscoveryContext } from '../../interface/node/discovery.ts';
+import type {
+  DiscoverClient,
+  DiscoveryContext,
+  LoadedKeys,
+} from '../../interface/node/discovery.ts';
 import type { Invocation } from '../../interface/node/launch.ts';
 import { findLocalUrl } from '../../shared/node/local-url.ts';
 import type { Client, ClientName } from './clients/client.ts';
+import { readPublicKeys } from './clients/contents.ts';
 import { findHiddenOption, listClients } from './clients/find-client.ts';
 import { listKeyRecipients } from './clients/lighthouse.ts';
+import { locateAll } from './clients/paths.ts';
 
 /** Each list has the spellings of all five clients. */
 const options = {
@@ -70,6 +76,15 @@ const listFeeRecipients = (
   return chain.mode === 'keymanager' && all.length > 1 ? null : all;
 };
 
+const locateKeys = (client: Client, { chain }: DiscoveryContext): LoadedKeys => {
+  const mode = chain.mode === 'keymanager' ? 'keymanager' : 'signer';
+  const inspected = { ...client, ...client.rules.findKeys(client.view, mode) };
+  return {
+    places: locateAll(inspected, inspected.loaded),
+    read: (file) => readPublicKeys([inspected], file),
+  };
+};
+
 export const discoverClient: DiscoverClient = (invocation, given) => {
   const [client] = toClients([invocation]);
   // Baton stops the unit, so one with only a beacon node does not count.
@@ -88,5 +103,6 @@ export const discoverClient: DiscoverClient = (invocation, given) => {
       ...(context.chain.mode === 'keymanager' && { keymanager }),
     },
     feeRecipients: listFeeRecipients(client, context),
+    ...(context.isComplete && { keys: locateKeys(client, context) }),
   };
 };

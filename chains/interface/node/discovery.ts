@@ -1,5 +1,6 @@
 import type { DiscoveredClient, DiscoveryQuery } from '../../../core/guard/discovery.ts';
 import type { Invocation } from './launch.ts';
+import type { FileContent } from './layout.ts';
 
 /** How `baton protect` recognizes a chain's client on a machine that has no guard yet. */
 
@@ -11,6 +12,13 @@ export interface DiscoveryContext {
   readonly neighbours: readonly Invocation[];
 }
 
+/** Where the client loads its keys from. */
+export interface LoadedKeys {
+  readonly places: readonly string[];
+  /** The public keys in a file there. Null for a key file that does not show them. */
+  read(file: FileContent): readonly string[] | Promise<readonly string[] | null>;
+}
+
 /**
  * @returns null unless the program is a client of this chain.
  * @throws Error if its files cannot be read.
@@ -18,4 +26,4 @@ export interface DiscoveryContext {
 export type DiscoverClient = (
   invocation: Invocation,
   context: DiscoveryContext,
-) => DiscoveredClient | null;
+) => (DiscoveredClient & { readonly keys?: LoadedKeys }) | null;

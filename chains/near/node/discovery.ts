@@ -34,5 +34,6 @@ export const discoverClient: DiscoverClient = (client, { chain, isComplete }) =>
     name: 'neard',
     home,
     guard: { home, rpc: findLocalUrl(client, address), publicKey: key?.public_key },
+    ...(key && { keys: { places: keyFiles, read: () => [key.public_key] } }),
   };
 };

@@ -44,6 +44,17 @@ const listBasePaths = (client: Invocation): string[] => {
 const listKeystores = (base: string): string[] =>
   listClientFolder(join(base, 'chains')).map((id) => join(base, 'chains', id, 'keystore'));
 
+const listUsualKeystores = (client: Invocation): string[] =>
+  listBasePaths(client)
+    .flatMap((path) => client.locate(path) ?? [])
+    .flatMap(listKeystores);
+
+export const listLoadedKeystores = (client: Invocation): string[] => {
+  const keystore = findValue(client, '--keystore-path');
+  if (keystore === undefined) return listUsualKeystores(client);
+  return [client.locate(keystore)].filter((folder) => folder !== null);
+};
+
 const listDatabases = (keystore: string): string[] =>
   ['db', 'paritydb'].map((name) => join(dirname(keystore), name, 'full'));
 
@@ -122,7 +133,7 @@ const listUnitObstacles = ({ config: { unit, paths }, launch }: LayoutContext): 
 };
 
 /** A keystore names each file after the key's type and public key. */
-const toPublicKey = (path: string): string | undefined =>
+export const toPublicKey = (path: string): string | undefined =>
   /^[0-9a-f]{8}([0-9a-f]{64,66})/.exec(basename(path))?.[1];
 
 /** With mode `distinct-keys` each node keeps its own keys, so none is searched for or moved. */
@@ -159,9 +170,7 @@ export const inspectLayout: InspectLayout = async (context) => {
   const runningPlaces = search.running.flatMap(listPlaces);
   const sources = search.listSources(nextPlaces);
   const used = [...nextPlaces, ...runningPlaces];
-  const usual = search.next
-    .flatMap((client) => listBasePaths(client).flatMap((path) => client.locate(path) ?? []))
-    .flatMap(listKeystores);
+  const usual = search.next.flatMap(listUsualKeystores);
   // The base path says nothing about a keystore that is elsewhere.
   const isNamed =
     named.length > 0 &&

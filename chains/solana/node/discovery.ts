@@ -64,6 +64,8 @@ export const discoverClient: DiscoverClient = (client, { chain, isComplete }) =>
     kind === 'agave' ? readAgaveSettings(client) : readFiredancer(client, configFile);
   if (settings === null) return null;
   const isLedgerKnown = isComplete || listFlagValues(client, ['--ledger', '-l']).length > 0;
+  const identityFile = locateSetting(settings, 'identity') ?? '';
+  const identity = readAddress(identityFile);
   return {
     name: getProgramName(client),
     guard: {
@@ -74,5 +76,6 @@ export const discoverClient: DiscoverClient = (client, { chain, isComplete }) =>
       rpc: findLocalUrl(client, settings.rpcPort),
       ...findSpare(settings, chain.identity),
     },
+    ...(identity !== null && { keys: { places: [identityFile], read: () => [identity] } }),
   };
 };
