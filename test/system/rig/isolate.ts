@@ -15,7 +15,7 @@ import { removeCopies } from '../../safety/planted/copy.ts';
 import { removeGroup } from './node.ts';
 
 /**
- * Runs a program as the first process of new namespaces, so that everything it starts ends with it.
+ * Runs a program in new namespaces, so that everything it starts ends with it.
  * The rig and the failover benchmark start each run this way.
  */
 
@@ -30,6 +30,8 @@ const logFiles = [
   resultFile,
 ];
 const unshareFlags = '--net --mount --pid --ipc --uts --fork --kill-child --mount-proc'.split(' ');
+/** Node reaps no orphans, and a machine cannot shut down while one of its processes is a zombie. */
+const reaper = ['sh', '-c', '"$@"; exit $?', 'sh'];
 const running = new Map<ChildProcess, Promise<unknown>>();
 let isInterrupted = false;
 
@@ -67,6 +69,7 @@ export const runIsolated = async <Result>(run: IsolatedRun<Result>): Promise<Res
   const group = basename(dir);
   const args = [
     ...unshareFlags,
+    ...reaper,
     process.execPath,
     run.program,
     ...toArgs({ ...run.flags, dir, group }),

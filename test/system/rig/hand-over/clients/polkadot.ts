@@ -1,4 +1,4 @@
-import { homedir } from 'node:os';
+import { homedir, hostname } from 'node:os';
 import { parseArgs } from 'node:util';
 import { createSessionKeys, FakePolkadot } from '../../../chains/fakes/polkadot/server.ts';
 import { deriveSessionKeys } from '../../../chains/fakes/polkadot/session-keys.ts';
@@ -29,7 +29,8 @@ export const polkadot = async (args: string[]): Promise<void> => {
   const chain = new FakePolkadot(sessionKeys.amber);
   catchUp(chain, readTimeline());
   const keystore = values['keystore-path'] ?? `${values['base-path']}/chains/polkadot/keystore`;
-  const node = chain.node({ name: 'local', keystore });
+  // The keys that it creates follow from its name.
+  const node = chain.node({ name: hostname(), keystore });
   node.authority = values.validator;
   await node.start(9944);
   await followChain(async () => {
