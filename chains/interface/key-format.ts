@@ -38,6 +38,8 @@ export interface KeyFormat {
     config: ValidatorConfig,
     endpoints: readonly Endpoint[],
   ) => Promise<string>;
+  /** Makes one key file of the several that a client loads. @throws BatonError KeyInvalid. */
+  readonly joinFiles?: (texts: readonly string[], config: ValidatorConfig) => string;
   /**
    * Returns the validator's expected key if `publicKey` differs from it, or else null.
    * @throws BatonError ProbeFailed if only the chain knows the key and does not respond.

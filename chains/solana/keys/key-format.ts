@@ -2,7 +2,12 @@ import * as z from 'zod';
 import { toDistress } from '../../../core/guard/distress.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { tryParseJson } from '../../../core/parse.ts';
-import { matchConfiguredKey, invalidKey, type KeyFormat } from '../../interface/key-format.ts';
+import {
+  matchConfiguredKey,
+  invalidKey,
+  type KeyFormat,
+  type ParsedKey,
+} from '../../interface/key-format.ts';
 import { cachedRpc } from '../../shared/rpc/round-cache.ts';
 import { parseConfig } from '../config.ts';
 import { parseKeys } from './keys.ts';
@@ -40,19 +45,37 @@ const requireVoter: KeyFormat['requireVoter'] = async (voter, { id, chain }, end
   });
 };
 
+const read = (text: string): ParsedKey | null => {
+  if (!tryParseJson(keypair, text)) return null;
+  const plaintext = Buffer.from(text);
+  try {
+    const keys = parseKeys(plaintext);
+    keys.drop();
+    return { plaintext, publicKey: keys.identity, voter: keys.voter };
+  } catch (error) {
+    throw invalidKey(toDistress(error).message);
+  }
+};
+
+const joinFiles: KeyFormat['joinFiles'] = (texts, { chain }) => {
+  const byAddress = new Map(texts.map((text) => [read(text)?.publicKey, text]));
+  const identity = byAddress.get(parseConfig(chain).identity);
+  const [voter = identity, ...others] = [...byAddress.values()].filter((text) => text !== identity);
+  if (identity && others.length === 0) return `{"identity": ${identity}, "voter": ${voter}}`;
+  throw new BatonError(
+    'KeyInvalid',
+    'the client loads other keys than its identity and one voter',
+    {
+      field: '--key-file',
+      fix: 'Write the two as {"identity": […], "voter": […]}, and name that file with --key-file.',
+    },
+  );
+};
+
 export const solanaKey: KeyFormat = {
   description: 'a keypair file of solana-keygen',
-  read: (text) => {
-    if (!tryParseJson(keypair, text)) return null;
-    const plaintext = Buffer.from(text);
-    try {
-      const keys = parseKeys(plaintext);
-      keys.drop();
-      return { plaintext, publicKey: keys.identity, voter: keys.voter };
-    } catch (error) {
-      throw invalidKey(toDistress(error).message);
-    }
-  },
+  read,
+  joinFiles,
   findMismatch: matchConfiguredKey(({ chain }) => parseConfig(chain).identity),
   requireVoter,
 };

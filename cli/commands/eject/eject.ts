@@ -10,6 +10,7 @@ import type { CommandResult, Output, ResultText } from '../../io/output.ts';
 import { samconfigFile } from '../../io/samconfig.ts';
 import { defaultFile } from '../../operations/discovery/fleet.ts';
 import { saveEntries } from '../../operations/discovery/save.ts';
+import { ignoreUsualIdentities } from '../../operations/seal/ignore-identity.ts';
 import { promptAnswers, readAnswers, type AnswerOptions, type Answers } from './answers.ts';
 import { createFolder, requireRoom, updateFolder } from './folder.ts';
 import { fillSamconfig } from './samconfig.ts';
@@ -43,6 +44,7 @@ const update = async (folder: string, options: EjectOptions): Promise<ResultText
     });
   }
   await updateFolder(await findOrBuildStack(), folder);
+  await ignoreUsualIdentities(folder);
   const resetsDryRun = /^(parameter_overrides.*)?DryRun ?=\W*true/m.test(
     readFileSync(join(folder, samconfigFile), 'utf8'),
   );
@@ -115,6 +117,7 @@ const create = async (
   await createFolder(from, folder, async () => {
     writeFileSync(join(folder, samconfigFile), fillSamconfig(shipped, answers));
     await saveEntries(answers.entries, join(folder, defaultFile));
+    await ignoreUsualIdentities(folder);
   });
   const lines = [describeFolder(folder), monitoringNote];
   return { lines: [...lines, ...formatNextSteps(folder, answers, options)] };

@@ -15,9 +15,13 @@ const keptRecord = z.object({
 });
 export type KeptRecord = z.infer<typeof keptRecord>;
 
-/** The installer accepts only this state folder. A simulated node has it below another root. */
+/** The installer accepts only this state folder. */
+export const getUsualKeptFolder = (validator: string): string =>
+  `/var/lib/baton/${validator}/hand-over`;
+
+/** A simulated node has it below another root. */
 export const findKeptFolder = ({ id }: ValidatorConfig, { files }: KeyFiles): string => {
-  const usual = `/var/lib/baton/${id}/hand-over`;
+  const usual = getUsualKeptFolder(id);
   const reported = files.filter(({ role }) => role === 'kept').map(({ path }) => dirname(path));
   return reported.find((folder) => folder.endsWith(usual)) ?? usual;
 };

@@ -16,6 +16,8 @@ import { listPasswordPlaces } from './password-places.ts';
 
 export interface KeyLocation {
   readonly keyFile: string;
+  /** The rest of a key that is in several files. */
+  readonly moreFiles?: readonly string[];
   /** Absent for keystores whose password was not found. The operator must then give it. */
   readonly passwordFile?: string;
 }
@@ -107,5 +109,6 @@ export const locateKey = async (
     const folder = dirname(first);
     return paths.every((path) => dirname(path) === folder) ? { keyFile: folder } : undefined;
   }
-  return (await areIdentical(host, paths)) ? { keyFile: first } : undefined;
+  if (await areIdentical(host, paths)) return { keyFile: first };
+  return findKeyFormat(config.chain)?.joinFiles && { keyFile: first, moreFiles: paths.slice(1) };
 };

@@ -11,7 +11,7 @@ import { findKeyFormat, keyFormats } from '../../../chains/registries/key-format
 import type { ChainConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { tryParseAnyJson } from '../../../core/parse.ts';
-import { hasType, type FileSource } from '../../../adapters/os/file-source.ts';
+import { hasType, type FileSource, readSourceText } from '../../../adapters/os/file-source.ts';
 import { decodeText } from '../../../adapters/os/text-file.ts';
 import type { Context } from '../context.ts';
 import { openVantages } from './compare-key.ts';
@@ -214,6 +214,7 @@ const listDifferences = (
 interface KeyOptions extends Omit<KeyFileOptions, 'chain'> {
   readonly config: ValidatorConfig | undefined;
   readonly source: FileSource;
+  readonly moreFiles?: readonly string[] | undefined;
   readonly passwords: KeystorePaths['passwords'] | undefined;
 }
 
@@ -221,7 +222,7 @@ interface KeyOptions extends Omit<KeyFileOptions, 'chain'> {
 export const readKey = async (
   context: Context,
   file: string,
-  { config, source, passwords, raw, warn }: KeyOptions,
+  { config, source, moreFiles = [], passwords, raw, warn }: KeyOptions,
 ): Promise<KeyToSeal> => {
   const chain = config?.chain;
   if (passwords !== undefined) {
@@ -234,8 +235,14 @@ export const readKey = async (
     }
     return key;
   }
-  await source.load([file], { depth: 0, maxBytes: { '*': maxFileBytes } });
-  const readFolder = chain && findKeyFormat(chain)?.readFolder;
+  const files = [file, ...moreFiles];
+  await source.load(files, { depth: 0, maxBytes: { '*': maxFileBytes } });
+  const { readFolder, joinFiles } = (chain && findKeyFormat(chain)) ?? {};
+  if (config && joinFiles && moreFiles.length > 0) {
+    const kind = { field, maxBytes: maxFileBytes, fix: 'Give the key with --key-file.' };
+    const texts = files.map((path) => readSourceText(source, path, kind));
+    return parseKeyBytes(file, Buffer.from(joinFiles(texts, config)), { chain, raw, warn });
+  }
   if (config && readFolder && hasType(source, file, 'folder')) {
     const text = await readFolder({ source, path: file }, config, openVantages(context, config));
     return parseKeyBytes(file, Buffer.from(text), { chain, raw, warn });

@@ -44,6 +44,10 @@ export interface SealOptions {
   readonly password?: string | undefined;
   /** The machine that has the key file and `passwordFile`. They are read into memory only. */
   readonly host?: SshHost | undefined;
+  /** The rest of a key that is in several files. */
+  readonly moreFiles?: readonly string[] | undefined;
+  /** Refuses a key that differs from the stored configuration, as `file` does for its own. */
+  readonly mustMatch?: boolean;
   /** The sign state of the previous signer. The starting watermark will cover its last duty. */
   readonly state?: string;
   /** Accepts a last duty far above the chain head, by the height that `seal` reported. */
@@ -140,6 +144,25 @@ const describeStaged = ({ sealed }: Target, file = 'validators.yaml'): string =>
 const describeSkipped = (files: readonly string[]): string =>
   `  Skipped, because they are disabled or are not keystores: ${formatFirstFew(files)}`;
 
+/** The caller must wipe the key. */
+export const loadKey = (
+  context: Context,
+  file: string,
+  options: SealOptions & Pick<Target, 'config'>,
+): Promise<KeyToSeal> => {
+  const { config, host, moreFiles, password, passwordFile } = options;
+  const readFrom = (source: FileSource): Promise<KeyToSeal> =>
+    readKey(context, file, {
+      config,
+      source,
+      moreFiles,
+      passwords: password === undefined ? passwordFile : { shared: password },
+      raw: options.raw === true,
+      warn: (message) => context.output.progress(`! ${message}`),
+    });
+  return host ? withRemoteFiles(host, readFrom) : readFrom(localFiles);
+};
+
 /**
  * `baton seal`: encrypts the key with the context {validator} and stores it. The key file is left
  * alone, and the output says what to do with it.
@@ -168,22 +191,14 @@ export const seal = async (
       fix: `To replace it: baton seal ${validator} --key-file ${file} --replace`,
     });
   }
-  const { host, password, passwordFile } = options;
-  const readFrom = (source: FileSource): Promise<KeyToSeal> =>
-    readKey(context, file, {
-      config: target.config,
-      source,
-      passwords: password === undefined ? passwordFile : { shared: password },
-      raw: options.raw === true,
-      warn,
-    });
-  const key = await (host ? withRemoteFiles(host, readFrom) : readFrom(localFiles));
+  const key = await loadKey(context, file, { ...options, config: target.config });
 
   let record: Vault;
   let isStaged: boolean;
   try {
     const identity = identify(key);
-    const { differs, isDirect } = await checkKey(context, target, identity, warn);
+    const isNamed = target.isNamed || options.mustMatch === true;
+    const { differs, isDirect } = await checkKey(context, { ...target, isNamed }, identity, warn);
     const known = differs ? { ...target, config: undefined } : target;
     const sealedState = await resolveState(context, known, { key, state, warn }, options);
     isStaged =
