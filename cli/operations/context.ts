@@ -106,7 +106,7 @@ export interface Context {
    * caller already has the role, or in the local cloud.
    * @throws BatonError InputInvalid, with the fix, if the caller may not assume it.
    */
-  asRole(this: Context, role: WorkingRole): Promise<Context>;
+  asRole(this: Context, role: WorkingRole | 'operator'): Promise<Context>;
   /** Set if the caller has kept an identity that may not release keys. See `releaseKey`. */
   readonly asReleaser?: () => Promise<Context>;
   /** For a command that creates AWS clients of its own. */
@@ -246,7 +246,7 @@ interface Access {
 
 const switchRole = async (
   context: Context,
-  role: WorkingRole,
+  role: WorkingRole | 'operator',
   { stack, account }: Home,
   { sessions, credentials: assumed }: Access,
 ): Promise<Context> => {

@@ -11,6 +11,7 @@ import {
   describeKeyState,
   findKeyObstacle,
   type NodeKeys,
+  getKeyState,
 } from '../../../core/failover/readiness/own-key.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { readLiveReports } from '../../../functions/queries/reports.ts';
@@ -35,6 +36,18 @@ export const listOwnKeyNodes = async (
   context: Pick<Context, 'records'>,
   config: ValidatorConfig,
 ): Promise<OwnKeyNode[]> => findEnrolmentObstacles(config, await readNodeKeys(context, config));
+
+/** The holder's client had the key and has given it up, so the validator is down until it is enrolled. */
+export const hasHolderHandedOver = async (
+  context: Pick<Context, 'records'>,
+  config: ValidatorConfig,
+): Promise<boolean> =>
+  (await readNodeKeys(context, config)).some(
+    ({ node, report, files }) =>
+      node.name === config.holder &&
+      files?.handOver === 'reversible' &&
+      getKeyState(report, files) !== 'own',
+  );
 
 /** For an enrolment. @throws BatonError StillInUse. */
 export const requireHandedOver = async (

@@ -15,13 +15,14 @@ import {
   type Changes,
   type DiffOptions,
 } from '../plan/changes.ts';
-import { formatPlacementWarning, readFleetAfter, reviewPlacement } from '../plan/fleet-after.ts';
+import { formatPlacementWarning, reviewPlacement } from '../plan/fleet-after.ts';
 import {
   formatLeftPrepared,
   formatMonitoredChange,
   isPending,
   toMonitoredJson,
 } from '../plan/monitored-changes.ts';
+import { isPlanCurrent, narrowPlan, readOwnHashes } from './after-wait.ts';
 import { reviewStack } from './stack-warning.ts';
 import {
   findFarWatermark,
@@ -29,20 +30,14 @@ import {
   withWatermarkWarning,
   type FarWatermark,
 } from '../plan/watermarks.ts';
-import {
-  readStartingWatermark,
-  writeChange,
-  writeEnrolment,
-  type StartingWatermark,
-} from './write.ts';
-import { writeMonitored } from './write-monitored.ts';
+import { readStartingWatermarks, writePlan } from './write-plan.ts';
 import type { applyJson } from './json.ts';
 
 const minStatementLength = 20;
 
 export interface ApplyOptions extends DiffOptions {
   readonly yes?: boolean;
-  /** Prepares or enrols without asking. Unlike `yes`, it accepts no risk and no later change. */
+  /** Prepares or enrols without showing the plan. Unlike `yes`, it accepts no risk and no later change. */
   readonly isConfirmed?: boolean;
   /** The operator's statement that no other copy of the key can sign. Required to enrol. */
   readonly attest?: string;
@@ -80,7 +75,7 @@ const readStatement = async (
  * A node may sign on the strength of this statement, so it must say something.
  * @throws BatonError InputInvalid.
  */
-const requireStatement = (
+export const requireStatement = (
   action: string,
   configs: readonly ValidatorConfig[],
   statement: string,
@@ -110,6 +105,10 @@ const confirmChanges = async (
   changes: Changes,
   { yes, only, isConfirmed }: ApplyOptions,
 ): Promise<boolean> => {
+  const changesEnrolled = changes.changes.some(
+    ({ kind, fields, staged }) => kind === 'change' && (fields.length > 0 || staged !== undefined),
+  );
+  if (isConfirmed && !changesEnrolled) return true;
   const monitored = changes.monitored.filter(({ validator }) => validator === (only ?? validator));
   for (const line of [
     ...changes.changes.flatMap(formatChange),
@@ -118,10 +117,7 @@ const confirmChanges = async (
   ]) {
     context.output.progress(line);
   }
-  const changesEnrolled = changes.changes.some(
-    ({ kind, fields, staged }) => kind === 'change' && (fields.length > 0 || staged !== undefined),
-  );
-  return yes || (isConfirmed && !changesEnrolled) || (await context.confirm('Write this?'));
+  return yes || context.confirm('Write this?');
 };
 
 const findFarWatermarks = async (
@@ -133,16 +129,6 @@ const findFarWatermarks = async (
     const far = await findFarWatermark(context, change);
     if (far) watermarks.set(change.config.id, far);
   }
-  return watermarks;
-};
-
-const readStartingWatermarks = async (
-  context: Context,
-  admissions: readonly Admission[],
-): Promise<Map<string, StartingWatermark>> => {
-  const watermarks = new Map<string, StartingWatermark>();
-  for (const admission of admissions)
-    watermarks.set(admission.config.id, await readStartingWatermark(context, admission));
   return watermarks;
 };
 
@@ -174,6 +160,21 @@ const confirmSilence = async (
   return isAccepted ? 'attested' : 'declined';
 };
 
+const admit = (
+  context: Context,
+  { changes }: Changes,
+  { reclaim }: ApplyOptions,
+): Promise<Admission[]> =>
+  checkAdmission(
+    context,
+    changes.map(({ config, kind, before }) => ({
+      config,
+      purpose: kind === 'enrol' ? 'enrol' : 'change',
+      stored: before,
+    })),
+    reclaim?.split(','),
+  );
+
 /**
  * `baton apply`: validates the whole file, shows what would change, asks for confirmation, and only
  * then writes.
@@ -183,8 +184,9 @@ export const apply = async (
   context: Context,
   file: string,
   options: ApplyOptions,
-  handOver?: { readonly validator: string; readonly waitForSilence: () => Promise<Silence> },
+  handOver?: { readonly config: ValidatorConfig; readonly waitForSilence: () => Promise<Silence> },
 ): Promise<CommandResult<typeof applyJson>> => {
+  const hashes = handOver ? await readOwnHashes(context, handOver.config) : '';
   const stored = await diffFile(context, file, options);
   const { id, monitored } = stored;
   if (options.plan !== undefined) requirePlan(id, options.plan, file);
@@ -194,15 +196,7 @@ export const apply = async (
     .map(({ config }) => config);
   const attest = await readStatement(context, enrolling, options);
   requireStatement('enrolling', enrolling, attest);
-  const admissions = await checkAdmission(
-    context,
-    stored.changes.map(({ config, kind, before }) => ({
-      config,
-      purpose: kind === 'enrol' ? 'enrol' : 'change',
-      stored: before,
-    })),
-    options.reclaim?.split(','),
-  );
+  const admissions = await admit(context, stored, options);
   const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
   const newKeys = admissions.filter(({ mustBeSilent }) => mustBeSilent);
   for (const { warning } of (await readStartingWatermarks(context, newKeys)).values()) {
@@ -252,7 +246,7 @@ export const apply = async (
       mayPrompt: !options.yes,
     });
   }
-  if (handOver && newKeys.some(({ config }) => config.id !== handOver.validator)) {
+  if (handOver && newKeys.some(({ config }) => config.id !== handOver.config.id)) {
     throw new BatonError('InputInvalid', `${file} gives a new key to another validator too`, {
       field: '--wait',
       fix: 'Apply that change first, without --wait.',
@@ -263,24 +257,22 @@ export const apply = async (
   if (silence === 'declined') return refused;
   // The operator may have taken an hour, and the old signer may have signed until a moment ago.
   const watermarks = await readStartingWatermarks(context, newKeys);
-  requirePlan((await diffFile(context, file, options)).id, id, file);
-  // Before the configurations, so that Fence never meets a neighbour that it does not know.
-  await context.records.machines.addNeighbours(await readFleetAfter(context, stored));
-  const written: string[] = [];
-  for (const change of pending) {
-    const admission = admitted.get(change.config.id);
-    const floor = watermarks.get(change.config.id)?.floor;
-    written.push(
-      change.kind === 'enrol' && admission && floor
-        ? await writeEnrolment(context, change, admission, { floor, statement: attest, written })
-        : await writeChange(context, change, admission, {
-            floor,
-            isSilent: silence === 'confirmed',
-            written,
-          }),
-    );
+  const job = { ...options, watermarks, statement: attest, isSilent: silence === 'confirmed' };
+  if (handOver && !(await isPlanCurrent(context, file, options, stored))) {
+    const own = await narrowPlan(context, file, { config: handOver.config, hashes });
+    // Another validator may have claimed the key meanwhile.
+    const readmitted = await admit(context, own, options);
+    const lines = await writePlan(context, own, readmitted, {
+      ...job,
+      watermarks: await readStartingWatermarks(context, readmitted),
+    });
+    const rest = `! ${file} or the fleet changed during the wait. For the rest, run: baton plan ${file}`;
+    return {
+      lines: options.config ? lines : [...lines, rest],
+      json: { changes: [{ validator: handOver.config.id, kind: 'enrol' }], applied: true },
+    };
   }
-  await context.records.writeFleet(changes.map(({ config }) => config.id));
-  written.push(...(await writeMonitored(context, monitored, options)), ...warnings);
-  return { lines: written, json: { ...json, applied: true } };
+  if (!handOver) requirePlan((await diffFile(context, file, options)).id, id, file);
+  const written = await writePlan(context, { ...stored, changes }, admissions, job);
+  return { lines: [...written, ...warnings], json: { ...json, applied: true } };
 };

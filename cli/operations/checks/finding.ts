@@ -38,6 +38,16 @@ export const diagnose = (state: HealthState, sentence: string, next: string): Di
 });
 export const fail = (sentence: string, next: string): Diagnosis => diagnose('fail', sentence, next);
 
+/** A refusal becomes a row of the table, so that the operator sees every problem at once. */
+export const attempt = async (check: () => Promise<Diagnosis>): Promise<Diagnosis> => {
+  try {
+    return await check();
+  } catch (error) {
+    if (!(error instanceof BatonError)) throw error;
+    return fail(`${error.message}.`, error.fix);
+  }
+};
+
 type Unobserved = Exclude<Observed<never>, { readonly value: never }>;
 
 export const toUnobserved = (error: unknown): Unobserved => {

@@ -2,19 +2,25 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { falseAttestationWarning } from '../../../core/watch/still-signing.ts';
 import { formatDowntime } from '../../../core/view/downtime.ts';
-import { formatNext } from '../../../core/format.ts';
 import { checkProfiles } from '../checks/check-profiles.ts';
 import { findWorstState, type Finding } from '../checks/finding.ts';
+import { formatBriefly, formatTable } from '../checks/format-findings.ts';
 import { diffFile } from '../plan/changes.ts';
 import { isPrepared } from '../plan/monitored-changes.ts';
-import { listOwnKeyNodes } from '../admission/handed-over.ts';
+import { listOwnKeyNodes, hasHolderHandedOver } from '../admission/handed-over.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { listLines, type CommandResult } from '../../io/output.ts';
 import { apply, type ApplyOptions, type Silence } from '../apply/apply.ts';
 import { findRecoveryCopy, type RecoveryOptions } from './check-recovery.ts';
-import { checkReadiness } from './checks.ts';
-import { getSignatureMinutes, HandOverWait, maxSilenceMinutes, type Unfinished } from './wait.ts';
+import { checkReadiness, type CheckOptions } from './checks.ts';
+import {
+  getSignatureMinutes,
+  HandOverWait,
+  maxSilenceMinutes,
+  type Unfinished,
+  describeStopLength,
+} from './wait.ts';
 import type { applyJson } from '../apply/json.ts';
 
 /**
@@ -33,6 +39,11 @@ export interface WaitOptions extends ApplyOptions, RecoveryOptions {
    * one, the operator is given the command.
    */
   readonly prepareHandOver?: () => Promise<(() => Promise<void>) | undefined>;
+  /** Checks the holder's client on its machine. */
+  readonly checkClient?: CheckOptions['checkClient'];
+  /** The caller knows that the hand-over has begun, although no guard may report that. */
+  readonly isStopped?: boolean;
+  readonly onEnrolled?: () => void;
 }
 
 type Result = CommandResult<typeof applyJson>;
@@ -69,22 +80,6 @@ const chooseValidators = async (
     });
   }
   return { enrolling: undefined, enrolled };
-};
-
-/** What needs attention comes last, next to the prompt. */
-const rowOrder: readonly Finding['state'][] = ['ok', 'unchecked', 'warn', 'unknown', 'fail'];
-
-const formatTable = (findings: readonly Finding[]): string[] => {
-  const getSubject = ({ check, node }: Finding): string => `${check} ${node ?? ''}`;
-  const width = Math.max(...findings.map((finding) => getSubject(finding).length));
-  return rowOrder.flatMap((state) =>
-    findings
-      .filter((finding) => finding.state === state)
-      .flatMap((finding) => [
-        `${state.padEnd(9)}  ${getSubject(finding).padEnd(width)}  ${finding.sentence}`,
-        ...(finding.next === null ? [] : [formatNext(finding.next, { indent: 11 })]),
-      ]),
-  );
 };
 
 /** `--yes` does not cover this, because nothing can undo the loss of a key. */
@@ -155,12 +150,10 @@ const addAdvice = (result: Result, action: string): Result => {
 };
 
 const waitForSignature = async (
-  { output }: Context,
   { config, wait }: { readonly config: ValidatorConfig; readonly wait: HandOverWait },
   result: Result,
 ): Promise<Result> => {
   const { id } = config;
-  output.progress(`Waiting for the first signature of ${id} through Baton.`);
   const signed = await wait.forSignature();
   if (typeof signed === 'string') {
     return {
@@ -187,17 +180,22 @@ const enrolAndWait = async (
 ): Promise<Result> => {
   const { output } = context;
   const { id } = config;
-  output.progress(`Checking ${id}. Nothing stops yet.`);
+  // From the stop on, a check only informs. The enrolment itself requires what safety needs.
+  const isStopped = options.isStopped === true || (await hasHolderHandedOver(context, config));
+  if (!isStopped) output.progress(`Checking ${id}. Nothing stops yet.`);
   const copy = findRecoveryCopy(file, config, options);
-  const profiles = await checkProfiles(context);
+  const profiles = isStopped ? [] : await checkProfiles(context);
   const { findings, wouldHalt } = await checkReadiness(context, config, {
     copy,
     identity: options.identity,
     reclaim: options.reclaim?.split(','),
+    isStopped,
+    checkClient: options.checkClient,
   });
   const checks: Finding[] = [...profiles, ...findings];
-  for (const line of formatTable(checks)) output.progress(line);
-  if (findWorstState(checks) !== 'ok') {
+  const format = options.isConfirmed ? formatBriefly : formatTable;
+  for (const line of format(checks)) output.progress(line);
+  if (!isStopped && findWorstState(checks) !== 'ok') {
     return {
       lines: [
         `${id} is not ready for the hand-over; nothing was changed. Fix each row marked fail or unknown, and run this command again.`,
@@ -206,13 +204,12 @@ const enrolAndWait = async (
       exitCode: exitCodes.notFit,
     };
   }
-  if (copy === undefined && config.kmsKey === undefined) {
+  if (!isStopped && copy === undefined && config.kmsKey === undefined) {
     await confirmNoRecovery(context, config, options);
   }
-  output.progress(`${id} stops signing during the hand-over, so expect an alert about that.`);
-  if (config.chain.kind === 'ethereum') {
+  if (!isStopped && !options.prepareHandOver) {
     output.progress(
-      `! ${id}: its keys must be silent for two epochs, and then pass their starting watermark. Expect about 25 minutes without attestations.`,
+      `${id} will not sign for ${describeStopLength(config)}. Expect an alert about that.`,
     );
   }
   const confirmStatement = async (): Promise<boolean> =>
@@ -223,16 +220,17 @@ const enrolAndWait = async (
     if (wouldHalt && !(await confirmStatement())) return 'declined';
     const handOver = await options.prepareHandOver?.();
     if (!handOver) await announce(context, config);
-    const [silence] = await Promise.all([wait.forSilence(), handOver?.()]);
+    const silence = await wait.forSilence(handOver?.());
     if (silence === 'confirmed') return silence;
     if (silence !== 'unconfirmed') throw await notEnrolled(context, config, silence);
     return wouldHalt || (await confirmStatement()) ? 'attested' : 'declined';
   };
-  const applied = await apply(context, file, options, { validator: id, waitForSilence });
+  const applied = await apply(context, file, options, { config, waitForSilence });
   const result = { ...applied, json: { ...applied.json, checks } };
   // With custody gate, nothing signs before `baton gate add`.
   if (!applied.json.applied || config.custody === 'gate') return result;
-  if (!wouldHalt) return waitForSignature(context, { config, wait }, result);
+  options.onEnrolled?.();
+  if (!wouldHalt) return waitForSignature({ config, wait }, result);
   const next = `  The chain stays halted until: baton lower-floor ${id} --reason "hand-over", then baton approve ${id}`;
   return { ...result, lines: [...result.lines, next], exitCode: exitCodes.handedOver };
 };
@@ -255,7 +253,7 @@ export const applyAndWait = async (
   for (const config of enrolled) {
     if (result.exitCode !== undefined) break;
     const wait = new HandOverWait(context, config);
-    result = await waitForSignature(context, { config, wait }, result);
+    result = await waitForSignature({ config, wait }, result);
   }
   return result;
 };

@@ -50,8 +50,6 @@ export const checkHolder = async (
   const files = node && (await context.records.readKeyFiles(id, node.id));
   const state = getKeyState(report, files);
   if (state === 'own' && report?.synced) return ok(`The key is on ${holder}.`);
-  // Its last signatures may still show.
-  if (state !== 'own' && files?.handOver === 'reversible') return ok(`${holder} has handed over.`);
   const copy = files?.files.find(({ role }) => role === 'copy');
   if (copy && files?.inventory?.state === 'none') {
     return fail(

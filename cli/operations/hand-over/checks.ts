@@ -1,10 +1,10 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs, listDistinct } from '../../../core/config/vantage.ts';
-import { BatonError } from '../../../core/errors.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
+import { checkKeyFiles } from '../checks/check-key-files.ts';
 import { checkPrepared } from '../checks/check-prepared.ts';
-import { diagnose, fail, ok, type Diagnosis, type Finding } from '../checks/finding.ts';
+import { diagnose, fail, ok, type Diagnosis, type Finding, attempt } from '../checks/finding.ts';
 import { checkAdmission, type Admission } from '../admission/admit.ts';
 import { listOwnKeyNodes } from '../admission/handed-over.ts';
 import type { Context } from '../context.ts';
@@ -20,6 +20,9 @@ export interface CheckOptions {
   readonly copy: string | undefined;
   readonly identity: string | undefined;
   readonly reclaim: readonly string[] | undefined;
+  /** The validator is down, so the checks that take time are left out. */
+  readonly isStopped: boolean;
+  readonly checkClient?: (() => Promise<Diagnosis>) | undefined;
 }
 
 export interface Readiness {
@@ -27,16 +30,6 @@ export interface Readiness {
   /** The chain cannot go on without this validator. */
   readonly wouldHalt: boolean;
 }
-
-/** A refusal becomes a row of the table, so that the operator sees every problem at once. */
-const attempt = async (check: () => Promise<Diagnosis>): Promise<Diagnosis> => {
-  try {
-    return await check();
-  } catch (error) {
-    if (!(error instanceof BatonError)) throw error;
-    return fail(`${error.message}.`, error.fix);
-  }
-};
 
 /** The same re-encryption and grant as the enrolment, as dry runs, for every node. */
 const checkRelease = async (
@@ -55,7 +48,7 @@ const checkRelease = async (
   return ok('You may re-encrypt the key and grant it to each node (KMS dry run).');
 };
 
-const checkVantages = async (
+export const checkVantages = async (
   { chains, clock }: Context,
   config: ValidatorConfig,
 ): Promise<Diagnosis> => {
@@ -137,23 +130,25 @@ export const checkReadiness = async (
   config: ValidatorConfig,
   options: CheckOptions,
 ): Promise<Readiness> => {
+  const { isStopped, checkClient } = options;
   const [key, nodes, vantages, chain] = await Promise.all([
     checkKey(context, config, options),
-    checkNodes(context, config),
+    isStopped ? checkKeyFiles(context, { config, isPrepared: true }) : checkNodes(context, config),
     checkVantages(context, config),
     checkChain(context, config),
   ]);
-  const diagnoses: [string, Diagnosis][] = [
-    ...key,
-    ['vantages-here', vantages],
-    ['signer', await attempt(() => checkHolder(context, config))],
-    [chain.check, chain.diagnosis],
-  ];
+  const diagnoses: [string, Diagnosis][] = [...key, ['vantages-here', vantages]];
+  if (!isStopped) diagnoses.push(['signer', await attempt(() => checkHolder(context, config))]);
+  diagnoses.push([chain.check, chain.diagnosis]);
   const own = diagnoses.map(([check, diagnosis]): Finding => ({
     check,
     validator: config.id,
     node: null,
     ...diagnosis,
   }));
+  if (checkClient && !isStopped) {
+    const subject = { validator: config.id, node: config.holder };
+    own.push({ check: 'client-settings', ...subject, ...(await attempt(checkClient)) });
+  }
   return { findings: [...own, ...nodes], wouldHalt: chain.wouldHalt };
 };

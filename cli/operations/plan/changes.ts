@@ -143,6 +143,8 @@ export interface DiffOptions {
   readonly usesSealNote?: boolean;
   /** Reads the file as if it listed only this validator. */
   readonly only?: ValidatorId;
+  /** Stands for the whole file, which is not read. */
+  readonly config?: ValidatorConfig;
 }
 
 /** @throws BatonError AlreadyEnrolled if it is too late for `--prepare`. */
@@ -209,7 +211,8 @@ export const diffFile = async (
   context: ReadContext,
   file: string,
   options: DiffOptions = {},
-): Promise<Changes> => diffText(context, await readValidatorsText(file), file, options);
+): Promise<Changes> =>
+  diffText(context, options.config ? '' : await readValidatorsText(file), file, options);
 
 /** Like `diffFile`, for text that has not been written to the file yet. */
 export const diffText = async (
@@ -218,7 +221,9 @@ export const diffText = async (
   file: string,
   options: DiffOptions = {},
 ): Promise<Changes> => {
-  const parsed = parseValidatorsText(text, file);
+  const parsed = options.config
+    ? { validators: [options.config], monitored: [] }
+    : parseValidatorsText(text, file);
   const diffs: StoredChange[] = [];
   const isSelected = ({ id }: MonitoredConfig): boolean => id === (options.only ?? id);
   const unenrolled = (parsed.monitored ?? []).filter(isSelected);
