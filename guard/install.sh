@@ -25,7 +25,7 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --socket PATH      CometBFT only: the priv_validator_laddr socket; it must be the one of the configuration
   --key-file PATH    the file or folder where the validator would find a key of its own, if its unit does not show that; may be repeated.
                      Alone, it only tells the guard. With --config: refused while the validator's key is there.
-                     With --hand-over: the key is moved aside. With --hand-back, on CometBFT: the key to restore
+                     With --hand-over: the key is moved aside. With --hand-back: the decrypted recovery copy
   --keep-running     leave a running validator alone until --hand-over. Otherwise a first installation stops it, except on CometBFT
   --stop             stop a validator that was left alone, and bind it to its guard now
   --hand-over        stop the validator, move its key aside, and make it sign only through its guard

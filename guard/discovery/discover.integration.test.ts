@@ -3,6 +3,7 @@ import { getRawPublicKey, toPrivateKey } from '../../adapters/os/ed25519.ts';
 import { base58 } from '../../chains/shared/keys/base58.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import type { DiscoveredClient, Discovery } from '../../core/guard/discovery.ts';
+import { agentFiles } from '../../core/guard/ssm-agent.ts';
 import {
   cometbftFiles,
   discoverFakeNode,
@@ -37,7 +38,7 @@ interface Case {
   readonly unit: FakeUnit;
   readonly beside?: FakeNode['units'];
   readonly files?: FakeNode['files'];
-  readonly found: DiscoveredClient;
+  readonly found: DiscoveredClient & { readonly publicKeys?: string[] };
 }
 
 const cases: Record<string, Case> = {
@@ -222,6 +223,7 @@ const cases: Record<string, Case> = {
     },
     found: {
       name: 'agave-validator',
+      publicKeys: [toAddress(9)],
       guard: {
         client: 'agave',
         command: ['/opt/agave/agave-validator'],
@@ -243,6 +245,7 @@ const cases: Record<string, Case> = {
     },
     found: {
       name: 'fdctl',
+      publicKeys: [solana.identity],
       guard: {
         client: 'firedancer',
         command: ['/bin/fdctl'],
@@ -266,6 +269,7 @@ const cases: Record<string, Case> = {
     },
     found: {
       name: 'neard',
+      publicKeys: [nearKey],
       home: '/home/val/.near',
       guard: { home: '/home/val/.near', rpc: local(3031), publicKey: nearKey },
     },
@@ -447,11 +451,22 @@ describe('the machine', () => {
       { ...ec2, ...registration },
       { id: 'mi-0b12c40000000002', site: { region: 'us-west-2' } },
     ],
+    [
+      'registered by Baton',
+      { ...registration, [agentFiles.origin]: `mi-0b12c40000000002 ${site.account} us-west-2 a;` },
+      { id: 'mi-0b12c40000000002', site: { region: 'us-west-2', account: site.account } },
+    ],
+    [
+      'registered by someone else since',
+      { ...registration, [agentFiles.origin]: `mi-0b12c40000000001 ${site.account} us-west-2 a;` },
+      { id: 'mi-0b12c40000000002', site: { region: 'us-west-2' } },
+    ],
     ['another cloud with ids like those of EC2', cloudInit, { id: null, site: {} }],
     ['a server', {}, { id: null, site: {} }],
   ])('%s', async (_, files, expected) => {
     expect(await inspect({ files }, { kind: 'systemd' })).toEqual({
       ...expected,
+      agent: null,
       units: [],
       unreadUnits: [],
     });

@@ -11,7 +11,7 @@ import { hubKey, makeKeyFromSeed, makeLease } from '../../test/support/core.ts';
 import { testKeys, writeClientFolders } from '../../test/support/chains/ethereum-layouts.ts';
 import { createFakeMachine } from '../../test/support/guard/fake-machine.ts';
 import { handBack } from './hand-back.ts';
-import { handOver } from './hand-over.ts';
+import { handOver, planHandOver } from './hand-over.ts';
 import { rememberOwnSetup, takeInventory } from './inventory.ts';
 import { readMarker, removeMarker, writeMarker } from '../state/marker.ts';
 import { followOwnKey } from './own-key.ts';
@@ -23,6 +23,12 @@ const spareKey = makeKeyFromSeed(Buffer.alloc(32, 1));
 const toBytes = ({ publicKey }: typeof hubKey): Buffer => Buffer.from(publicKey, 'base64');
 const toKeypair = (key: typeof hubKey): string => JSON.stringify([...key.seed, ...toBytes(key)]);
 const nearKey = `ed25519:${base58(toBytes(hubKey))}`;
+const toNearFile = (key: typeof hubKey): string =>
+  JSON.stringify({
+    account_id: 'pool.near',
+    public_key: `ed25519:${base58(toBytes(key))}`,
+    secret_key: `ed25519:${base58(Buffer.concat([key.seed, toBytes(key)]))}`,
+  });
 const rpc = 'http://127.0.0.1:1';
 const hash = `0x${'ab'.repeat(32)}`;
 const signer = 'http://127.0.0.1:7450';
@@ -80,10 +86,7 @@ const cases = {
   NEAR: {
     chain: (dir) => ({ kind: 'near', accountId: 'pool.near', publicKey: nearKey, home: dir, rpc }),
     install: async ({ dir, write, setCommand }) => {
-      write(
-        'validator_key.json',
-        JSON.stringify({ account_id: 'pool.near', public_key: nearKey, secret_key: 's' }),
-      );
+      write('validator_key.json', toNearFile(hubKey));
       write('config.json', '{"validator_key_file": "validator_key.json"}');
       setCommand(`neard --home ${dir} run`);
       const edit = () =>
@@ -186,6 +189,19 @@ describe.each(Object.entries(cases))('%s', (_, setup) => {
     expect(node.snapshot()).toEqual(original);
   });
 
+  test('its check refuses the same settings, and changes nothing', async () => {
+    const node = await prepare(setup, true);
+    await startGuard(node);
+    await expect(planHandOver(node.machine, noOptions)).rejects.toMatchObject({
+      code: 'GuardRefused',
+    });
+    node.edit();
+    const edited = node.snapshot();
+    await planHandOver(node.machine, noOptions);
+    expect([node.snapshot(), readRecord(node.stateDir)]).toEqual([edited, null]);
+    expect(node.state.running).not.toBeNull();
+  });
+
   test('an edit during an inventory is undone too', async () => {
     const node = await prepare(setup, true);
     const original = node.snapshot();
@@ -227,6 +243,54 @@ describe.each(Object.entries(cases))('%s', (_, setup) => {
     expect(node.state).toMatchObject({ running: null, isEnabled: false });
     expect(node.keyFiles.filter(existsSync)).toEqual(node.keyFiles);
   });
+});
+
+const toSessionKeys = (babe: string): string =>
+  JSON.stringify({
+    keys: [
+      { type: 'babe', suri: 'secret', public: babe },
+      { type: 'gran', suri: 'other', public: `0x${'cd'.repeat(32)}` },
+    ],
+  });
+
+describe.each([
+  ['Solana, through a link', toKeypair(hubKey), toKeypair(spareKey)],
+  ['NEAR', toNearFile(hubKey), toNearFile(spareKey)],
+  ['Polkadot', toSessionKeys(hash), toSessionKeys(`0x${'ef'.repeat(32)}`)],
+] as const)('the recovery copy of %s', (name, recovered, another) => {
+  test.each(['first holder', 'standby'])(
+    'returns to the %s, and no other key does',
+    async (role) => {
+      const node = await prepare(cases[name], false);
+      const [original = ''] = node.keyFiles;
+      const key = readFileSync(original, 'utf8');
+      if (role === 'standby') rmSync(original);
+      else await startGuard(node);
+      node.edit();
+      await handOver(node.machine, noOptions);
+      for (const { kept } of listKeptFiles(readRecord(node.stateDir))) rmSync(kept);
+      node.state.lease = makeLease({
+        phase: 'FENCED',
+        claim: endClaim,
+        watermark: { kind: 'slot', slot: 900 },
+      });
+      const printed: string[] = [];
+      const handBackWith = (text: string): Promise<void> => {
+        node.write('recovered', text);
+        const machine = { ...node.machine, print: (line: string) => void printed.push(line) };
+        return handBack(machine, { keyFiles: [join(node.dir, 'recovered')] });
+      };
+
+      await expect(handBackWith(another)).rejects.toMatchObject({ code: 'GuardRefused' });
+      expect(printed).toEqual([]);
+      await handBackWith(recovered);
+      const restored = printed.flatMap((line) => /^Restored (\S+)\.$/.exec(line)?.[1] ?? []);
+      expect(restored.map((file) => readFileSync(file, 'utf8'))).toContain(key);
+      expect((await takeInventory(node.machine)).isLoadedAtNextStart).toBe(role !== 'standby');
+      // Its sign state is not known to be safe.
+      expect(node.state).toMatchObject({ running: null, isEnabled: false });
+    },
+  );
 });
 
 test.each(Object.keys(registry))('%s has rules for the hand-over', (kind) => {
