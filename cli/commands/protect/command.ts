@@ -25,7 +25,7 @@ export const registerProtect = (program: Program, run: Run): void => {
     .action(
       run(async (context, validator, options) => {
         const { protect } = await import('./protect.ts');
-        return protect(context, validator, options);
+        return protect(context, validator, { ...options, commandLine: process.argv.slice(2) });
       }),
     );
 };

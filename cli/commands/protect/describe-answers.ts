@@ -41,7 +41,7 @@ const nodeAnswer = draftNode.extend({
 type NodeAnswer = z.infer<typeof nodeAnswer>;
 
 export const describeAnswers = z.strictObject({
-  /** The holder is first. */
+  /** The first is the holder, unless the machines show another. */
   nodes: z.array(nodeAnswer).min(1).optional(),
   /** Added to the vantages that the validator has. */
   vantages: z.array(z.url({ protocol: /^https?$/ })).optional(),
@@ -115,10 +115,15 @@ const toNode = (answer: NodeAnswer, index: number, found: Discovery): DraftNode 
   return { name, ...(id !== null && { id }), ...found.site, ...given, ...(power && { power }) };
 };
 
-const chooseUnit = (node: string, answers: DescribeAnswers, found: Discovery): string => {
+const chooseUnit = (
+  node: string,
+  answers: DescribeAnswers,
+  found: Discovery,
+  chain: ChainConfig,
+): string => {
   const own = answers.nodes?.find(({ name }) => name === node)?.unit;
   // An unrelated script that cannot be followed must not stop an unattended run.
-  const unit = own ?? answers.unit ?? findOnlyUnit({ ...found, unreadUnits: [] });
+  const unit = own ?? answers.unit ?? findOnlyUnit({ ...found, unreadUnits: [] }, chain);
   if (unit !== undefined) return unit;
   const candidates = listCandidates(found);
   throw refuse(
@@ -163,7 +168,7 @@ const toInstall = (
   found: Discovery,
 ): InstallAnswers => {
   const { chain, vantages } = subject;
-  const known = toKnownAnswers(subject, found, chooseUnit(node, answers, found));
+  const known = toKnownAnswers(subject, found, chooseUnit(node, answers, found, chain));
   const witness = chain['mode'] === 'distinct-keys' ? proposeWitness(vantages) : undefined;
   const guard = mergeSettings({ ...(witness && { witness }), ...known.guard }, answers.guard);
   const own = answers.guards?.[node];
@@ -226,6 +231,6 @@ export const createAnswersSource = (
       toInstall(node, subject, answers, findings.get(node) ?? (await survey(node, subject.chain))),
     isSingleOperator: async (isSingleElsewhere) => answers.singleOperator ?? isSingleElsewhere,
     acceptsAttestation: async () => answers.attest === true,
-    confirm: async () => true,
+    findings,
   };
 };

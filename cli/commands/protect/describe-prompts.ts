@@ -1,10 +1,9 @@
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Discovery } from '../../../core/guard/discovery.ts';
-import { prompt, promptYesNo, withBackNavigation, type Terminal } from '../../io/prompt.ts';
+import { prompt, withBackNavigation, type Terminal } from '../../io/prompt.ts';
 import type { Context } from '../../operations/context.ts';
 import { promptGuards, promptUnit } from '../../operations/init/guard-prompts.ts';
-import { printEntry } from '../../operations/init/init.ts';
 import { promptApproval, promptMachines, type PromptDeps } from '../../operations/init/prompts.ts';
 import { sshDestination } from '../../operations/ssh/host.ts';
 import type { DescribeSource } from './describe-source.ts';
@@ -104,14 +103,12 @@ const createSource = (terminal: Terminal, deps: PromptDeps, inspect: Inspect): D
     getInstall: async (node, subject) => {
       const found = findings.get(node) ?? (await survey(node, subject.chain));
       const headed = withHeading(terminal, `\nAbout the software on ${node}:`);
-      const unit = findOnlyUnit(found) ?? (await promptUnit(headed, { ...subject, known: {} }));
+      const unit =
+        findOnlyUnit(found, subject.chain) ?? (await promptUnit(headed, { ...subject, known: {} }));
       const known = toKnownAnswers(subject, found, unit);
       return promptGuards(headed, deps.lookup, { ...subject, known });
     },
-    confirm: (draft, validator, file) => {
-      printEntry(terminal, draft, validator, file);
-      return promptYesNo(terminal, `Write this to ${file}?`, true);
-    },
+    findings,
   };
 };
 

@@ -1,4 +1,4 @@
-import type { Draft } from '../../operations/draft/file.ts';
+import type { Discovery } from '../../../core/guard/discovery.ts';
 import type { InstallAnswers } from '../../operations/draft/answers.ts';
 import type { GuardSubject } from '../../operations/init/guard-prompts.ts';
 import type { ApprovalSource, Entry, Machines } from '../../operations/init/prompts.ts';
@@ -9,5 +9,6 @@ export interface DescribeSource extends ApprovalSource {
   readonly withMode?: (entry: Entry) => Entry;
   readonly getMachines: (entry: Entry) => Promise<Machines>;
   readonly getInstall: (node: string, subject: GuardSubject) => Promise<InstallAnswers>;
-  readonly confirm: (draft: Draft, validator: string, file: string) => Promise<boolean>;
+  /** What each node has shown so far. */
+  readonly findings: ReadonlyMap<string, Discovery>;
 }

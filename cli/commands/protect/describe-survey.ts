@@ -9,6 +9,7 @@ import type { Context } from '../../operations/context.ts';
 import type { InstallAnswers } from '../../operations/draft/answers.ts';
 import { proposeSocket, type GuardSettings } from '../../operations/draft/guard-settings.ts';
 import type { GuardSubject } from '../../operations/init/guard-prompts.ts';
+import { listUnitsWithKey } from './signers.ts';
 
 /** Turns what the nodes show into answers. */
 
@@ -87,9 +88,12 @@ export const describeInspection = (name: string, found: Inspection): string[] =>
 export const listCandidates = ({ units, unreadUnits }: Discovery): string[] =>
   [...units, ...unreadUnits.filter(({ isActive }) => isActive)].map(({ unit }) => unit);
 
-/** Of several units, even the only running one may belong to another validator. */
-export const findOnlyUnit = (found: Discovery): string | undefined =>
-  listCandidates(found).length === 1 ? found.units[0]?.unit : undefined;
+/** Of several units without the key, even the only running one may belong to another validator. */
+export const findOnlyUnit = (found: Discovery, chain: ChainConfig): string | undefined => {
+  const [withKey, ...others] = listUnitsWithKey(found, chain).filter(({ isRunning }) => isRunning);
+  if (withKey && others.length === 0) return withKey.unit;
+  return listCandidates(found).length === 1 ? found.units[0]?.unit : undefined;
+};
 
 /** The fields of a guard's `chain` that belong to the validator, and not to one of its nodes. */
 const listSharedFields = ({ kind, mode }: ChainConfig): string[] => {

@@ -14,6 +14,7 @@ import {
   type FakeNode,
 } from '../../../test/support/cli/fake-nodes.ts';
 import { fakeLookup, hubChain, scriptedTerminal } from '../../../test/support/cli/init.ts';
+import { hubKey } from '../../../test/support/core.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
@@ -36,6 +37,8 @@ const ethereum = {
   publicKeys: [`0x${'a'.repeat(96)}`],
   genesisValidatorsRoot: `0x${'b'.repeat(64)}`,
 };
+const hash = `0x${'1'.repeat(64)}`;
+const polkadot = { kind: 'polkadot', mode: 'insert-key', genesisHash: hash, stash: hash };
 const east = { name: 'east', url: 'https://east.example' };
 const west = { name: 'west', url: 'https://west.example' };
 
@@ -131,6 +134,7 @@ const run = async (
     file,
     answers,
     lookup: fakeLookup,
+    review: async () => undefined,
     openHost: (node, destination) => discoverAt(hosts.open(node, destination).destination),
   });
   expect(remaining).toEqual([]);
@@ -143,7 +147,7 @@ describe('at a terminal', () => {
   test('asks only for what the nodes cannot show', async () => {
     installFakeNodes({ amber, birch });
     watch({ vantages: [east] });
-    const { text } = await run([west.url, 'amber birch', '', '', 'one', '']);
+    const { text } = await run([west.url, 'amber birch', 'one']);
     expect(text).toMatchSnapshot();
     const { holder, nodes, policy } = readConfig();
     expect(holder).toBe('amber');
@@ -151,7 +155,7 @@ describe('at a terminal', () => {
       [ids.amber, undefined, undefined, true],
       [ids.birch, 'eu-west-1', undefined, true],
     ]);
-    expect(policy.approvers).toEqual(['role/prod-operator']);
+    expect(policy.approvers).toEqual(['role/prod-operator', 'permission-set/prod-operator']);
     const stack = { region: home.region, table: 'leases', keyId: 'custody-key' };
     expect(readGuards()).toMatchObject([
       { ...stack, unit: 'gaiad.service', chain: { rpc: 'http://127.0.0.1:26657' } },
@@ -167,11 +171,11 @@ describe('at a terminal', () => {
   test('asks for a destination, and then the ordinary questions, where SSH fails', async () => {
     installFakeNodes({ 'ops@server': server });
     const machines = ['amber birch', 'ops@server', '', '', ids.birch, '', ''];
-    const { text } = await run([...machines, 'two', 'y', '', '', '4000', '']);
+    const { text } = await run([...machines, 'two', 'y', '', '', '4000']);
     expect(text).toMatchSnapshot();
     const { nodes, policy } = readConfig();
     expect(nodes.map(hasId)).toEqual([false, true]);
-    expect(policy.approvers).toEqual(['role/prod-approver']);
+    expect(policy.approvers).toEqual(['role/prod-approver', 'permission-set/prod-approver']);
     expect(policy.evidence).toContain('attested');
     expect(readGuards()[1]).toMatchObject({
       unit: 'gaiad.service',
@@ -181,9 +185,12 @@ describe('at a terminal', () => {
 
   test('asks which of two units it is, and connects once despite going back', async () => {
     installFakeNodes({ amber, birch: twoUnits });
-    const { connections } = await run(['amber birch', '', '', 'one', '<', 'two', 'hub', '']);
+    const { connections } = await run(['amber birch', 'one', '<', 'two', 'hub']);
     expect(connections).toEqual(['amber', 'birch']);
-    expect(readConfig().policy.approvers).toEqual(['role/prod-approver']);
+    expect(readConfig().policy.approvers).toEqual([
+      'role/prod-approver',
+      'permission-set/prod-approver',
+    ]);
     expect(readGuards()[1]).toMatchObject({
       unit: 'hub.service',
       chain: { rpc: 'http://127.0.0.1:14957' },
@@ -198,7 +205,7 @@ describe('at a terminal', () => {
     const image = JSON.stringify([{ Config: { Entrypoint: ['gaiad'] } }]);
     const runtime = (command: string) => (command.endsWith('inspect img') ? image : undefined);
     installFakeNodes({ amber: { ...amber, units, runtime } });
-    const { text } = await run(['amber', '', 'one', 'hub', '/run/signer/hub.sock', '4000', '']);
+    const { text } = await run(['amber', 'one', 'hub', '/run/signer/hub.sock', '4000']);
     expect(text).toMatchSnapshot();
     expect(readGuards()).toMatchObject([
       { chain: { rpc: 'http://127.0.0.1:4000', socket: 'unix:///run/signer/hub.sock' } },
@@ -210,7 +217,7 @@ describe('at a terminal', () => {
     const start = `/bin/lighthouse vc --datadir /vc --suggested-fee-recipient ${recipient}`;
     installFakeNodes({ amber: { ...amber, units: { 'vc.service': { start } } } });
     watch({ chain: ethereum });
-    await run(['amber', '', 'one', '']);
+    await run(['amber', 'one']);
     expect(readGuards()).toMatchObject([
       {
         unit: 'vc.service',
@@ -222,12 +229,59 @@ describe('at a terminal', () => {
   test('asks once for the keys that all nodes share', async () => {
     const units = { 'dot.service': { start: '/bin/polkadot --validator --rpc-port 9955' } };
     installFakeNodes({ amber: { ...amber, units }, birch: { ...birch, units } });
-    const hash = `0x${'1'.repeat(64)}`;
-    watch({ chain: { kind: 'polkadot', mode: 'insert-key', genesisHash: hash, stash: hash } });
+    watch({ chain: polkadot });
     const sessionKeys = `0x${'2'.repeat(64)}${'3'.repeat(64)}`;
-    await run(['amber birch', '', '', 'one', sessionKeys, '', '']);
+    await run(['amber birch', 'one', sessionKeys, '']);
     const guard = { chain: { sessionKeys, rpc: 'http://127.0.0.1:9955' } };
     expect(readGuards()).toMatchObject([guard, guard]);
+  });
+});
+
+describe.each([
+  ['at a terminal', ['amber birch', 'one']],
+  ['with answers', both],
+])('%s, the keys on the machines decide', (_, input) => {
+  test.each([
+    [true, 'birch'],
+    [undefined, 'amber'],
+  ] as const)('the holder, if their client runs: %s', async (running, holder) => {
+    const files = {
+      ...birch.files,
+      '/home/gaia/.gaia/config/priv_validator_key.json': hubKey.file,
+    };
+    installFakeNodes({ amber, birch: { units: { 'hub.service': { ...gaiad, running } }, files } });
+    watch({ chain: { ...hub, publicKey: hubKey.publicKey } });
+    await run(input);
+    expect(readConfig().holder).toBe(holder);
+  });
+
+  test('the unit and the list of keys', async () => {
+    const toUnit = (folder: string) => ({
+      start: `/bin/teku vc --data-path=${folder} --validator-keys=${folder}/keys:${folder}/passwords --validators-proposer-default-fee-recipient=0x${'ab'.repeat(20)}`,
+      running: true as const,
+    });
+    const toKeystore = (digit: string) =>
+      JSON.stringify({
+        crypto: { kdf: {}, checksum: {}, cipher: {} },
+        pubkey: digit.repeat(96),
+        version: 4,
+      });
+    const files = {
+      ...amber.files,
+      '/other/keys/1.json': toKeystore('8'),
+      '/vc/keys/1.json': toKeystore('a'),
+      '/vc/keys/2.json': toKeystore('9'),
+    };
+    const units = { 'vc.service': toUnit('/vc') };
+    installFakeNodes({
+      amber: { units: { 'other.service': toUnit('/other'), ...units }, files },
+      birch: { ...birch, units },
+    });
+    watch({ chain: ethereum });
+    await run(input);
+    const chain = { publicKeys: [...ethereum.publicKeys, `0x${'9'.repeat(96)}`] };
+    expect(readConfig()).toMatchObject({ chain });
+    expect(readGuards()).toMatchObject([{ unit: 'vc.service', chain }, { chain }]);
   });
 });
 
@@ -241,7 +295,7 @@ describe('with answers', () => {
       [true, true],
       [false, false],
     ]);
-    expect(config.policy.approvers).toEqual(['role/prod-operator']);
+    expect(config.policy.approvers).toEqual(['role/prod-operator', 'permission-set/prod-operator']);
     expect(config.policy.evidence).not.toContain('attested');
     expect(readGuards()).toHaveLength(2);
   });
@@ -303,7 +357,12 @@ describe('with answers', () => {
 
 test.each<[string, object | null, object, object?]>([
   ['no terminal', null, { field: '--answers' }],
-  ['a refusal', ['amber', '', 'one', 'n'], { reason: 'NotConfirmed' }],
+  [
+    'the mode distinct-keys',
+    [],
+    { code: 'NothingToMove' },
+    { chain: { ...polkadot, mode: 'distinct-keys' } },
+  ],
   ['no nodes', {}, { field: 'nodes' }],
   ['one vantage', both, { field: 'vantages' }, { vantages: [east] }],
   ['a node without SSH or id', { nodes: [{ name: 'cedar' }] }, { field: 'nodes.0' }],
@@ -346,7 +405,7 @@ test.each<[string, object | null, object, object?]>([
 });
 
 test.each([
-  ['in a terminal', ['amber', '', 'one', '']],
+  ['in a terminal', ['amber', 'one']],
   ['with answers', { nodes: [{ name: 'amber' }] }],
 ])('Rocket Pool is refused %s, and nothing is written', async (_, input) => {
   const start = '/usr/bin/env ROCKET_POOL_VERSION=v1.17.0 /bin/lighthouse vc --datadir /vc';

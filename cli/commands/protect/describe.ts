@@ -1,6 +1,6 @@
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { formatList } from '../../../core/format.ts';
+import { formatList, pluralize } from '../../../core/format.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { readOptionalText, writeAtomically } from '../../io/files.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
@@ -17,10 +17,13 @@ import {
 import { readFleet, writeGuardFile } from '../../operations/init/init.ts';
 import { choosePolicy, requireSignable, type PromptDeps } from '../../operations/init/prompts.ts';
 import { summarize } from '../../operations/init/summary.ts';
+import { readGuardFile } from '../../operations/nodes/guard-file.ts';
 import { createAnswersSource, rethrowAtAnswer, type DescribeAnswers } from './describe-answers.ts';
 import { describeAtTerminal } from './describe-prompts.ts';
 import type { DescribeSource } from './describe-source.ts';
 import type { OpenHost } from './describe-survey.ts';
+import { findSigner, listConfiguredKeys, listUnlistedKeys } from './signers.ts';
+import { requireSupported } from './supported.ts';
 
 /** The first phase of `baton protect`: gives a watched validator its nodes and their guards' files. */
 
@@ -33,6 +36,11 @@ export interface DescribeOptions {
   readonly answers: DescribeAnswers | undefined;
   /** Already knows the destinations of the answers, which --ssh overrides. */
   readonly openHost: OpenHost;
+  /** Called before anything is written. It throws if a later phase would fail. */
+  readonly review: (
+    config: ValidatorConfig,
+    getUnit: (node: NodeConfig) => string,
+  ) => Promise<void>;
   readonly lookup?: LookupDeps;
 }
 
@@ -79,9 +87,17 @@ const draftEntry = async (source: DescribeSource, task: Task): Promise<Draft> =>
   const watched = task.fleet.readEntry(task.validator);
   const entry = source.withMode?.(watched) ?? watched;
   requireSignable(entry);
-  const machines = await source.getMachines(entry);
+  const named = await source.getMachines(entry);
+  const findings = [...source.findings].filter(([node]) =>
+    named.nodes.some(({ name }) => name === node),
+  );
+  const signer = findSigner(new Map(findings), entry.chain);
+  const machines = { ...named, holder: signer?.node ?? named.holder };
+  const unlisted = listUnlistedKeys(signer?.unit, entry.chain);
+  const publicKeys = [...listConfiguredKeys(entry.chain), ...unlisted];
+  const chain = unlisted.length > 0 ? { ...entry.chain, publicKeys } : entry.chain;
   const { proposed } = await choosePolicy(source, task, entry, machines);
-  const validator = { id: entry.id, chain: entry.chain, ...machines, ...proposed };
+  const validator = { id: entry.id, chain, ...machines, ...proposed };
   return addToDraft(task.text, { validator }, task.file);
 };
 
@@ -95,7 +111,9 @@ const draftGuards = async (
   const guards: Guards = { nodes: [], warnings: [] };
   const described = config.nodes.filter((node) => !nodes.includes(node));
   const written = await task.fleet.readSibling({ ...config, nodes: described });
-  for (const node of nodes) {
+  // The standbys take what only the holder's machine shows.
+  const isHolder = ({ name }: NodeConfig): boolean => name === config.holder;
+  for (const node of [...nodes.filter(isHolder), ...nodes.filter((one) => !isHolder(one))]) {
     const { name } = node;
     const sibling = guards.nodes.at(-1)?.guard ?? written;
     const subject = { chain, vantages, names: [name], sibling };
@@ -111,7 +129,10 @@ const draftGuards = async (
   return guards;
 };
 
-const describe = async (source: DescribeSource, task: Task): Promise<Guards & { draft: Draft }> => {
+const describe = async (
+  source: DescribeSource,
+  task: Task,
+): Promise<Guards & { draft: Draft; config: ValidatorConfig }> => {
   const { validator, file, text, fleet } = task;
   const isWatched = fleet.monitored.some(({ id }) => id === validator);
   const draft = isWatched
@@ -127,11 +148,7 @@ const describe = async (source: DescribeSource, task: Task): Promise<Guards & { 
   // The guards' files of a watched validator are left from a run that did not finish.
   const nodes = isWatched ? config.nodes : await listUndescribed(file, config);
   const guards = await draftGuards(source, task, draft, { config, nodes });
-  if (!isWatched || (await source.confirm(draft, validator, file))) return { draft, ...guards };
-  throw new BatonError('ApprovalInvalid', 'nothing was written: it was not confirmed', {
-    reason: 'NotConfirmed',
-    fix: `To answer again, run: baton protect ${validator}`,
-  });
+  return { draft, config, ...guards };
 };
 
 const readTask = async (context: Context, options: DescribeOptions): Promise<Task> => {
@@ -156,14 +173,24 @@ const readTask = async (context: Context, options: DescribeOptions): Promise<Tas
  */
 export const describeNodes = async (context: Context, options: DescribeOptions): Promise<void> => {
   const { validator, file, answers, openHost } = options;
-  if (await isDescribed(file, validator)) return;
   const task = await readTask(context, options);
+  const before = [...task.fleet.monitored, ...task.fleet.validators].find(
+    ({ id }) => id === validator,
+  );
+  if (before) requireSupported(before);
   const run = (source: DescribeSource): ReturnType<typeof describe> => describe(source, task);
-  const { draft, nodes, warnings } = await (answers === undefined
+  const { draft, config, nodes, warnings } = await (answers === undefined
     ? describeAtTerminal(context, { ...task, openHost }, run)
     : run(createAnswersSource(context, answers, openHost)).catch((error: unknown) =>
         rethrowAtAnswer(answers, error),
       ));
+
+  const getUnit = (node: NodeConfig): string => {
+    const drafted = nodes.find((steps) => steps.node === node.name)?.guard;
+    return String((drafted ?? readGuardFile(file, { config, node }))['unit']);
+  };
+  await options.review(config, getUnit);
+  if (nodes.length === 0) return;
 
   const written: string[] = [];
   for (const steps of nodes) {
@@ -175,6 +202,15 @@ export const describeNodes = async (context: Context, options: DescribeOptions):
     await writeAtomically(draft.text, file, { exactly: task.text });
     written.push(file);
   }
-  context.output.progress(`Wrote ${formatList(written)}.`);
+  context.output.progress(
+    `Wrote ${formatList(written)}. ${config.holder} is the holder, the node that signs.`,
+  );
+  const added =
+    listConfiguredKeys(config.chain).length - listConfiguredKeys((before ?? config).chain).length;
+  if (added > 0) {
+    context.output.progress(
+      `! Its client has ${pluralize(added, 'more key')} than Baton watched. ${file} now lists them all, because they move together.`,
+    );
+  }
   for (const warning of new Set(warnings)) context.output.progress(warning);
 };

@@ -42,10 +42,10 @@ export class Hosts {
     return { ...host, run: (script, options) => host.run(`${check}\n${script}`, options) };
   }
 
-  /** The options with which another run reaches the same machines. */
-  formatOptions(): string[] {
+  /** The values of `--ssh` with which another run reaches the same machines. */
+  listDestinations(): string[] {
     return [...this.#destinations]
       .filter(([node, destination]) => node !== destination)
-      .flatMap(([node, destination]) => ['--ssh', `${node}=${destination}`]);
+      .map(([node, destination]) => `${node}=${destination}`);
   }
 }

@@ -17,7 +17,11 @@ export const phaseNames = [
 export const protectJson = z.object({
   validator,
   done: z.boolean(),
-  phases: z.array(z.object({ name: z.enum(phaseNames), done: z.boolean() })),
+  phases: z.array(
+    z.object({ name: z.enum(phaseNames), done: z.boolean(), skipped: z.literal(true).optional() }),
+  ),
   message: text,
   next: text.nullable(),
+  /** Set while the validator is down for its hand-over. */
+  down: z.literal(true).optional(),
 });

@@ -15,9 +15,9 @@ import {
   Pause,
   readConfig,
   reportResult,
-  requireConsent,
   type Phase,
   type Setup,
+  requireStackConsent,
 } from './phase.ts';
 import { setStackParameter } from './stack-parameter.ts';
 
@@ -27,13 +27,13 @@ const readMs = durationMs(10_000);
 
 export const movesPhase: Phase = {
   title: 'Allow moves',
-  change: 'Asks, and ends the dry run of the stack.',
+  change: 'Ends the dry run, in which the stack only reports what it would do.',
   isDone: async ({ context: { stackReader, clock } }) =>
     (await stackReader.parameters(clock.timeout(readMs)))['DryRun'] === 'false',
   run: async (setup) => {
     const question =
       'With DryRun=false, Baton moves the keys of all protected validators of this stack, as their policies say. Set it?';
-    await requireConsent(setup, 'moves', question);
+    await requireStackConsent(setup, 'moves', question);
     await setStackParameter(setup, 'DryRun', 'false');
   },
 };
@@ -65,7 +65,8 @@ const findOrStart = async (requester: Context, { validator }: Setup): Promise<Ex
 
 export const switchoverPhase: Phase = {
   title: 'Switch over',
-  change: 'Requests a planned move to the standby, which shows that a failover works.',
+  change:
+    'Requests a planned move to the standby, which shows that a failover works. Each move begins a new numbered term.',
   isDone: async (setup) => {
     const { records, lease: leases } = setup.context;
     const config = await readConfig(setup);

@@ -1,6 +1,7 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { NodeConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
 import {
   describeFences,
   listFailedFences,
@@ -10,41 +11,46 @@ import { exitCodes } from '../../io/exit-codes.ts';
 import { apply } from '../../operations/apply/apply.ts';
 import { fenceTest } from '../../operations/fence-test/fence-test.ts';
 import { addNodes, type AddOptions } from '../../operations/nodes/add.ts';
-import { discoverNode } from '../../operations/nodes/discover.ts';
-import { Ejected } from '../../operations/nodes/ejected.ts';
 import { listNodesToAdd } from '../../operations/nodes/is-added.ts';
-import { readSingleOperator } from '../../operations/single-operator.ts';
-import type { OpenHost } from './describe-survey.ts';
 import { describeNodes, isDescribed } from './describe.ts';
 import {
   hasBegunEnrolment,
   readConfig,
   reportResult,
-  requireConsent,
   type Phase,
   type Setup,
+  formatRerun,
+  needsSingleOperator,
+  readFileConfig,
+  requireStackConsent,
 } from './phase.ts';
 import { setStackParameter } from './stack-parameter.ts';
-import { startStandbyClients } from './standby-clients.ts';
+import { prepareStandbys } from './standby-clients.ts';
+import { requireSupported } from './supported.ts';
+import { Survey } from './survey.ts';
 
 /** The phases in which the validator keeps signing with its own key, and Baton has none. */
+
+/** These phases are for a validator that still signs with its own key. */
+const isPast = async (setup: Setup): Promise<boolean> =>
+  setup.outage.isOngoing || hasBegunEnrolment(setup);
+
+const areNodesAdded = async (setup: Setup): Promise<boolean> =>
+  (await listNodesToAdd(setup.context, await readFileConfig(setup))).length === 0;
 
 export const describePhase: Phase = {
   title: 'Describe the nodes',
   change:
-    'Reads the machines through SSH, copies Node to those that lack it, and writes the nodes into the files of this folder.',
-  isDone: async (setup) =>
-    (await hasBegunEnrolment(setup)) || isDescribed(setup.options.file, setup.validator),
-  run: ({ context, validator, options: { file, from }, answers, hosts }) => {
-    let ejected: Ejected | undefined;
-    const progress = (line: string): void => context.output.progress(line);
-    const openHost: OpenHost = (node, destination) => {
-      ejected ??= new Ejected(from);
-      const deps = { ejected, progress };
-      const host = hosts.open(node, destination);
-      return { discover: (chain) => discoverNode(host, chain, deps) };
-    };
-    return describeNodes(context, { validator, file, answers, openHost });
+    'Checks your sign-in and, through SSH, the machines. Copies Node to those that lack it, and writes the nodes into the files of this folder.',
+  // Files that an operator has written or edited are checked too, until the guards are installed.
+  isDone: async (setup) => {
+    if (await isPast(setup)) return true;
+    return (await isDescribed(setup.options.file, setup.validator)) && areNodesAdded(setup);
+  },
+  run: (setup) => {
+    const { context, validator, options, answers } = setup;
+    const { openHost, review } = new Survey(setup);
+    return describeNodes(context, { validator, file: options.file, answers, openHost, review });
   },
 };
 
@@ -62,10 +68,7 @@ export const addPhase: Phase = {
   title: 'Install the guards',
   change:
     'Gives each machine an IAM role and a guard. The validator keeps signing, and a standby may restart.',
-  isDone: async (setup) => {
-    if (await hasBegunEnrolment(setup)) return true;
-    return (await listNodesToAdd(setup.context, await readConfig(setup))).length === 0;
-  },
+  isDone: async (setup) => (await isPast(setup)) || areNodesAdded(setup),
   run: async (setup) => {
     const { context, validator, answers } = setup;
     const options: AddOptions = {
@@ -74,41 +77,46 @@ export const addPhase: Phase = {
       all: true,
       restartAgent: (node) => restartAgent(setup, node),
       openHost: (node) => setup.hosts.open(node),
-      yes: answers !== undefined,
+      confirm: async () => {
+        if (answers || (await context.confirm('Continue?'))) return;
+        throw new BatonError('ApprovalInvalid', 'no guard was installed: it was not confirmed', {
+          reason: 'NotConfirmed',
+          fix: `Correct ${setup.options.file} if need be, then answer yes at a terminal: ${formatRerun(setup)}`,
+        });
+      },
     };
-    reportResult(setup, await addNodes(context, [], options));
+    const result = await addNodes(context, [], options);
+    // On success its lines advise on steps that the next phases take.
+    if (result.exitCode !== exitCodes.done) reportResult(setup, result);
   },
-};
-
-const needsSingleOperator = async (setup: Setup): Promise<boolean> => {
-  const { context } = setup;
-  const { approvers } = (await readConfig(setup)).policy;
-  const role = `/${context.stackReader.stack}-operator`;
-  return approvers.some((name) => name.endsWith(role)) && !(await readSingleOperator(context));
 };
 
 export const preparePhase: Phase = {
   title: 'Prepare',
-  change: 'Stores the nodes in the stack. Nothing can move yet.',
+  change:
+    'Puts each standby under its guard, which may restart it, and stores the nodes in the stack.',
   isDone: async (setup) => {
-    if (await hasBegunEnrolment(setup)) return true;
+    if (await isPast(setup)) return true;
+    const config = await readFileConfig(setup);
     const { monitored } = setup.context.records;
     const stored = await monitored.read(setup.validator);
     return (
-      stored?.hash === hashJson(await readConfig(setup)) &&
+      stored?.hash === hashJson(config) &&
       (await monitored.list()).includes(setup.validator) &&
-      !(await needsSingleOperator(setup))
+      !(await needsSingleOperator(setup, config))
     );
   },
   run: async (setup) => {
     const { context, validator, options } = setup;
-    if (await needsSingleOperator(setup)) {
+    const config = await readFileConfig(setup);
+    requireSupported(config);
+    if (await needsSingleOperator(setup, config)) {
       const question =
         'With SingleOperator=true, one person can approve their own requests, for every validator of this stack. Set it?';
-      await requireConsent(setup, 'single-operator', question);
+      await requireStackConsent(setup, 'single-operator', question);
       await setStackParameter(setup, 'SingleOperator', 'true');
     }
-    await startStandbyClients(setup);
+    await prepareStandbys(setup, config);
     const prepare = { prepare: true, only: validator, isConfirmed: true, testsFences: true };
     reportResult(setup, await apply(context, options.file, prepare));
   },
@@ -128,10 +136,11 @@ const areFencesTested = async (setup: Setup): Promise<boolean> => {
 export const fencesPhase: Phase = {
   title: 'Test the fences',
   change: 'Checks each way to stop a machine from signing. It stops nothing.',
-  isDone: async (setup) => (await hasBegunEnrolment(setup)) || areFencesTested(setup),
+  isDone: async (setup) => (await isPast(setup)) || areFencesTested(setup),
   run: async (setup) => {
     const result = await fenceTest(setup.context, setup.validator, {});
     const exitCode = (await areFencesTested(setup)) ? exitCodes.done : exitCodes.notFit;
-    reportResult(setup, { ...result, exitCode });
+    const lines = result.json.ok ? ['Every fence works.'] : result.lines;
+    reportResult(setup, { ...result, lines, exitCode });
   },
 };

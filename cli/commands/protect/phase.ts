@@ -1,15 +1,22 @@
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { namesOperatorRole } from '../../../core/config/roles.ts';
+import { BatonError } from '../../../core/errors.ts';
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { readNodesConfig } from '../../../functions/queries/validator.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { listLines, type CommandResult } from '../../io/output.ts';
+import { quoteForShell } from '../../io/shell.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import type { Context } from '../../operations/context.ts';
 import type { AdminOptions } from '../../operations/nodes/admin.ts';
 import { pollUntil } from '../../operations/nodes/step.ts';
+import { readSingleOperator } from '../../operations/single-operator.ts';
+import type { SshHost } from '../../operations/ssh/host.ts';
 import type { Consent, ProtectAnswers } from './answers.ts';
 import type { Hosts } from './hosts.ts';
+import type { Outage } from './outage.ts';
 
 /** What the phases of `baton protect` share. */
 
@@ -21,6 +28,8 @@ export interface ProtectOptions extends Omit<AdminOptions, 'yes'> {
   readonly keyFile?: string;
   readonly passwordFile?: string;
   readonly identity?: string;
+  /** The words after `baton`. */
+  readonly commandLine?: readonly string[];
 }
 
 export interface Setup {
@@ -30,6 +39,7 @@ export interface Setup {
   readonly options: ProtectOptions;
   readonly answers: ProtectAnswers | undefined;
   readonly hosts: Hosts;
+  readonly outage: Outage;
 }
 
 /** Nothing is remembered between runs, so `run` must cope with whatever a killed run has left. */
@@ -70,6 +80,24 @@ export const requireConsent = async (
   );
 };
 
+/** At a terminal, a setting of the stack needs no question unless it affects another validator. */
+export const requireStackConsent: typeof requireConsent = async (setup, consent, question) => {
+  const { context, validator, answers } = setup;
+  const isOnlyOne = (await context.records.readFleet()).every((id) => id === validator);
+  if (answers || !isOnlyOne || !process.stdin.isTTY) await requireConsent(setup, consent, question);
+};
+
+/** The command that continues this run. The destinations that were typed at a prompt are stored nowhere. */
+export const formatRerun = ({ validator, options, hosts }: Setup): string => {
+  const given = options.commandLine ?? ['protect', validator];
+  const typed = options.answers
+    ? []
+    : hosts.listDestinations().filter((one) => !options.ssh?.includes(one));
+  return ['baton', ...given, ...typed.flatMap((one) => ['--ssh', one])]
+    .map(quoteForShell)
+    .join(' ');
+};
+
 /**
  * Prints the result of a single command. Its advice follows only a failure, because this command
  * otherwise takes the next step itself.
@@ -82,20 +110,35 @@ export const reportResult = ({ context }: Setup, result: CommandResult): void =>
   if (hasFailed) throw new Pause('This step did not finish.', 'See the lines above.', exitCode);
 };
 
-/** From the first write of its enrolment on, the stack's configuration counts instead of the file's. */
+/** From the first write of its enrolment on, it cannot be prepared again. */
 export const hasBegunEnrolment = async ({ context, validator }: Setup): Promise<boolean> =>
   (await context.records.readConfig(validator)) !== undefined;
 
-/** For the phases after `describe`. */
-export const readConfig = async (setup: Setup): Promise<ValidatorConfig> => {
-  const { context, validator, options } = setup;
-  const stored = await context.records.readConfig(validator);
-  if (stored) return stored.config;
+/** For the phases between `describe` and `prepare`. */
+export const readFileConfig = async ({ validator, options }: Setup): Promise<ValidatorConfig> => {
   const { validators } = parseDraftText(await readValidatorsText(options.file), options.file);
   const config = validators.find(({ id }) => id === validator);
   if (config) return config;
   throw new Pause(`${options.file} gives ${validator} no nodes.`, 'baton init --add');
 };
+
+/** Undefined until the validator is prepared. */
+export const readStoredConfig = async ({
+  context,
+  validator,
+}: Setup): Promise<ValidatorConfig | undefined> =>
+  (await readNodesConfig(context, validator))?.config;
+
+/** The later phases follow the stack, so an edited or missing file cannot delay them. */
+export const readConfig = async (setup: Setup): Promise<ValidatorConfig> =>
+  (await readStoredConfig(setup)) ?? readFileConfig(setup);
+
+export const needsSingleOperator = async (
+  { context }: Setup,
+  { policy }: ValidatorConfig,
+): Promise<boolean> =>
+  namesOperatorRole(policy.approvers, context.stackReader.stack) &&
+  !(await readSingleOperator(context));
 
 /** The node that signed with its own key. A move does not change `holder` in the configuration. */
 export const getFirstHolder = ({ nodes, holder }: ValidatorConfig): NodeConfig =>
@@ -115,3 +158,22 @@ export const readKeyFiles = (
     () => context.records.readKeyFiles(validator, id),
     (files) => files !== undefined,
   );
+
+export const listPaths = (files: KeyFiles | undefined, role: 'loaded' | 'kept'): string[] =>
+  (files?.files ?? []).filter((file) => file.role === role).map(({ path }) => path);
+
+/** @returns null if SSH does not lead to the first holder, and says why. */
+export const reachHolder = async (
+  setup: Setup,
+  config: ValidatorConfig,
+): Promise<SshHost | null> => {
+  const host = setup.hosts.openGuarded(config.id, getFirstHolder(config));
+  try {
+    await host.run(':', { action: 'connecting' });
+    return host;
+  } catch (error) {
+    if (!(error instanceof BatonError)) throw error;
+    setup.context.output.progress(`! ${error.message}. ${error.fix}`);
+    return null;
+  }
+};

@@ -1,17 +1,29 @@
+import { existsSync } from 'node:fs';
 import { BatonError } from '../../../core/errors.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { quoteForShell } from '../../io/shell.ts';
-import { parseValidator, requireReleaseCustody, type Context } from '../../operations/context.ts';
+import { parseValidator, type Context } from '../../operations/context.ts';
 import { openSshHost, type SshHost } from '../../operations/ssh/host.ts';
 import { readAnswers } from './answers.ts';
+import { handOverPhase, noticeEarlierStop } from './hand-over-phase.ts';
 import { Hosts, parseDestinations } from './hosts.ts';
 import { phaseNames, type protectJson } from './json.ts';
-import { handOverPhase, removeKeyPhase, sealPhase } from './key-phases.ts';
+import { removeKeyPhase, sealPhase } from './key-phases.ts';
 import { movesPhase, switchoverPhase } from './move-phases.ts';
 import { addPhase, describePhase, fencesPhase, preparePhase } from './node-phases.ts';
-import { Pause, readConfig, type Phase, type ProtectOptions, type Setup } from './phase.ts';
-import { getRecoveryFiles, listEarlierCopies } from './recovery.ts';
+import { Outage } from './outage.ts';
+import {
+  Pause,
+  readConfig,
+  type Phase,
+  type ProtectOptions,
+  type Setup,
+  formatRerun,
+  readStoredConfig,
+} from './phase.ts';
+import { getRecoveryFiles, hideIdentity } from './recovery.ts';
 import { waitForStackUpdate } from './stack-parameter.ts';
+import { requireSupported } from './supported.ts';
+import { readVerdict } from './verdict.ts';
 
 /**
  * `baton protect`: runs the single commands of the set-up in order. Each phase reads from the stack
@@ -19,8 +31,9 @@ import { waitForStackUpdate } from './stack-parameter.ts';
  */
 
 type Result = CommandResult<typeof protectJson>;
+type PhaseName = (typeof phaseNames)[number];
 
-const phases: Readonly<Record<(typeof phaseNames)[number], Phase>> = {
+const phases: Readonly<Record<PhaseName, Phase>> = {
   describe: describePhase,
   add: addPhase,
   prepare: preparePhase,
@@ -32,52 +45,42 @@ const phases: Readonly<Record<(typeof phaseNames)[number], Phase>> = {
   'remove-key': removeKeyPhase,
 };
 
-const formatChecklist = (doneCount: number): string[] =>
-  phaseNames.map((name, index) => `  [${index < doneCount ? 'x' : ' '}] ${phases[name].title}`);
-
-const toJson = (
-  { validator }: Setup,
-  doneCount: number,
-): Omit<Result['json'], 'message' | 'next'> => ({
-  validator,
-  done: doneCount === phaseNames.length,
-  phases: phaseNames.map((name, index) => ({ name, done: index < doneCount })),
-});
+const formatHeading = (name: PhaseName): string =>
+  `[${phaseNames.indexOf(name) + 1}/${phaseNames.length}] ${phases[name].title}`;
 
 const toPausedResult = (setup: Setup, doneCount: number, pause: Pause): Result => {
+  const { validator, outage } = setup;
   const { message, next, exitCode } = pause;
-  // The destinations that were typed at a prompt are stored nowhere.
-  const sshOptions = setup.answers ? [] : setup.hosts.formatOptions();
-  const withOptions =
-    sshOptions.length > 0 ? `, with ${sshOptions.map(quoteForShell).join(' ')}` : '';
   return {
-    lines: [...formatChecklist(doneCount), message],
+    lines: [message],
     next: {
       action: next,
-      after: [`Then run this command again${withOptions}. It continues from here.`],
+      after: outage.isOngoing ? outage.notice : [`Then continue with: ${formatRerun(setup)}`],
     },
-    json: { ...toJson(setup, doneCount), message, next },
+    json: {
+      validator,
+      done: false,
+      phases: phaseNames.map((name, index) => ({ name, done: index < doneCount })),
+      message: [message, ...outage.notice].join('\n'),
+      next,
+      ...(outage.isOngoing && { down: true }),
+    },
     exitCode,
   };
 };
 
 const toFinishedResult = async (setup: Setup): Promise<Result> => {
-  const { id, holder, nodes } = await readConfig(setup);
-  const { copy, identity } = getRecoveryFiles(setup);
-  const message =
-    nodes.length > 1
-      ? `${id} is protected.`
-      : `${id} signs through Baton, but has no standby to move to. Add one with baton init --add.`;
+  const { id, nodes } = await readConfig(setup);
+  const { message, lines, exitCode } = await readVerdict(setup);
+  const finished = phaseNames.map((name) => ({
+    name,
+    done: true,
+    ...(name === 'switchover' && nodes.length < 2 && { skipped: true as const }),
+  }));
   return {
-    lines: [
-      ...formatChecklist(phaseNames.length),
-      message,
-      `  Together, ${copy} and ${identity} are the key. Move them to offline storage, apart from each other.`,
-      ...listEarlierCopies(setup).map((file) => `  Move the earlier copy ${file} offline too.`),
-      `  Delete every other copy of the key, including earlier snapshots of ${holder}. A machine restored from one would sign too.`,
-    ],
-    next: `baton doctor ${id}`,
-    json: { ...toJson(setup, phaseNames.length), message, next: null },
+    lines,
+    json: { validator: id, done: true, phases: finished, message, next: null },
+    exitCode,
   };
 };
 
@@ -87,6 +90,37 @@ const requireNotRetired = async ({ context: { records }, validator }: Setup): Pr
   throw new BatonError('ValidatorRetired', `${validator} is retired`, {
     fix: `To bring it back: baton undo ${validator}`,
   });
+};
+
+/** None of this may delay a validator that is down. */
+const settleEarlierRuns = async (setup: Setup): Promise<void> => {
+  await waitForStackUpdate(setup);
+  // An earlier release wrote the identity without a rule for git.
+  if (existsSync(getRecoveryFiles(setup).identity)) await hideIdentity(setup);
+};
+
+const runPhases = async (setup: Setup): Promise<Result> => {
+  await requireNotRetired(setup);
+  const stored = await readStoredConfig(setup);
+  if (stored) {
+    requireSupported(stored);
+    await noticeEarlierStop(setup, stored);
+  }
+  let settled: Promise<void> | undefined;
+  for (const [index, name] of phaseNames.entries()) {
+    const phase = phases[name];
+    try {
+      if (!setup.outage.isOngoing) await (settled ??= settleEarlierRuns(setup));
+      if (await phase.isDone(setup)) continue;
+      for (const line of ['', formatHeading(name), phase.change])
+        setup.context.output.progress(line);
+      await phase.run(setup);
+    } catch (error) {
+      if (!(error instanceof Pause)) throw error;
+      return toPausedResult(setup, index, error);
+    }
+  }
+  return toFinishedResult(setup);
 };
 
 export const protect = async (
@@ -101,25 +135,8 @@ export const protect = async (
     ssh === undefined ? [] : [[node, ssh]],
   );
   const hosts = new Hosts(connect, [...answered, ...parseDestinations(options.ssh ?? [])]);
-  const setup: Setup = { context, validator, options, answers, hosts };
-  await requireNotRetired(setup);
-  await waitForStackUpdate(setup);
-
-  let hasRun = false;
-  for (const [index, phaseName] of phaseNames.entries()) {
-    const phase = phases[phaseName];
-    try {
-      if (phase !== describePhase) requireReleaseCustody(await readConfig(setup));
-      if (await phase.isDone(setup)) continue;
-      const intro = hasRun ? [] : [`Protecting ${validator}:`, ...formatChecklist(index)];
-      const heading = `[${index + 1}/${phaseNames.length}] ${phase.title}`;
-      for (const line of [...intro, '', heading, phase.change]) context.output.progress(line);
-      hasRun = true;
-      await phase.run(setup);
-    } catch (error) {
-      if (!(error instanceof Pause)) throw error;
-      return toPausedResult(setup, index, error);
-    }
-  }
-  return toFinishedResult(setup);
+  const outage = new Outage(context.output);
+  return outage.reportDuring(() =>
+    runPhases({ context, validator, options, answers, hosts, outage }),
+  );
 };

@@ -3,9 +3,11 @@ import { basename, dirname, join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { writeAtomically } from '../../io/files.ts';
-import type { Diagnosis } from '../../operations/checks/finding.ts';
+import { quoteForShell } from '../../io/shell.ts';
+import { attempt, type Diagnosis } from '../../operations/checks/finding.ts';
 import type { Context } from '../../operations/context.ts';
 import { checkRecoveryCopy, readIdentities } from '../../operations/hand-over/check-recovery.ts';
+import { hideFromGit, ignoreUsualIdentities } from '../../operations/seal/ignore-identity.ts';
 import { Pause, readConfig, type Setup } from './phase.ts';
 
 /** The recovery copy of the key, and the age identity that opens it. */
@@ -23,50 +25,65 @@ export const getRecoveryFiles = ({ validator, options }: Setup): RecoveryFiles =
   };
 };
 
-/** Creates the identity unless the operator has named one. @returns its public keys. */
-export const prepareRecovery = async (setup: Setup): Promise<string> => {
-  const { output } = setup.context;
+/** @throws Pause if git has the identity already. */
+export const hideIdentity = async (setup: Setup): Promise<void> => {
   const { copy, identity } = getRecoveryFiles(setup);
-  if (setup.options.identity === undefined && !existsSync(identity)) {
-    await writeAtomically(`${await generateIdentity()}\n`, identity, { exactly: null }, 0o600);
-    output.progress(`Created ${identity}, which alone opens the recovery copy.`);
-  }
-  const recipients = await Promise.all(readIdentities(identity).map(identityToRecipient));
-  // It is probably from a run that was killed, but it could be the only copy of another key.
-  if (existsSync(copy)) {
-    const aside = `${copy}.${randomHex(4)}`;
-    renameSync(copy, aside);
-    output.progress(`! ${copy} already exists, and is now ${aside}.`);
-  }
-  return recipients.join();
-};
-
-/** The copies that `prepareRecovery` has set aside. The same identity may open them. */
-export const listEarlierCopies = (setup: Setup): string[] => {
-  const { copy } = getRecoveryFiles(setup);
-  return readdirSync(dirname(copy))
-    .filter((name) => name.startsWith(`${basename(copy)}.`))
-    .map((name) => join(dirname(copy), name));
-};
-
-/** @throws Pause if either file has already been taken offline. */
-export const requireRecoveryFiles = (setup: Setup): RecoveryFiles => {
-  const files = getRecoveryFiles(setup);
-  if (existsSync(files.copy) && existsSync(files.identity)) return files;
+  await ignoreUsualIdentities(dirname(copy));
+  if (await hideFromGit(identity)) return;
   throw new Pause(
-    `Baton cannot verify the recovery copy without ${files.copy} and ${files.identity}.`,
-    'Put both files there, or name the identity with --identity FILE.',
+    `Git tracks ${identity}. Whoever can read it and ${copy}, also in an earlier commit, has the key.`,
+    `git rm --cached ${quoteForShell(identity)}`,
   );
 };
 
-/** Opens the copy, and compares it with the sealed key. @throws Pause if it is not that key. */
-export const verifyRecovery = async (setup: Setup, custodian: Context): Promise<Diagnosis> => {
-  const { copy, identity } = requireRecoveryFiles(setup);
+/** It is probably damaged or from a run that was killed, but it could belong to another key. */
+const setAside = ({ context }: Setup, file: string): void => {
+  if (!existsSync(file)) return;
+  const aside = `${file}.${randomHex(4)}`;
+  renameSync(file, aside);
+  context.output.progress(`! ${file} already exists, and is now ${aside}.`);
+};
+
+const hasIdentity = (file: string): boolean => {
+  try {
+    return readIdentities(file).length > 0;
+  } catch {
+    // It is missing or damaged.
+    return false;
+  }
+};
+
+/** Creates the identity unless the operator has named one. @returns its public keys. */
+export const prepareRecovery = async (setup: Setup): Promise<string> => {
+  const { copy, identity } = getRecoveryFiles(setup);
+  await hideIdentity(setup);
+  if (setup.options.identity === undefined && !hasIdentity(identity)) {
+    setAside(setup, identity);
+    await writeAtomically(`${await generateIdentity()}\n`, identity, { exactly: null }, 0o600);
+  }
+  const recipients = await Promise.all(readIdentities(identity).map(identityToRecipient));
+  setAside(setup, copy);
+  return recipients.join();
+};
+
+export const adviseStorage = (setup: Setup): string => {
+  const { copy, identity } = getRecoveryFiles(setup);
+  return `Together, ${copy} and ${identity} are the key. Copy them to offline storage, apart from each other, and leave them here until this command has finished.`;
+};
+
+/** The copies in this folder, with those that were set aside. The same identity may open them. */
+export const listRecoveryCopies = (setup: Setup): string[] => {
+  const { copy } = getRecoveryFiles(setup);
+  return readdirSync(dirname(copy))
+    .filter((name) => name.startsWith(basename(copy)))
+    .map((name) => join(dirname(copy), name));
+};
+
+/** Opens the copy, and compares it with the sealed key. A missing file is a failure. */
+export const checkRecovery = async (setup: Setup, custodian: Context): Promise<Diagnosis> => {
+  const { copy, identity } = getRecoveryFiles(setup);
   const config = await readConfig(setup);
   const vault = await custodian.records.readVault(config.id);
   if (!vault) throw new Pause(`${config.id} has no sealed key.`, `baton doctor ${config.id}`);
-  const diagnosis = await checkRecoveryCopy({ config, vault }, copy, identity);
-  if (diagnosis.state === 'fail') throw new Pause(diagnosis.sentence, diagnosis.next ?? '');
-  setup.context.output.progress(diagnosis.sentence);
-  return diagnosis;
+  return attempt(() => checkRecoveryCopy({ config, vault }, copy, identity));
 };

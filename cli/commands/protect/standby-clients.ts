@@ -1,38 +1,93 @@
+import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { describeKeyState, getKeyState } from '../../../core/failover/readiness/own-key.ts';
+import {
+  describeKeyState,
+  formatHandOver,
+  getKeyState,
+  type NodeKeys,
+} from '../../../core/failover/readiness/own-key.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { exitCodes } from '../../io/exit-codes.ts';
 import { quoteForShell } from '../../io/shell.ts';
-import { readConfig, readKeyFiles, type Setup } from './phase.ts';
+import { pollUntil } from '../../operations/nodes/step.ts';
+import { describeRefusal, formatGuardCommand, runHandOver } from './installer.ts';
+import { getFirstHolder, Pause, readKeyFiles, type Setup } from './phase.ts';
 
-/**
- * An Ethereum client must run on a standby too, and cannot start before its guard is installed.
- * One that may have keys of its own is left alone.
- */
-export const startStandbyClients = async (setup: Setup): Promise<void> => {
-  const { records, output } = setup.context;
-  const { id, chain, holder, nodes } = await readConfig(setup);
-  if (chain.kind !== 'ethereum') return;
-  for (const node of nodes.filter(({ name }) => name !== holder)) {
-    const files = await readKeyFiles(setup, node);
-    const report = await records.readReport(id, node.id);
-    if (!files || !report) continue;
-    if (getKeyState(report, files) !== 'none') {
-      const { message, fix } = describeKeyState(id, { node, report, files });
-      output.progress(`! ${files.unit} is left alone, because ${message}. ${fix}`);
-      continue;
-    }
-    // The report may be old. A guard before 0.5.0 overlooks other keys, and fails this check.
-    const check = `/opt/baton/${id}/current/run --config /etc/baton/${id}.json --hand check-start`;
-    const command = `systemctl start ${quoteForShell(files.unit)}`;
-    output.progress(`${id}/${node.name}: starting ${files.unit}, which has no key`);
-    try {
-      await setup.hosts
-        .openGuarded(id, node)
-        .run(`${check} && ${command}`, { action: 'starting the client' });
-    } catch (error) {
+/** Makes each standby's client run under its guard. One that may have keys of its own is left alone. */
+
+/** The checks before the hand-over report a standby that needs longer. */
+const catchUpMs = 300_000;
+
+type ReportedKeys = NodeKeys & { readonly report: NodeReport | undefined };
+
+const readKeys = async (setup: Setup, node: NodeConfig): Promise<ReportedKeys> => ({
+  node,
+  files: await readKeyFiles(setup, node),
+  report: await setup.context.records.readReport(setup.validator, node.id),
+});
+
+/** An Ethereum client must run on a standby too, and cannot start before its guard is installed. */
+const startClient = async (setup: Setup, node: NodeConfig, unit: string): Promise<void> => {
+  const { context, validator, hosts } = setup;
+  // The report may be old. A guard before 0.5.0 overlooks other keys, and fails this check.
+  const check = formatGuardCommand(validator, 'check-start');
+  const command = `systemctl start ${quoteForShell(unit)}`;
+  context.output.progress(`${validator}/${node.name}: starting ${unit}, which has no key`);
+  try {
+    await hosts
+      .openGuarded(validator, node)
+      .run(`${check} && ${command}`, { action: 'starting the client' });
+  } catch (error) {
+    if (!(error instanceof BatonError)) throw error;
+    context.output.progress(
+      `! ${error.message}. Once the client has no key at all, run on ${node.name}: sudo ${command}`,
+    );
+  }
+};
+
+const handOverStandby = async (setup: Setup, { node, files }: NodeKeys): Promise<void> => {
+  const { context, validator, hosts } = setup;
+  context.output.progress(
+    `${validator}/${node.name}: restarting its client under its guard, and waiting for it to catch up`,
+  );
+  const result = await runHandOver(hosts.openGuarded(validator, node), validator, files).catch(
+    (error: unknown) => {
       if (!(error instanceof BatonError)) throw error;
-      output.progress(
-        `! ${error.message}. Once the client has no key at all, run on ${node.name}: sudo ${command}`,
+      throw new Pause(`${error.message}.`, `On ${node.name}: ${formatHandOver(validator, files)}`);
+    },
+  );
+  if (result.exitCode !== 0) {
+    const { cause, fix } = describeRefusal(result);
+    throw new Pause(`${node.name}: ${cause}`, fix, exitCodes.notFit);
+  }
+  const isReady = (keys: ReportedKeys): boolean =>
+    keys.files?.handOver !== 'pending' && keys.report?.synced === true && !keys.report.distress;
+  await pollUntil(context, catchUpMs, () => readKeys(setup, node), isReady);
+};
+
+export const prepareStandbys = async (setup: Setup, config: ValidatorConfig): Promise<void> => {
+  const { id, chain, holder, nodes } = config;
+  const ofHolder = await readKeys(setup, getFirstHolder(config));
+  const isSignerKnown = getKeyState(ofHolder.report, ofHolder.files) === 'own';
+  for (const node of nodes.filter(({ name }) => name !== holder)) {
+    const keys = await readKeys(setup, node);
+    const { files, report } = keys;
+    if (!files || !report) continue;
+    const state = getKeyState(report, files);
+    if (state === 'own' && !isSignerKnown) {
+      throw new Pause(
+        `${node.name} has the key, but ${setup.options.file} names ${holder} as the holder.`,
+        `If ${node.name} signs, set holder: ${node.name}. Otherwise move its key to offline storage.`,
+        exitCodes.notFit,
       );
+    }
+    if (state === 'unbound' && isSignerKnown) {
+      await handOverStandby(setup, keys);
+    } else if (state !== 'none') {
+      const { message, fix } = describeKeyState(id, keys);
+      setup.context.output.progress(`! ${files.unit} is left alone, because ${message}. ${fix}`);
+    } else if (chain.kind === 'ethereum') {
+      await startClient(setup, node, files.unit);
     }
   }
 };

@@ -84,7 +84,7 @@ const completeAnswers = (answers: InitAnswers, stackName: string): InitAnswers =
 };
 
 /** Shows only the entry, because the file may have a thousand. */
-export const printEntry = (terminal: Terminal, draft: Draft, id: string, out: string): void => {
+const printEntry = (terminal: Terminal, draft: Draft, id: string, out: string): void => {
   const path = ['validators', findEntryIndex(draft.text, out, id)];
   const { range } = parseYamlDocument(draft.text, out).getIn(path, true) as Node;
   const [start = 0, end] = range ?? [];

@@ -153,7 +153,9 @@ const promptMachine = async (
   const site =
     known.site ?? (await promptSite(terminal, name, { isFirst, previous: others.at(-1) }));
   const isEc2 = id?.startsWith('i-') === true;
-  const power = await promptPower(terminal, deps, { name, isEc2, isFirst });
+  // EC2 is the switch of a machine that has shown itself to be an instance.
+  const power =
+    (isEc2 && known.id === id) || (await promptPower(terminal, deps, { name, isEc2, isFirst }));
   return { name, ...(id !== undefined && { id }), ...site, ...(power !== false && { power }) };
 };
 

@@ -44,6 +44,8 @@ export interface AddOptions extends AdminOptions, NodeChoice {
   /** Allow stopping the validator on a node where it signs. */
   readonly stop?: boolean;
   readonly restartAgent?: RestartAgent;
+  /** Replaces the question before the first change. It throws if the operator declines. */
+  readonly confirm?: () => Promise<void>;
   /** With it, a machine outside EC2 is registered through SSH. */
   readonly openHost?: (node: string) => SshHost;
 }
@@ -54,7 +56,7 @@ type NewNode = NodeEntry & { readonly guard: GuardFile };
 const reportMs = 120_000;
 
 /** @throws BatonError ConfigInvalid. */
-const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine> => {
+export const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine> => {
   const { node } = entry;
   const site = admin.at(node);
   const invalid = (message: string, fix: string): BatonError =>
@@ -271,7 +273,7 @@ export const addNodes = async (
         'The guard accepts only the key that its own file names. Correct the guard file, unless this node still holds the key from before a key change.',
     );
   }
-  await requireYes(context, options.yes, 'Continue?');
+  await (options.confirm?.() ?? requireYes(context, options.yes, 'Continue?'));
 
   for (const site of sites) await deploySite(admin, site);
   const nodes: JsonOutput<typeof nodeJson>['nodes'][number][] = [];

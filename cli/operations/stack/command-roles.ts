@@ -3,7 +3,7 @@ import type { WorkingRole } from '../../../core/config/roles.ts';
 /** The role that each command needs. Commands that are not listed keep the caller's identity. */
 
 export interface RoleNeed {
-  /** `any` for a command that only reads. */
+  /** `any` for a command that only reads, or that assumes further roles itself. */
   readonly role: WorkingRole | 'any';
   /** The command always uses the stack's KMS key, which not even an administrator may. */
   readonly usesKey?: boolean;
@@ -17,7 +17,7 @@ export interface Invocation {
 }
 
 const commandsByRole: Readonly<Record<RoleNeed['role'], readonly string[]>> = {
-  any: ['bundle', 'doctor', 'explain', 'history', 'plan', 'report', 'status'],
+  any: ['bundle', 'doctor', 'explain', 'history', 'plan', 'protect', 'report', 'status'],
   requester: [
     'alert-test',
     'breaker',

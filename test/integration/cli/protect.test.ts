@@ -1,89 +1,71 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity } from 'age-encryption';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { protectJson } from '../../../cli/commands/protect/json.ts';
 import { Hosts } from '../../../cli/commands/protect/hosts.ts';
-import type { ProtectOptions } from '../../../cli/commands/protect/phase.ts';
+import type { ProtectOptions, Setup } from '../../../cli/commands/protect/phase.ts';
 import { protect } from '../../../cli/commands/protect/protect.ts';
-import { startStandbyClients } from '../../../cli/commands/protect/standby-clients.ts';
+import { prepareStandbys } from '../../../cli/commands/protect/standby-clients.ts';
 import type { SshHost } from '../../../cli/operations/ssh/host.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 import * as cli from '../../support/cli/cli-harness.ts';
 import {
   createContext,
   path,
-  useHandOverWorld,
   world,
   writeKeyFiles,
+  recordFenceTest,
 } from '../../support/cli/hand-over-world.ts';
-import { amber, birch, hubKey, makeReport } from '../../support/core.ts';
-import { openLocalHost } from '../../support/ssh.ts';
+import {
+  connect,
+  createProtectContext,
+  editFile,
+  getKeptFile,
+  inFolder,
+  installer,
+  openRecoveryCopy,
+  useProtectWorld,
+} from '../../support/cli/protect-world.ts';
+import {
+  amber,
+  birch,
+  hubKey,
+  makeReport,
+  makeConfig,
+  makeKeyFromSeed,
+} from '../../support/core.ts';
 
 /** What `baton protect` asks and refuses. test/system/rig runs all of its phases on real machines. */
 
 cli.useCli({ inMemory: true });
-useHandOverWorld({ isSealed: false });
-
-interface Entry {
-  id: string;
-  chain: object;
-  vantages: unknown;
-  timing?: object;
-}
+useProtectWorld();
 
 const { hub, records } = cli;
-const inFolder = (...names: string[]): string => join(cli.dir, ...names);
-const readFile = () => parse(readFileSync(path, 'utf8')) as { validators: [Entry, ...Entry[]] };
-let handOvers = 0;
-let handOverError: BatonError | undefined;
-
-/** The shell is real, but the installer is not. */
-const connect = (destination: string): SshHost => {
-  const host = openLocalHost({ destination });
-  return {
-    destination,
-    run: async (script, options) => {
-      const [check = '', ...rest] = script.replace('/etc/baton/', inFolder('etc/')).split('\n');
-      if (!script.endsWith('--hand-over')) return host.run([check, ...rest].join('\n'), options);
-      await host.run(check, options);
-      if (handOverError) throw handOverError;
-      handOvers += 1;
-      world.stoppedMs = Math.min(world.stoppedMs, world.nowMs);
-      return Buffer.from('Handed over.\n');
-    },
-  };
-};
 
 const run = async (confirm: string[], options: Partial<ProtectOptions> = {}) => {
   const answers = cli.file('answers.json', JSON.stringify({ statement: cli.statement, confirm }));
-  const result = await protect(createContext(), hub, { file: path, answers, ...options }, connect);
+  const result = await protect(
+    createProtectContext(),
+    hub,
+    { file: path, answers, ...options },
+    connect,
+  );
   const { phases, next } = protectJson.parse(result.json);
   return { exitCode: result.exitCode, phase: phases.find(({ done }) => !done)?.name, next };
 };
 
-beforeEach(async () => {
-  handOvers = 0;
-  handOverError = undefined;
-  for (const name of readdirSync(cli.dir).filter((entry) => entry.startsWith('hub-1.'))) {
-    rmSync(inFolder(name));
-  }
-  const { chain } = readFile().validators[0];
-  for (const folder of ['etc', 'guards/amber', 'guards/birch']) {
-    mkdirSync(inFolder(folder), { recursive: true });
-    const guard = { validator: hub, node: amber, unit: 'gaiad.service', chain };
-    writeFileSync(inFolder(folder, 'hub-1.json'), JSON.stringify(guard));
-  }
-  const keyFile = cli.file('priv_validator_key.json', hubKey.file);
-  await writeKeyFiles(amber, { handOver: 'pending', files: [{ path: keyFile, role: 'loaded' }] });
+beforeEach(() => {
   cli.set({ stack: { parameters: async () => ({ DryRun: 'true' }) } });
 });
 
 test('it seals the key, and stops nothing without consent', async () => {
   expect(await run([])).toMatchObject({ exitCode: 10, phase: 'hand-over' });
   expect(await records().readVault(hub)).toMatchObject({ publicKey: hubKey.publicKey });
-  expect(handOvers).toBe(0);
+  expect(installer.handOvers).toBe(0);
   expect(await cli.leases().read(hub)).toBeUndefined();
 });
 
@@ -91,7 +73,7 @@ test('a second run continues with the hand-over, and enables no move without con
   await run([]);
   const copy = readFileSync(inFolder('hub-1.key.age'), 'utf8');
   expect(await run(['stop'])).toMatchObject({ exitCode: 10, phase: 'moves' });
-  expect(handOvers).toBe(1);
+  expect(installer.handOvers).toBe(1);
   expect(await cli.leases().read(hub)).toMatchObject({ holder: amber, term: 1 });
   expect(readFileSync(inFolder('hub-1.key.age'), 'utf8')).toBe(copy);
 });
@@ -107,26 +89,99 @@ test('it waits for an update of the stack, which may be rolled back', async () =
   expect(await run([])).toMatchObject({ exitCode: 10, phase: 'moves' });
 });
 
-test('a hand-over that fails enrols nothing', async () => {
-  handOverError = new BatonError('SetupFailed', 'the unit is unknown', { fix: 'Correct it.' });
-  await expect(run(['stop'])).rejects.toBe(handOverError);
+test('a hand-over that is refused enrols nothing, and claims no outage', async () => {
+  installer.refuses = 'hand-over';
+  await expect(run(['stop'])).rejects.toMatchObject({ code: 'SetupFailed', fix: 'Correct it.' });
   expect(await cli.leases().read(hub)).toBeUndefined();
+});
+
+test('a wrong setting of the client shows before the question', async () => {
+  installer.refuses = 'check-over';
+  expect(await run([])).toMatchObject({ exitCode: 7, phase: 'hand-over' });
+  expect(world.lines.join()).toContain('Correct it.');
+});
+
+test('a colleague without any file finishes a hand-over that has failed halfway', async () => {
+  installer.failsHalfway = true;
+  await expect(run(['stop'])).rejects.toMatchObject({
+    fix: expect.stringContaining('--hand-back'),
+  });
+  for (const file of [path, inFolder('hub-1.key.age'), inFolder('hub-1.identity.txt')])
+    rmSync(file);
+  // Before the stop, an old test of the fences would be an obstacle.
+  await recordFenceTest(0);
+  expect(await run([])).toMatchObject({ exitCode: 10, phase: 'moves' });
+  expect(await cli.leases().read(hub)).toMatchObject({ holder: amber, term: 1 });
+});
+
+test.each<[string, () => unknown]>([
+  ['another signer', () => (world.hasOtherSigner = true)],
+  ['a standby with the key', () => writeKeyFiles(birch, { inventory: { state: 'own' } })],
+])('after the stop, %s still prevents the enrolment', async (_, cause) => {
+  installer.failsHalfway = true;
+  await expect(run(['stop'])).rejects.toMatchObject({ code: 'SetupFailed' });
+  await cause();
+  const context = createProtectContext();
+  const clock = { ...context.clock, sleep: () => context.clock.sleep(durationMs(60_000)) };
+  const again = protect(
+    { ...context, clock, confirm: async () => true },
+    hub,
+    { file: path },
+    connect,
+  );
+  await expect(again).rejects.toMatchObject({ code: 'SetupFailed' });
+  expect(await cli.leases().read(hub)).toBeUndefined();
+});
+
+test('a wrong key is not sealed, and one that was is replaced', async () => {
+  const other = makeKeyFromSeed(Buffer.alloc(32, 2));
+  const keyFile = cli.file('other.json', other.file);
+  await expect(run([], { keyFile })).rejects.toMatchObject({ code: 'KeyInvalid' });
+  expect(await records().readVault(hub)).toBeUndefined();
+  await cli.seal(other.file);
+  await run([]);
+  expect(await records().readVault(hub)).toMatchObject({ publicKey: hubKey.publicKey });
+});
+
+describe('git', () => {
+  const git = (...args: string[]) => execFileSync('git', args, { cwd: cli.dir, encoding: 'utf8' });
+  const listStaged = () => git('add', '--all', '--dry-run');
+
+  test('never picks up the identity, also after an earlier release wrote it', async () => {
+    await run([]);
+    git('init', '--quiet');
+    expect(listStaged()).not.toContain('identity');
+    cli.file('.gitignore', 'answers.json');
+    expect(listStaged()).toContain('identity');
+    await run([]);
+    expect(listStaged()).not.toMatch(/identity|answers/);
+  });
+
+  test('ignores an identity under any name, and one that it tracks stops the command', async () => {
+    git('init', '--quiet');
+    const identity = cli.file('my [age].txt', await generateIdentity());
+    await run([], { identity });
+    expect(listStaged()).not.toContain('[age]');
+    git('--literal-pathspecs', 'add', '--force', identity);
+    expect((await run(['stop'], { identity })).next).toContain('git rm --cached');
+    expect(installer.handOvers).toBe(0);
+  });
 });
 
 test('a failed check keeps the validator running', async () => {
   await writeKeyFiles(birch, { files: [{ path: '/root/key.bak', role: 'copy' }] });
   expect(await run(['stop'])).toMatchObject({ exitCode: 7, phase: 'hand-over' });
-  expect(handOvers).toBe(0);
+  expect(installer.handOvers).toBe(0);
 });
 
 test('the consent to stop does not accept a halt of the chain', async () => {
   world.power = 40;
   expect(await run(['stop'])).toMatchObject({ exitCode: 4, phase: 'hand-over' });
-  expect(handOvers).toBe(0);
+  expect(installer.handOvers).toBe(0);
 });
 
 test('a destination that leads to another machine gives no key', async () => {
-  writeFileSync(inFolder('etc/hub-1.json'), JSON.stringify({ node: birch }));
+  writeFileSync(inFolder('etc/baton/hub-1.json'), JSON.stringify({ node: birch }));
   expect(await run(['stop'])).toMatchObject({ exitCode: 10, phase: 'seal' });
   expect(await records().readVault(hub)).toBeUndefined();
 });
@@ -138,22 +193,30 @@ test('a recovery copy that is already there is kept', async () => {
   expect(copies.map((name) => readFileSync(inFolder(name), 'utf8'))).toEqual(['another key']);
 });
 
-test.each<[string, () => unknown, number]>([
-  ['is gone', () => rmSync(inFolder('hub-1.identity.txt')), 10],
-  ['is another one', async () => cli.file('hub-1.identity.txt', await generateIdentity()), 7],
-])('nothing stops if the identity %s', async (_, damage, exitCode) => {
+const damages: [string, () => unknown][] = [
+  ['the identity is gone', () => rmSync(inFolder('hub-1.identity.txt'))],
+  ['the identity is empty', () => cli.file('hub-1.identity.txt', '')],
+  [
+    'the identity is another one',
+    async () => cli.file('hub-1.identity.txt', await generateIdentity()),
+  ],
+  ['the copy is gone', () => rmSync(inFolder('hub-1.key.age'))],
+  ['the copy is damaged', () => cli.file('hub-1.key.age', 'cut short')],
+];
+
+test.each(damages)('if %s, the copy is written again before the stop', async (_, damage) => {
   await run([]);
   await damage();
-  expect(await run(['stop'])).toMatchObject({ exitCode, phase: 'hand-over' });
-  expect(handOvers).toBe(0);
+  expect(await run([])).toMatchObject({ exitCode: 10, phase: 'hand-over' });
+  expect(await openRecoveryCopy()).toBe(hubKey.file);
 });
 
 test('other entries of the file are not applied', async () => {
-  const file = readFile();
-  const [{ chain, vantages }] = file.validators;
   const publicKey = Buffer.alloc(32, 9).toString('base64');
-  file.validators.push({ id: 'hub-2', chain: { ...chain, publicKey }, vantages });
-  writeFileSync(path, stringify(file));
+  editFile((validators) => {
+    const [{ chain, vantages }] = validators;
+    validators.push({ id: 'hub-2', chain: { ...chain, publicKey }, vantages });
+  });
   expect(await run(['stop'])).toMatchObject({ phase: 'moves' });
   expect(await records().monitored.list()).toEqual([]);
 });
@@ -164,86 +227,92 @@ test('once it is enrolled, the identity may be offline', async () => {
   expect(await run([])).toMatchObject({ phase: 'moves' });
 });
 
-test('a later edit of an enrolled validator is not applied without a question', async () => {
+test('a later edit of an enrolled validator is not applied', async () => {
   await run(['stop']);
   const stored = await records().readConfig(hub);
-  const file = readFile();
-  file.validators[0].timing = { probeMs: 4_000 };
-  writeFileSync(path, stringify(file));
-  expect(await run(['stop'])).toMatchObject({ exitCode: 4, phase: 'hand-over' });
+  editFile(([entry]) => (entry.timing = { probeMs: 4_000 }));
+  expect(await run(['stop'])).toMatchObject({ phase: 'moves' });
   expect(await records().readConfig(hub)).toEqual(stored);
 });
 
-const ethereum = {
-  kind: 'ethereum',
-  mode: 'signer',
-  genesisValidatorsRoot: `0x${'11'.repeat(32)}`,
-  publicKeys: [
-    '0xa99a76ed7796f7be22d5b7e85deeb7c5677e88e511e0b337618f8c4eb61349b4bf2d153f649f7b53359fe8b94a38e44c',
-  ],
-};
+const inventories = {
+  none: { state: 'none' },
+  unbound: { state: 'none' },
+  own: { state: 'own' },
+  unknown: { state: 'unknown', cause: 'a start script', fix: 'Name the folder.' },
+} as const;
 
 test.each([
-  ['Ethereum', { state: 'none' }, ['birch']],
-  ['Ethereum', { state: 'own' }, []],
-  ['Ethereum', { state: 'unknown', cause: 'a start script', fix: 'Name the folder.' }, []],
-  ['CometBFT', { state: 'none' }, []],
+  ['ethereum', 'own', 'none', ['systemctl start']],
+  ['ethereum', 'own', 'own', []],
+  ['ethereum', 'own', 'unknown', []],
+  ['cometbft', 'own', 'none', []],
+  ['solana', 'own', 'unbound', ['--hand-over']],
+  ['near', 'own', 'unbound', ['--hand-over']],
+  ['solana', 'unknown', 'unbound', []],
+  ['solana', 'unbound', 'own', ['Pause']],
 ] as const)(
-  'on %s with the keys %o, it starts the clients of %j',
-  async (chain, keys, expected) => {
-    const file = readFile();
-    if (chain === 'Ethereum') file.validators[0].chain = ethereum;
-    writeFileSync(path, stringify(file));
-    for (const node of [amber, birch]) {
-      await writeKeyFiles(node, { inventory: keys });
-      await records().writeReport(makeReport({ node, sequence: world.nowMs + 1 }));
+  'on %s, with the keys %s on the holder and %s on the standby, the standby gets %j',
+  async (kind, ofHolder, ofStandby, expected) => {
+    for (const [node, keys] of [
+      [amber, ofHolder],
+      [birch, ofStandby],
+    ] as const) {
+      await writeKeyFiles(node, { inventory: inventories[keys] });
+      const distress = keys === 'unbound' ? 'NotHandedOver: it runs without its guard' : null;
+      await records().writeReport(makeReport({ node, distress, sequence: world.nowMs + 1 }));
     }
-    const started: string[] = [];
+    const events: string[] = [];
     const record = (destination: string): SshHost => ({
       destination,
-      run: async () => Buffer.from(String(started.push(destination))),
+      run: async (script) => {
+        expect(destination).toBe('birch');
+        events.push(/systemctl start|--hand-over/.exec(script)?.[0] ?? script);
+        return Buffer.from('0');
+      },
     });
-    const setup = { context: createContext(), validator: hub, options: { file: path } };
-    await startStandbyClients({ ...setup, answers: undefined, hosts: new Hosts(record, []) });
-    expect(started).toEqual(expected);
+    const hosts = new Hosts(record, []);
+    const setup = {
+      context: createProtectContext(),
+      validator: hub,
+      options: { file: path },
+      hosts,
+    };
+    await prepareStandbys(setup as Setup, { ...makeConfig(), chain: { kind } }).catch(
+      ({ name }: Error) => events.push(name),
+    );
+    expect(events).toEqual(expected);
   },
 );
 
-describe('after the switchover', () => {
-  const kept = (): string => inFolder('hand-over', '1-priv_validator_key.json');
-
+describe('after the hand-over of a single node', () => {
   beforeEach(async () => {
-    await run(['stop']);
+    editFile(([{ nodes }]) => nodes?.pop());
     cli.set({ stack: {} });
-    mkdirSync(inFolder('hand-over'), { recursive: true });
-    writeFileSync(kept(), hubKey.file);
-    await writeKeyFiles(amber, { handOver: 'reversible', files: [{ path: kept(), role: 'kept' }] });
-    await records().writeReport(makeReport({ node: amber, sequence: world.nowMs + 1 }));
-    await records().addHistory(hub, { execution: 'hub-1.t1.by-hand-0a1b2c3d', atMs: 1 });
+    expect(await run(['stop'])).toMatchObject({ exitCode: 10, phase: 'remove-key' });
+    expect(existsSync(getKeptFile())).toBe(true);
   });
 
-  const runMoved = async (confirm: string[]) => {
-    const context = createContext();
-    const lease = { ...(await cli.leases().read(hub)), holder: birch, term: 2 };
-    Object.assign(context.lease, { read: async () => lease });
-    const answers = cli.file('answers.json', JSON.stringify({ confirm }));
-    const { exitCode, json } = await protect(context, hub, { file: path, answers }, connect);
-    return { exitCode, phase: json.phases.find(({ done }) => !done)?.name };
-  };
+  test.each(damages)(
+    'if %s, the plain key stays until a new copy can be stored',
+    async (_, damage) => {
+      await damage();
+      expect(await run(['remove-key'])).toMatchObject({ exitCode: 10, phase: 'remove-key' });
+      expect(existsSync(getKeptFile())).toBe(true);
+      expect(await run(['remove-key'])).toMatchObject({ phase: undefined });
+      expect(existsSync(getKeptFile())).toBe(false);
+      expect(await openRecoveryCopy()).toBe(hubKey.file);
+    },
+  );
 
-  test.each([
-    ['without consent', [], () => undefined],
-    ['without the identity', ['remove-key'], () => rmSync(inFolder('hub-1.identity.txt'))],
-    ['with a damaged copy', ['remove-key'], () => cli.file('hub-1.key.age', 'cut short')],
-  ])('the plain key stays %s', async (_, confirm, damage) => {
-    damage();
-    expect(await runMoved(confirm)).toEqual({ exitCode: 10, phase: 'remove-key' });
-    expect(existsSync(kept())).toBe(true);
-  });
-
-  test('nothing is left to do once the guard reports no key', async () => {
-    await writeKeyFiles(amber, {});
-    expect(await runMoved([])).toEqual({ exitCode: undefined, phase: undefined });
+  test('the last screen shows what the doctor finds, and claims no switchover', async () => {
+    await run(['remove-key']);
+    await writeKeyFiles(amber, { files: [{ path: '/root/key.bak', role: 'copy' }] });
+    cli.set({ stack: { subscriptions: async () => ({ confirmed: 0, pending: 1 }) } });
+    const { lines, json, exitCode } = await protect(createContext(), hub, { file: path }, connect);
+    expect(lines.join()).toContain('/root/key.bak');
+    expect(json.phases.filter(({ skipped }) => skipped)).toMatchObject([{ name: 'switchover' }]);
+    expect(exitCode).toBe(7);
   });
 });
 

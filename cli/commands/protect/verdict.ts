@@ -1,0 +1,45 @@
+import { existsSync } from 'node:fs';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { formatList } from '../../../core/format.ts';
+import { runChecks } from '../../operations/checks/examine.ts';
+import { exitCodeByState, findWorstState, type Finding } from '../../operations/checks/finding.ts';
+import { formatBriefly } from '../../operations/checks/format-findings.ts';
+import { readConfig, type Setup } from './phase.ts';
+import { getRecoveryFiles, listRecoveryCopies } from './recovery.ts';
+
+/** The last screen of `baton protect`: what the doctor finds now. */
+
+interface Verdict {
+  readonly message: string;
+  readonly lines: readonly string[];
+  readonly exitCode: number;
+}
+
+const summarize = ({ id, nodes }: ValidatorConfig, findings: readonly Finding[]): string => {
+  if (findWorstState(findings) !== 'ok') {
+    return `${id} is set up, but not protected until each row marked fail or unknown is fixed.`;
+  }
+  if (findings.some(({ check }) => check === 'key-copies' || check === 'key-files')) {
+    return `${id} is set up, but a plain key may be left on a node. Baton cannot stop it from signing.`;
+  }
+  if (nodes.length > 1) return `${id} is protected.`;
+  return `${id} signs through Baton, but has no standby to move to. Add one with baton init --add.`;
+};
+
+export const readVerdict = async (setup: Setup): Promise<Verdict> => {
+  const config = await readConfig(setup);
+  const checks = await runChecks(setup.context, config.id, {});
+  const message = summarize(config, checks);
+  const files = [...listRecoveryCopies(setup), getRecoveryFiles(setup).identity].filter(existsSync);
+  const lines = [
+    '',
+    'The doctor has checked the result.',
+    ...formatBriefly(checks),
+    message,
+    ...(files.length > 0
+      ? [`  Keep ${formatList(files)} only in offline storage from now on.`]
+      : []),
+    `  Delete every other copy of the key, including earlier snapshots of ${config.holder}. A machine restored from one would sign too.`,
+  ];
+  return { message, lines, exitCode: exitCodeByState[findWorstState(checks)] };
+};
