@@ -30,6 +30,8 @@ export interface Sites {
   readonly getRecord: (node: string) => MachineRecord | undefined;
   /** Policies that were attached to a role outside CloudFormation. */
   readonly attached?: (role: string) => readonly string[];
+  /** A session whose role is in no stack. */
+  readonly findOther?: (arn: string) => Identity | undefined;
 }
 
 const roles: Readonly<Record<string, string>> = {
@@ -111,7 +113,9 @@ export class PolicyEnforcer {
   #who(arn: string): Identity {
     if (arn.includes('/administrator/')) return { admin: 'administrator' };
     if (!this.#sites) return toIdentity(this.#deployment, arn);
-    const { stacks, getRecord, attached } = this.#sites;
+    const { stacks, getRecord, attached, findOther } = this.#sites;
+    const other = findOther?.(arn);
+    if (other) return other;
     const [, role = '', session = ''] = arn.split('/');
     const machine = getRecord(session);
     return buildSession(

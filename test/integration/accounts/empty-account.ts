@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseSessionRole } from '../../../core/config/roles.ts';
 import { loadSamBuild } from '../../../infra/build/artifacts.ts';
 import { type Caller, type Service, ServiceError, getText } from '../../../local/aws/server.ts';
 import { findResourcesByType } from '../../../local/aws/sites.ts';
@@ -13,6 +14,7 @@ import { People } from '../../infra/iam/people.ts';
 import { PolicyEnforcer } from '../../infra/iam/policy-enforcer.ts';
 import { collectPolicies } from '../../infra/iam/stack.ts';
 import { CloudFormation, samBucket } from './cloudformation.ts';
+import { administratorSet, findPermissionSet } from './identity-center.ts';
 import { Inventory } from './inventory.ts';
 import { findLogGroupFailure } from './log-groups.ts';
 import { createMfaService, setUpProfiles, signInAs } from './profiles.ts';
@@ -122,12 +124,15 @@ export const startEmptyAccount = async (
       stacks,
       getRecord,
       attached: (role) => inventory.attached.get(role) ?? [],
+      findOther: (arn) => findPermissionSet(people, arn),
     },
   );
   const people = new People(collectPolicies(artifacts.deployment.resolved));
-  /** An IAM user who is an administrator has the rights of the administrator's role. */
+  /** Every administrator has the rights of the administrator's role. */
   const toJudgedArn = (arn: string): string =>
-    people.find(arn)?.isAdministrator ? administrator(account) : arn;
+    people.find(arn)?.isAdministrator || parseSessionRole(arn) === administratorSet
+      ? administrator(account)
+      : arn;
   const aliases = new Set<string>();
   const isOperator = ({ arn }: Caller): boolean =>
     !artifacts.deployment.functions.some(({ principal }) => principal === arn);

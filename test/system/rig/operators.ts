@@ -44,7 +44,10 @@ export class Operators {
   }
 
   /** Robin, an administrator, types the guide's first two commands, which deploy the stack. */
-  async deploy(answers: { 'RPC endpoint': string; Validator: string }): Promise<void> {
+  async deploy(
+    answers: { 'RPC endpoint': string; Validator: string },
+    identityCenter?: 'alone',
+  ): Promise<void> {
     const [eject = '', deploy = ''] = this.guide.step('Deploy the stack').commands;
     await this.type(eject, {
       answers: { Region: homeSite.region, 'Alert email': 'operator@example.com', ...answers },
@@ -53,6 +56,7 @@ export class Operators {
     this.validator = file.validators[0].id;
     this.guide.substitute({ 'hub-1': this.validator });
     await this.#station.startAccount();
+    if (identityCenter) await this.#station.useIdentityCenter(identityCenter);
     this.#station.signIn('robin');
     await this.type(deploy);
   }

@@ -20,6 +20,7 @@ vi.setConfig({ testTimeout: 1_800_000, hookTimeout: 1_800_000 });
 /** A busy machine needs longer slots. */
 const secondsPerSlot = Number(process.env['BATON_SLOT_SECONDS'] ?? 4);
 const maxCommands = 8;
+const notFitCode = 7;
 const pausedCode = 10;
 const unitFile = '/etc/systemd/system/prysm-validator.service';
 const standbyHeading = "Set up the standby's client";
@@ -33,8 +34,7 @@ let broken = false;
 const readUnit = (name: MachineName, heading: string): string =>
   site.getGuide(name).file(unitFile, heading);
 
-/** It blocks, so that the question in the first terminal stays unanswered meanwhile. */
-const typeInSecondTerminal = (name: MachineName, command: string, input = ''): void => {
+const typeOverSsh = (name: MachineName, command: string, input = ''): void => {
   operators.commands.push(`ssh ${name} ${command}`);
   execFileSync(join(station.dir, 'bin', 'ssh'), [name, command], { input });
 };
@@ -90,16 +90,11 @@ test('a first run, with answers, installs the guards', async () => {
   expect(await operators.type(command, { exitCode: pausedCode })).toContain('"single-operator"');
 });
 
-test('a second run, at the terminal, leads to a switchover within eight commands', async () => {
-  let isReplaced = false;
-  await operators.type(`baton protect ${operators.validator}`, {
-    answers: { 'Where was the key': 'Only on amber, and it was never copied.' },
-    onOutput: (transcript) => {
-      if (isReplaced || !transcript.includes('First give the client on amber')) return;
-      isReplaced = true;
-      typeInSecondTerminal('amber', `sudo tee ${unitFile}`, readUnit('amber', standbyHeading));
-    },
-  });
+test('at the terminal, it names the new settings, and then leads to a switchover within eight commands', async () => {
+  const command = `baton protect ${operators.validator}`;
+  expect(await operators.type(command, { exitCode: notFitCode })).toContain('client-settings');
+  typeOverSsh('amber', `sudo tee ${unitFile}`, readUnit('amber', standbyHeading));
+  await operators.type(command);
   const { commands } = operators;
   process.stderr.write(`${commands.length} commands:\n${commands.join('\n')}\n`);
   expect(commands.length).toBeLessThanOrEqual(maxCommands);

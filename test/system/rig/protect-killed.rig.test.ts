@@ -42,7 +42,9 @@ const waitFor = (description: string, isTrue: () => boolean): Promise<unknown> =
   until(clock, 600_000, description, async () => isTrue());
 const waitOnAmber = (condition: string): Promise<string> =>
   station.on('amber', `until ${condition}; do sleep 0.05; done`);
-const hasCopy = (): boolean => existsSync(join(station.cwd, `${operators.validator}.key.age`));
+const hasFile = (ending: string): boolean =>
+  existsSync(join(station.cwd, `${operators.validator}.${ending}`));
+const hasCopy = (): boolean => hasFile('key.age');
 const atOnce = (): Promise<void> => Promise.resolve();
 const waitForSsm = (): Promise<unknown> => {
   const { length } = station.jobs;
@@ -62,14 +64,14 @@ const killsBeforeApproval: readonly Kill[] = [
   {
     phase: 'seal',
     moment: 'when the identity exists',
-    reached: (printed) => printed('.identity.txt'),
+    reached: () => waitFor('the identity', () => hasFile('identity.txt')),
   },
   { phase: 'seal', moment: 'when the copy exists', reached: () => waitFor('the copy', hasCopy) },
   {
     phase: 'hand-over',
     moment: 'when the validator has stopped',
     reached: async (printed) => {
-      await printed('Handing over');
+      await printed('NOT signing');
       await waitOnAmber('! systemctl is-active --quiet gaiad');
     },
   },

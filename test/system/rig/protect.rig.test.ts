@@ -7,13 +7,15 @@ import { findSecret } from './secrets.ts';
 import { Workstation } from './workstation.ts';
 
 /**
- * One operator follows docs/guides/protect.md at a terminal: with the real SAM CLI and OpenSSH, on
- * EC2 machines that boot systemd, for a validator of a real CometBFT chain, with IAM and key policies
- * enforced. The tests run in order.
+ * One operator signs in through Identity Center, and follows docs/guides/protect.md at a terminal:
+ * with the real SAM CLI and OpenSSH, on EC2 machines that boot systemd, for a validator of a real
+ * CometBFT chain, with IAM and key policies enforced. The tests run in order.
  */
 vi.setConfig({ testTimeout: 1_800_000, hookTimeout: 900_000 });
 
 const maxCommands = 8;
+const maxQuestions = 12;
+const maxLines = 140;
 
 const station = new Workstation();
 const operators = new Operators(station);
@@ -36,7 +38,10 @@ beforeEach(({ onTestFailed }) => {
 afterAll(() => Promise.all([station.close(), site.net.close()]));
 
 test('the stack is deployed while amber signs with its own key', async () => {
-  await operators.deploy({ 'RPC endpoint': site.net.getRpcUrl(1), Validator: site.net.address });
+  await operators.deploy(
+    { 'RPC endpoint': site.net.getRpcUrl(1), Validator: site.net.address },
+    'alone',
+  );
   await Promise.all([
     site.boot('amber', 'i-0a11ce0000000001'),
     site.boot('birch', 'i-0b0b000000000002'),
@@ -52,14 +57,18 @@ test('baton protect leads to a switchover within eight commands', async () => {
   const output = await operators.type(step.script.trim(), {
     answers: {
       'Second RPC endpoint': site.net.getRpcUrl(2),
-      'Names of the nodes': 'amber birch',
+      'Names of the nodes': 'birch amber',
       'Who approves': 'one',
-      'Where was the key': 'Only on amber, and it was never copied.',
     },
   });
   expect(findMissingLines(step.output ?? '', output)).toEqual([]);
   const { commands, questions } = operators;
-  process.stderr.write(`${commands.length} commands and ${questions.length} questions.\n`);
+  const lines = output.split('\n').length;
+  process.stderr.write(
+    `${commands.length} commands, ${questions.length} questions, ${lines} lines.\n`,
+  );
+  expect(questions.length).toBeLessThanOrEqual(maxQuestions);
+  expect(lines).toBeLessThanOrEqual(maxLines);
   expect(commands.length).toBeLessThanOrEqual(maxCommands);
   expect([...station.aws.court.refused]).toEqual([]);
 });

@@ -12,6 +12,7 @@ import {
   startEmptyAccount,
   type AccountOptions,
 } from '../../integration/accounts/empty-account.ts';
+import { startIdentityCenter } from '../../integration/accounts/identity-center.ts';
 import type { SignIn } from '../../integration/accounts/profiles.ts';
 import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
 import { root } from '../../repo/docs/extract-commands.ts';
@@ -62,6 +63,7 @@ export class Workstation {
   #signedIn: SignIn | undefined;
   #env: NodeJS.ProcessEnv = {};
   #aws: Account | undefined;
+  #identityCenter: Awaited<ReturnType<typeof startIdentityCenter>> | undefined;
 
   get aws(): Account {
     if (!this.#aws) throw new Error('the account has not started');
@@ -117,13 +119,23 @@ export class Workstation {
     this.#env = { ...this.#env, ...variables };
   }
 
+  /** From now on, people sign in through Identity Center. */
+  async useIdentityCenter(setup: 'two' | 'alone'): Promise<void> {
+    const { people, cloud } = this.aws;
+    this.#identityCenter = await startIdentityCenter(people, setup, (arn) =>
+      cloud.credentials(arn),
+    );
+  }
+
   /**
    * Robin is an administrator, and Alex is only in the stack's groups. Each is created on the first
    * call, with an MFA device and no profile for any role.
    */
   signIn(user: 'robin' | 'alex'): void {
     this.#signedIn =
-      this.#signIns.get(user) ?? this.aws.signInAs(user, { administrator: user === 'robin' });
+      this.#signIns.get(user) ??
+      this.#identityCenter?.signIn(user, join(this.dir, 'home', user)) ??
+      this.aws.signInAs(user, { administrator: user === 'robin' });
     this.#signIns.set(user, this.#signedIn);
     this.use(this.#signedIn.env);
   }
@@ -197,7 +209,11 @@ export class Workstation {
 
   async close(): Promise<void> {
     await Promise.all([...this.#machines.values()].map(({ machine }) => machine.powerOff()));
-    await Promise.all([this.#aws?.close(), this.#ssmPrograms.close()]);
+    await Promise.all([
+      this.#aws?.close(),
+      this.#ssmPrograms.close(),
+      this.#identityCenter?.close(),
+    ]);
     removeGroup(basename(this.dir));
     rmSync(this.dir, { recursive: true, force: true });
   }

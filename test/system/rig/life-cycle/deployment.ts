@@ -4,12 +4,13 @@ import { setUpNetwork, type NodeName } from '../net.ts';
 import { Workstation } from '../workstation.ts';
 import { Machine } from './machine.ts';
 import { Operator } from './operator.ts';
-import { rigRows } from './rows.ts';
+import { rigRows, type RigRow } from './rows.ts';
 import type { SetUp } from './set-up.ts';
 
 /** One row of the life cycle on the rig. */
 export interface Deployment {
   readonly arrangement: Arrangement;
+  readonly row: RigRow;
   readonly station: Workstation;
   readonly operator: Operator;
   readonly setUp: SetUp;
@@ -35,5 +36,5 @@ export const startDeployment = async (
   const create = (node: NodeName): Machine => new Machine({ ...shared, name: node });
   const isAlone = arrangement === 'one-node' || arrangement === 'refused';
   const machines = [create('amber'), ...(isAlone ? [] : [create('birch')])] as const;
-  return { arrangement, station, operator, setUp, machines };
+  return { arrangement, row, station, operator, setUp, machines };
 };

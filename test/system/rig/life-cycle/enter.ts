@@ -14,7 +14,7 @@ const readManual = ({ setUp, machines }: Deployment): Guide => {
     'gaiad.service': setUp.unit,
     'amber birch': machines.map(({ name }) => name).join(' '),
     // Baton cannot compare a raw key.
-    ...(setUp.sealFlags.includes('--raw') && {
+    ...(setUp.sealFlags?.includes('--raw') && {
       'ok  recovery  hub-1.key.age opens, and holds the sealed key.': 'warn recovery … opens',
     }),
     ...(machines.length === 1 && {
@@ -25,17 +25,18 @@ const readManual = ({ setUp, machines }: Deployment): Guide => {
 };
 
 export const deploy = async (deployment: Deployment): Promise<void> => {
-  const { station, operator, setUp, machines } = deployment;
+  const { row, station, operator, setUp, machines } = deployment;
   await operator.type(`baton eject . --region ${homeSite.region} --email operator@example.com`);
   await station.startAccount({ allSchedules: true });
   for (const machine of machines) {
     for (const url of await station.listUrls()) machine.forward(url);
     await machine.boot();
-    await station.attach(machine.name, machine.id, machine);
+    await station.attach(machine.name, row.isOutsideEc2 ? `m${machine.id}` : machine.id, machine);
     await station.allowSsh(machine.name);
-    station.aws.inventory.restartsAgent.add(machine.id);
+    if (!row.usesProtect) station.aws.inventory.restartsAgent.add(machine.id);
     await setUp.installClient(machine);
   }
+  if (row.usesIdentityCenter) await station.useIdentityCenter('two');
   station.signIn('robin');
   await operator.type('sam deploy');
   await setUp.writeFiles();
@@ -48,7 +49,7 @@ export const watch = async ({ operator }: Deployment): Promise<void> => {
   await operator.type('baton apply watched.yaml --yes');
 };
 
-const readRun = ({ machines: [holder], setUp }: Deployment): Promise<string> =>
+export const readRun = ({ machines: [holder], setUp }: Deployment): Promise<string> =>
   holder.must(`pgrep ${matchClient(setUp)}`);
 
 export const prepare = async (deployment: Deployment): Promise<void> => {

@@ -5,6 +5,7 @@ import type { Environment, FleetStatus, MachineEvent } from '../../../support/li
 import type { Deployment } from './deployment.ts';
 import { beRefused, deploy, handOver, prepare, watch } from './enter.ts';
 import type { Machine } from './machine.ts';
+import { finishProtecting, protectUntilHandedOver } from './protect.ts';
 import { matchClient } from './set-up.ts';
 
 /** The life cycle's machines and commands on the rig. */
@@ -51,11 +52,13 @@ const reboot = async (machine: Machine): Promise<void> => {
 };
 
 export const toEnvironment = (deployment: Deployment): Environment => {
-  const { arrangement, station, operator, setUp, machines } = deployment;
+  const { arrangement, row, station, operator, setUp, machines } = deployment;
   const { validator } = setUp;
   const [amber, ...standbys] = machines;
   const getMachine = (node: string): Machine =>
     machines.find(({ name }) => name === node) ?? assert.fail(`there is no machine ${node}`);
+  let isProtecting = row.usesProtect === true;
+  const identity = row.usesProtect ? `${validator}.identity.txt` : 'identity.txt';
   const environment: Environment = {
     nodes: [amber.name, ...standbys.map(({ name }) => name)],
     eventually,
@@ -71,11 +74,12 @@ export const toEnvironment = (deployment: Deployment): Environment => {
     },
     handOver: async () => {
       if (arrangement === 'refused') return beRefused(deployment);
+      if (row.usesProtect) return protectUntilHandedOver(deployment);
       await prepare(deployment);
       await handOver(deployment);
     },
     goBack: async (holder) => {
-      await operator.type(`age -d -i identity.txt -o recovered ${validator}.key.age`);
+      await operator.type(`age -d -i ${identity} -o recovered ${validator}.key.age`);
       await setUp.goBack(getMachine(holder), operator.read('recovered'));
       await waitForSigners(environment, [holder]);
       // Active-active members lose their guards before the key is back.
@@ -88,8 +92,16 @@ export const toEnvironment = (deployment: Deployment): Environment => {
       await operator.type('baton status --json >status.json');
       return JSON.parse(operator.read('status.json')) as FleetStatus;
     },
-    requestMove: (kind, meanwhile) =>
-      Promise.all([operator.type(`baton ${kind} ${validator} --reason "a test"`), meanwhile()]),
+    requestMove: (kind, meanwhile) => {
+      if (isProtecting) {
+        isProtecting = false;
+        return finishProtecting(deployment, meanwhile);
+      }
+      return Promise.all([
+        operator.type(`baton ${kind} ${validator} --reason "a test"`),
+        meanwhile(),
+      ]);
+    },
     approve: (plan) => operator.typeAsApprover(`baton approve ${validator} --plan ${plan}`),
     readmit: (node) =>
       operator.type(`baton readmit ${validator} ${node} --reason "It is repaired."`),

@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
+import { listRoleApprovers } from '../../../../core/config/roles.ts';
 import { answerPrompt, type Typing } from '../../../integration/accounts/terminal.ts';
 import { findMissingLines, type GuideStep } from '../../../support/guide.ts';
 import type { Workstation } from '../workstation.ts';
@@ -34,7 +35,7 @@ export class Operator {
       answerPrompt(prompt, answers);
     this.#log(`$ ${line}`);
     const output = await this.#station.must(line, { ...options, answer, limitMs }, exitCode);
-    if (!/^sam |--json/.test(line)) this.#log(output);
+    if (!/^sam |status --json/.test(line)) this.#log(output);
     return output;
   }
 
@@ -58,14 +59,22 @@ export class Operator {
     this.missingLines.push(...findMissingLines(step.output ?? '', output));
   }
 
-  /** The way back where the operator restores the key. @param restore follows the instructions. */
+  /**
+   * The way back of a client that needs no sign state.
+   * @param restore follows the printed instructions.
+   * @param recovered the decrypted recovery copy, if the installer can restore it.
+   */
   async handBack(
     names: { validator: string; unit: string },
     holder: Machine,
     restore: (instructions: string) => Promise<unknown>,
+    recovered?: string,
   ): Promise<void> {
     await this.type(`baton retire ${names.validator} --stop`);
-    await restore(await holder.runInstaller(names, '--hand-back'));
+    if (recovered) holder.write('/root/recovered', recovered, 0o600);
+    await restore(
+      await holder.runInstaller(names, `--hand-back${recovered ? ' --key-file recovered' : ''}`),
+    );
     await holder.type(`systemctl daemon-reload; systemctl enable --now ${names.unit}`);
   }
 
@@ -93,7 +102,7 @@ export class Operator {
       holder: 'amber',
       nodes: Object.entries(machineIds).map(([name, id]) => ({ name, id, power: true })),
       vantages: options.vantages.map((url, index) => ({ name: `rpc-${index + 1}`, url })),
-      policy: { approvers: ['role/baton-approver'] },
+      policy: { approvers: listRoleApprovers('baton', 'approver') },
       ...(parse(shown) as object),
     };
     this.write('answers.json', JSON.stringify({ validator, unit, guard }));

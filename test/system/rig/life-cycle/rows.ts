@@ -18,11 +18,16 @@ import { startSolana } from './set-ups/solana.ts';
 
 /** How the rig runs each row of the life cycle. */
 
-interface RigRow {
+export interface RigRow {
   /** Builds the programs beforehand, because the run itself has no network. */
   readonly build: (installation: string) => Promise<unknown>;
   start(options: SetUpOptions): Promise<SetUp>;
   readonly runsContainers?: boolean;
+  /** Otherwise the operator types the single commands. */
+  readonly usesProtect?: boolean;
+  readonly usesIdentityCenter?: boolean;
+  /** The machine is also removed once, and added again. */
+  readonly isOutsideEc2?: boolean;
   /** A fake stands in for the client that the manual names, so the result is not recorded. */
   readonly lacksRealClient?: boolean;
 }
@@ -38,7 +43,12 @@ const fake = {
 };
 
 export const rigRows: Readonly<Record<RowName, RigRow>> = {
-  'cometbft-one-node': { ...cometbft, start: (options) => startCometbft(options, 'one-node') },
+  'cometbft-one-node': {
+    ...cometbft,
+    start: (options) => startCometbft(options, 'one-node'),
+    usesProtect: true,
+    isOutsideEc2: true,
+  },
   'cometbft-two-nodes': { ...cometbft, start: (options) => startCometbft(options, 'standby') },
   'cometbft-active-active': {
     ...cometbft,
@@ -48,9 +58,14 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
   'ethereum-keymanager': { ...prysm, start: (options) => startEthereum(options, 'keymanager') },
   'eth-docker': { ...docker, start: startEthDocker },
   'rocket-pool': { ...docker, start: startRocketPool },
-  solana: { ...fake, start: startSolana, lacksRealClient: !isAgaveBuilt() },
+  solana: { ...fake, start: startSolana, usesProtect: true, lacksRealClient: !isAgaveBuilt() },
   'near-producer': { ...fake, start: (options) => startNear(options, 'producer') },
-  'near-endorser': { ...fake, start: (options) => startNear(options, 'endorser') },
+  'near-endorser': {
+    ...fake,
+    start: (options) => startNear(options, 'endorser'),
+    usesProtect: true,
+    usesIdentityCenter: true,
+  },
   'polkadot-insert-key': { ...fake, start: (options) => startPolkadot(options, 'insert-key') },
   'polkadot-distinct-keys': {
     ...fake,

@@ -29,8 +29,8 @@ export interface SetUp extends Witness {
   readonly vitalFile?: string;
   /** The host's files, and their paths on the machines. */
   readonly binds: readonly (readonly [from: string, to: string])[];
-  /** What follows `baton seal VALIDATOR`. */
-  readonly sealFlags: string;
+  /** What follows `baton seal VALIDATOR`, in a row with the single commands. */
+  readonly sealFlags?: string;
   readonly handOverFlags?: string;
   /** Writes validators.yaml, the guards' files and the key to the operator's folder. */
   writeFiles(): void | Promise<void>;

@@ -70,9 +70,17 @@ export const startNear = async (
       await machine.type(`systemctl enable --now ${names.unit}`);
     },
     beforeHandOver: (amber) => configure(amber),
-    goBack: (holder, key) =>
-      operator.handBack(names, holder, () =>
-        Promise.all([configure(holder, key), network.waitForBlocks(30)]),
-      ),
+    goBack: (holder, key) => {
+      const follow = (instructions: string): Promise<unknown> => {
+        const setting = /"validator_key_file": "[^"]+"/;
+        const config = holder.read(`${home}/config.json`);
+        holder.write(
+          `${home}/config.json`,
+          config.replace(setting, setting.exec(instructions)?.[0] ?? '$&'),
+        );
+        return network.waitForBlocks(30);
+      };
+      return operator.handBack(names, holder, follow, key);
+    },
   };
 };
