@@ -229,7 +229,7 @@ Parameters:
     MaxValue: 50
   RunbooksUrl:
     Type: String
-    Description: URL of your team's copy of docs/runbooks, ending in a slash. The dashboard links each problem to its runbook there.
+    Description: URL of your team's copy of docs/runbooks, ending in a slash. Pages and the dashboard link each problem to its runbook there.
     Default: ''
     AllowedPattern: '^(https://[A-Za-z0-9._~:/%-]+/)?$'
     ConstraintDescription: empty, or an https address that ends with a slash
