@@ -229,7 +229,7 @@ Parameters:
     MaxValue: 50
   RunbooksUrl:
     Type: String
-    Description: URL of your team's copy of docs/runbooks, ending in a slash. Pages and the dashboard link each problem to its runbook there.
+    Description: URL of your team's copy of docs/runbooks, ending in a slash. Pages, alarms and the dashboard link each problem to its runbook there.
     Default: ''
     AllowedPattern: '^(https://[A-Za-z0-9._~:/%-]+/)?$'
     ConstraintDescription: empty, or an https address that ends with a slash
@@ -394,6 +394,7 @@ Conditions:
   EssentialAtHome: !And [ !Condition Home, !Equals [ !Ref Monitoring, essential ] ]
   HasReplicas: !Not [ !Equals [ !Ref ReplicaRegion1, '' ] ]
   HasEmail: !Not [ !Equals [ !Ref AlertEmail, '' ] ]
+  HasRunbooks: !Not [ !Equals [ !Ref RunbooksUrl, '' ] ]
   HasBoundary: !Not [ !Equals [ !Ref PermissionsBoundaryArn, '' ] ]
   HasDrills: !And [ !Condition Home, !Equals [ !Ref DrillsEnabled, 'true' ] ]
   HasSlack: !And [ !Condition Home, !Equals [ !Ref SlackEnabled, 'true' ] ]
@@ -595,7 +596,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-TableThrottled
-      AlarmDescription: 'baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. Armed guards that cannot read the lease in time stop signing. Risk of two signers: no. Runbook: docs/runbooks/TableThrottled.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. Armed guards that cannot read the lease in time stop signing. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}TableThrottled.md'
+            - 'Runbook: docs/runbooks/TableThrottled.md'
       Metrics:
         - Id: m1
           ReturnData: false
@@ -629,7 +636,10 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-TableUnsafe
-      AlarmDescription: 'baton status - The lease table is unsafe for one of two reasons. If it has replicas without strong consistency, its conditional writes do not lock: pause every validator first. If it was restored and nobody has adopted it, Baton releases no key. Risk of two signers: YES, when two Regions write. Do not start a failover. Runbook: docs/runbooks/TableUnsafe.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - The lease table is unsafe for one of two reasons. If it has replicas without strong consistency, its conditional writes do not lock: pause every validator first. If it was restored and nobody has adopted it, Baton releases no key. Risk of two signers: YES, when two Regions write. Do not start a failover.'
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}TableUnsafe.md', 'Runbook: docs/runbooks/TableUnsafe.md' ]
       Namespace: Baton
       MetricName: TableUnsafe
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -748,7 +758,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FailoverFailed
-      AlarmDescription: 'baton status - A failover was refused or has failed. Its message says what happened, who may sign, and what to run next. baton explain EXECUTION shows every step. Risk of two signers: no. Baton releases a key only after proof, even when a failover fails. Runbook: docs/runbooks/FailoverFailed.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A failover was refused or has failed. Its message says what happened, who may sign, and what to run next. baton explain EXECUTION shows every step. Risk of two signers: no. Baton releases a key only after proof, even when a failover fails.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}FailoverFailed.md'
+            - 'Runbook: docs/runbooks/FailoverFailed.md'
       Namespace: Baton
       MetricName: FailoversFailed
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -767,7 +783,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FailoverTimedOut
-      AlarmDescription: 'baton status - A failover ran longer than two days and timed out. A validator may be in phase FENCING or FENCED, with no node signing. Risk of two signers: no. Runbook: docs/runbooks/FailoverTimedOut.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A failover ran longer than two days and timed out. A validator may be in phase FENCING or FENCED, with no node signing. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}FailoverTimedOut.md'
+            - 'Runbook: docs/runbooks/FailoverTimedOut.md'
       Namespace: AWS/States
       MetricName: ExecutionsTimedOut
       Dimensions: [ { Name: StateMachineArn, Value: !Ref FailoverStateMachine } ]
@@ -786,7 +808,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FailoverAborted
-      AlarmDescription: 'baton status - Someone stopped a failover by hand, so it sent no message. A validator may be in phase FENCING or FENCED, with no node signing. Risk of two signers: no. Runbook: docs/runbooks/FailoverAborted.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - Someone stopped a failover by hand, so it sent no message. A validator may be in phase FENCING or FENCED, with no node signing. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}FailoverAborted.md'
+            - 'Runbook: docs/runbooks/FailoverAborted.md'
       Namespace: AWS/States
       MetricName: ExecutionsAborted
       Dimensions: [ { Name: StateMachineArn, Value: !Ref FailoverStateMachine } ]
@@ -2178,7 +2206,13 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FenceTestFailed
-      AlarmDescription: 'baton fence-test - A fence that a failover would use failed its last test, or has not passed one for 26 hours. Risk of two signers: no. A failover may find no proof, and then no node signs. Runbook: docs/runbooks/FenceTestFailed.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton fence-test - A fence that a failover would use failed its last test, or has not passed one for 26 hours. Risk of two signers: no. A failover may find no proof, and then no node signs.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}FenceTestFailed.md'
+            - 'Runbook: docs/runbooks/FenceTestFailed.md'
       Metrics:
         - Id: m1
           ReturnData: false
@@ -3177,7 +3211,13 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmName: !Sub ${AWS::StackName}-WatcherSilent
-      AlarmDescription: 'baton status - A watcher has completed no round for 3 minutes. If it is the only one, this stack detects no failure and starts no failover. With several watchers (WatchShards), the others cover its validators. Risk of two signers: no. Guards keep running without the watch. Runbook: docs/runbooks/WatcherSilent.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A watcher has completed no round for 3 minutes. If it is the only one, this stack detects no failure and starts no failover. With several watchers (WatchShards), the others cover its validators. Risk of two signers: no. Guards keep running without the watch.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}WatcherSilent.md'
+            - 'Runbook: docs/runbooks/WatcherSilent.md'
       Metrics:
         - Id: m1
           ReturnData: false
@@ -3203,7 +3243,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ValidatorFailing
-      AlarmDescription: 'baton status - A validator has been failing for most of 2 minutes, longer than a failover takes. Its policy is watch, an approval is pending, or a failover did not succeed. Risk of two signers: no. Runbook: docs/runbooks/ValidatorFailing.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A validator has been failing for most of 2 minutes, longer than a failover takes. Its policy is watch, an approval is pending, or a failover did not succeed. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}ValidatorFailing.md'
+            - 'Runbook: docs/runbooks/ValidatorFailing.md'
       Namespace: Baton
       MetricName: FleetFailing
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3222,7 +3268,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ChainUnobservable
-      AlarmDescription: 'baton status - For most of 3 minutes, too few vantages could tell whether a validator signs. Baton treats it as alive and starts no failover for it. Risk of two signers: no. Runbook: docs/runbooks/ChainUnobservable.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - For most of 3 minutes, too few vantages could tell whether a validator signs. Baton treats it as alive and starts no failover for it. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}ChainUnobservable.md'
+            - 'Runbook: docs/runbooks/ChainUnobservable.md'
       Namespace: Baton
       MetricName: FleetUnobservable
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3704,7 +3756,10 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-SurveySilent
-      AlarmDescription: 'baton status - The survey has not completed for 3 minutes. Baton would not notice two signers, silent guards or pending approvals. Risk of two signers: no new risk, but Baton would not detect it. Check the gates that baton status shows. Runbook: docs/runbooks/SurveySilent.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - The survey has not completed for 3 minutes. Baton would not notice two signers, silent guards or pending approvals. Risk of two signers: no new risk, but Baton would not detect it. Check the gates that baton status shows.'
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}SurveySilent.md', 'Runbook: docs/runbooks/SurveySilent.md' ]
       Metrics:
         - Id: m1
           ReturnData: false
@@ -3730,7 +3785,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-TwoSignersSuspected
-      AlarmDescription: 'baton status - Two nodes of one validator reported an open gate in four checks, 12 s apart. A normal handover never does that. Stop the node that is not the holder immediately. Risk of two signers: YES. This alarm fires on the first data point, even for paused validators. Runbook: docs/runbooks/TwoSignersSuspected.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - Two nodes of one validator reported an open gate in four checks, 12 s apart. A normal handover never does that. Stop the node that is not the holder immediately. Risk of two signers: YES. This alarm fires on the first data point, even for paused validators.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}TwoSignersSuspected.md'
+            - 'Runbook: docs/runbooks/TwoSignersSuspected.md'
       Namespace: Baton
       MetricName: TwoSigners
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3748,7 +3809,10 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-NeedsPerson
-      AlarmDescription: "baton status - For 2 minutes, a validator has been in a state that Baton has not resolved by itself. It is in phase FENCING or FENCED with no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the status names a cloned node or a suspected double signature. Runbook: docs/runbooks/NeedsPerson.md"
+      AlarmDescription: !Join
+        - ' '
+        - - "baton status - For 2 minutes, a validator has been in a state that Baton has not resolved by itself. It is in phase FENCING or FENCED with no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the status names a cloned node or a suspected double signature."
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}NeedsPerson.md', 'Runbook: docs/runbooks/NeedsPerson.md' ]
       Namespace: Baton
       MetricName: NeedsPerson
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3767,7 +3831,10 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-GuardSilent
-      AlarmDescription: 'baton status - The guard of a node has not reported for 3 minutes. The node may be down. A standby without a guard cannot take over. A holder without a guard cannot prove by itself that it has stopped. Risk of two signers: no. Runbook: docs/runbooks/GuardSilent.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - The guard of a node has not reported for 3 minutes. The node may be down. A standby without a guard cannot take over. A holder without a guard cannot prove by itself that it has stopped. Risk of two signers: no.'
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}GuardSilent.md', 'Runbook: docs/runbooks/GuardSilent.md' ]
       Namespace: Baton
       MetricName: GuardsSilent
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3786,7 +3853,10 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-GuardUnarmed
-      AlarmDescription: 'baton status - A guard that should stop signing when it cannot read the lease is not armed in this term. Baton therefore cannot use lapsed as evidence. Risk of two signers: no. A failover may be slower, but it is no less safe. Runbook: docs/runbooks/GuardUnarmed.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A guard that should stop signing when it cannot read the lease is not armed in this term. Baton therefore cannot use lapsed as evidence. Risk of two signers: no. A failover may be slower, but it is no less safe.'
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}GuardUnarmed.md', 'Runbook: docs/runbooks/GuardUnarmed.md' ]
       Namespace: Baton
       MetricName: GuardsUnarmed
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3803,7 +3873,13 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-StandbyNotReady
-      AlarmDescription: 'baton status - A standby has been unable to take over for 15 minutes. It is not synced, lags behind, runs an incompatible build, or reports distress. Risk of two signers: no. Runbook: docs/runbooks/StandbyNotReady.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A standby has been unable to take over for 15 minutes. It is not synced, lags behind, runs an incompatible build, or reports distress. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}StandbyNotReady.md'
+            - 'Runbook: docs/runbooks/StandbyNotReady.md'
       Namespace: Baton
       MetricName: StandbysNotReady
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3820,7 +3896,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ApprovalWaiting
-      AlarmDescription: 'baton status - A plan or an attestation is waiting for an answer. Nothing moves until someone answers, and nothing moves if the question expires. Risk of two signers: no. Runbook: docs/runbooks/ApprovalWaiting.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A plan or an attestation is waiting for an answer. Nothing moves until someone answers, and nothing moves if the question expires. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}ApprovalWaiting.md'
+            - 'Runbook: docs/runbooks/ApprovalWaiting.md'
       Namespace: Baton
       MetricName: ApprovalWaitingSeconds
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3839,7 +3921,13 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-DutyHealthCritical
-      AlarmDescription: 'baton status - A validator is jailed, is heading for a penalty, or has another critical duty health condition. Baton has sent an alert that names it, so this alarm notifies nobody. Risk of two signers: no. Runbook: docs/runbooks/DutyHealthCritical.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A validator is jailed, is heading for a penalty, or has another critical duty health condition. Baton has sent an alert that names it, so this alarm notifies nobody. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}DutyHealthCritical.md'
+            - 'Runbook: docs/runbooks/DutyHealthCritical.md'
       Namespace: Baton
       MetricName: DutyHealthCritical
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3856,7 +3944,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-DutyHealthSilent
-      AlarmDescription: "baton status - The watch runs, but has stopped saving a validator's duty health, or cannot publish a critical alert about it. You would not hear of a coming penalty. Risk of two signers: no. Runbook: docs/runbooks/DutyHealthSilent.md"
+      AlarmDescription: !Join
+        - ' '
+        - - "baton status - The watch runs, but has stopped saving a validator's duty health, or cannot publish a critical alert about it. You would not hear of a coming penalty. Risk of two signers: no."
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}DutyHealthSilent.md'
+            - 'Runbook: docs/runbooks/DutyHealthSilent.md'
       Namespace: Baton
       MetricName: DutyHealthSilent
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -3875,7 +3969,10 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FleetPaused
-      AlarmDescription: 'baton status - Every validator is paused, so no failover will start and ValidatorNeedsHuman is suppressed. This alarm notifies nobody. Risk of two signers: no. TwoSignersSuspected still fires. Runbook: docs/runbooks/FleetPaused.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - Every validator is paused, so no failover will start and ValidatorNeedsHuman is suppressed. This alarm notifies nobody. Risk of two signers: no. TwoSignersSuspected still fires.'
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}FleetPaused.md', 'Runbook: docs/runbooks/FleetPaused.md' ]
       Metrics:
         - Id: m1
           ReturnData: false
@@ -4025,7 +4122,10 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-DrillOverdue
-      AlarmDescription: 'baton switchover VALIDATOR - A validator has not changed its holder for DrillOverdueDays days, so its failover is untested. Plan a switchover during working hours. Risk of two signers: no. Runbook: docs/runbooks/DrillOverdue.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton switchover VALIDATOR - A validator has not changed its holder for DrillOverdueDays days, so its failover is untested. Plan a switchover during working hours. Risk of two signers: no.'
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}DrillOverdue.md', 'Runbook: docs/runbooks/DrillOverdue.md' ]
       Namespace: Baton
       MetricName: DrillAgeDays
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
@@ -4703,7 +4803,13 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-AlertDeliveryUntested
-      AlarmDescription: 'baton alert-test --status - No alert test was acknowledged for AlertTestOverdueDays days, or a test has gone unanswered for AlertTestAnswerHours hours. A real page might not arrive. Risk of two signers: no. Runbook: docs/runbooks/AlertDeliveryUntested.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton alert-test --status - No alert test was acknowledged for AlertTestOverdueDays days, or a test has gone unanswered for AlertTestAnswerHours hours. A real page might not arrive. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}AlertDeliveryUntested.md'
+            - 'Runbook: docs/runbooks/AlertDeliveryUntested.md'
       Metrics:
         - Id: m1
           ReturnData: false
@@ -4776,7 +4882,10 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmName: !Sub ${AWS::StackName}-DeadLetters
-      AlarmDescription: 'baton status - An event for watch, survey, start-on-alarm, announce, relay or alert-test was not processed and is in the dead-letter queue. Risk of two signers: no. At worst, a failover did not start or an alert did not arrive. Runbook: docs/runbooks/DeadLetters.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - An event for watch, survey, start-on-alarm, announce, relay or alert-test was not processed and is in the dead-letter queue. Risk of two signers: no. At worst, a failover did not start or an alert did not arrive.'
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}DeadLetters.md', 'Runbook: docs/runbooks/DeadLetters.md' ]
       Namespace: AWS/SQS
       MetricName: ApproximateNumberOfMessagesVisible
       Dimensions: [ { Name: QueueName, Value: !GetAtt DeadLetterQueue.QueueName } ]
@@ -5099,7 +5208,10 @@ Resources:
     Condition: HasSlack
     Properties:
       AlarmName: !Sub ${AWS::StackName}-SlackFailing
-      AlarmDescription: 'baton status - The Slack functions failed or were throttled in 3 of 5 minutes, or Slack refuses their messages. Buttons may not work, and messages may be missing. Answer with baton approve instead. Risk of two signers: no. Runbook: docs/runbooks/SlackFailing.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - The Slack functions failed or were throttled in 3 of 5 minutes, or Slack refuses their messages. Buttons may not work, and messages may be missing. Answer with baton approve instead. Risk of two signers: no.'
+          - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}SlackFailing.md', 'Runbook: docs/runbooks/SlackFailing.md' ]
       Metrics:
         - Id: m1
           ReturnData: false
@@ -6709,7 +6821,13 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FunctionThrottled
-      AlarmDescription: "baton status - Functions that a failover needs were throttled in 2 of 3 minutes, because the account's concurrency is used up. The workflow retries, so failovers take longer. With Monitoring=essential, other functions in this Region count too. Risk of two signers: no. Runbook: docs/runbooks/FunctionThrottled.md"
+      AlarmDescription: !Join
+        - ' '
+        - - "baton status - Functions that a failover needs were throttled in 2 of 3 minutes, because the account's concurrency is used up. The workflow retries, so failovers take longer. With Monitoring=essential, other functions in this Region count too. Risk of two signers: no."
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}FunctionThrottled.md'
+            - 'Runbook: docs/runbooks/FunctionThrottled.md'
       Metrics: !If
         - FullMonitoring
         - - Id: m1
@@ -6819,7 +6937,13 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FunctionFailing
-      AlarmDescription: 'baton status - Functions ended with an error in 3 of 5 minutes. One failed failover causes fewer errors, so suspect a missing permission, a defect or an AWS outage. Risk of two signers: no. Baton never releases a key after an error. Runbook: docs/runbooks/FunctionFailing.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - Functions ended with an error in 3 of 5 minutes. One failed failover causes fewer errors, so suspect a missing permission, a defect or an AWS outage. Risk of two signers: no. Baton never releases a key after an error.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}FunctionFailing.md'
+            - 'Runbook: docs/runbooks/FunctionFailing.md'
       Metrics: !If
         - Home
         - !If
@@ -7025,7 +7149,13 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ValidatorNeedsHuman
-      AlarmDescription: 'baton status - A validator needs attention now. Baton also sends a page that names each one. This alarm fires even if those pages cannot be sent. Risk of two signers: no. TwoSignersSuspected fires separately. Runbook: docs/runbooks/ValidatorNeedsHuman.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A validator needs attention now. Baton also sends a page that names each one. This alarm fires even if those pages cannot be sent. Risk of two signers: no. TwoSignersSuspected fires separately.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}ValidatorNeedsHuman.md'
+            - 'Runbook: docs/runbooks/ValidatorNeedsHuman.md'
       AlarmRule: !Sub ALARM("${FailoverFailed}") OR ALARM("${FailoverTimedOut}") OR ALARM("${FailoverAborted}") OR ALARM("${NeedsPerson}") OR ALARM("${GuardSilent}") OR ALARM("${ApprovalWaiting}") OR ALARM("${ValidatorFailing}") OR ALARM("${ChainUnobservable}")
       ActionsSuppressor: !Ref FleetPaused
       ActionsSuppressorWaitPeriod: 60
@@ -7038,7 +7168,13 @@ Resources:
     Condition: FullAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FleetNeedsCare
-      AlarmDescription: 'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no. Runbook: docs/runbooks/FleetNeedsCare.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}FleetNeedsCare.md'
+            - 'Runbook: docs/runbooks/FleetNeedsCare.md'
       AlarmRule: !Sub ALARM("${GuardUnarmed}") OR ALARM("${StandbyNotReady}") OR ALARM("${DrillOverdue}") OR ALARM("${FenceTestFailed}") OR ALARM("${AlertDeliveryUntested}")
       AlarmActions: [ !Ref Topic ]
 
@@ -7047,7 +7183,13 @@ Resources:
     Condition: EssentialAtHome
     Properties:
       AlarmName: !Sub ${AWS::StackName}-MaintenanceDue
-      AlarmDescription: 'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no. Runbook: docs/runbooks/MaintenanceDue.md'
+      AlarmDescription: !Join
+        - ' '
+        - - 'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no.'
+          - !If
+            - HasRunbooks
+            - !Sub 'Runbook: ${RunbooksUrl}MaintenanceDue.md'
+            - 'Runbook: docs/runbooks/MaintenanceDue.md'
       Namespace: Baton
       MetricName: MaintenanceDue
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]

@@ -40,6 +40,7 @@ export const conditions = {
   EssentialAtHome: atHome(is('Monitoring', 'essential')),
   HasReplicas: isSet('ReplicaRegion1'),
   HasEmail: isSet('AlertEmail'),
+  HasRunbooks: isSet('RunbooksUrl'),
   HasBoundary: isSet('PermissionsBoundaryArn'),
   HasDrills: atHome(is('DrillsEnabled', 'true')),
   HasSlack: atHome(is('SlackEnabled', 'true')),

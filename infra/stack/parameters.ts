@@ -202,8 +202,8 @@ export const parameters = {
   RunbooksUrl: matching(
     '^(https://[A-Za-z0-9._~:/%-]+/)?$',
     'empty, or an https address that ends with a slash',
-    "URL of your team's copy of docs/runbooks, ending in a slash. Pages and the dashboard link each " +
-      'problem to its runbook there.',
+    "URL of your team's copy of docs/runbooks, ending in a slash. Pages, alarms and the dashboard " +
+      'link each problem to its runbook there.',
   ),
   LogRetentionDays: {
     Type: 'Number',

@@ -77,3 +77,13 @@ test.each<[string, FakeResponse]>([
     },
   ]);
 });
+
+test.each([
+  ['', 'docs/runbooks/NeedsPerson.md'],
+  ['https://wiki.example.com/baton/', 'https://wiki.example.com/baton/NeedsPerson.md'],
+])('with RunbooksUrl "%s", a notice ends with %s', async (runbooksUrl, link) => {
+  const { sent, options } = createWire(() => published);
+  const notify = new Notify({ client: new SNSClient(options), topic, runbooksUrl });
+  await notify.send({ kind: 'test', subject: 's', message: 'm', runbook: 'NeedsPerson' });
+  expect(String(sent[0]?.input['Message']).split(' ').at(-1)).toBe(link);
+});

@@ -1,6 +1,7 @@
+import { formatRunbookLine } from '../../../core/approvals/runbook.ts';
 import { omittedAlarms, validatorAlarms } from '../../../core/fleet/alarms.ts';
 import type { ConditionName } from '../conditions.ts';
-import { define, prefixed, ref, stackName, when, type Resource } from './cloudformation.ts';
+import { define, prefixed, ref, stackName, when, type Resource, sub } from './cloudformation.ts';
 import type { FunctionId } from './logical-ids.ts';
 import type { Intrinsic, Properties, Text } from './values.ts';
 
@@ -96,6 +97,11 @@ const notifyWithoutComposite = {
 
 const isFullOnly = (id: string): boolean => omittedAlarms.essential.includes(id);
 
+export const withRunbook = (id: string, description: string): Intrinsic => {
+  const linked = sub(formatRunbookLine(id, '${RunbooksUrl}'));
+  return { 'Fn::Join': [' ', [description, when('HasRunbooks', linked, formatRunbookLine(id))]] };
+};
+
 /**
  * Every alarm needs a runbook of the same name in docs/runbooks. Its group in core/fleet/alarms.ts
  * decides what becomes of it with essential monitoring.
@@ -106,7 +112,7 @@ export const alarm = <Id extends string>(id: Id, options: AlarmOptions): Record<
     Condition: isFullOnly(id) ? 'FullAtHome' : options.condition,
     Properties: {
       AlarmName: prefixed(id),
-      AlarmDescription: options.description,
+      AlarmDescription: withRunbook(id, options.description),
       ...('metric' in options
         ? { ...options.metric, Period: periodSeconds }
         : { Metrics: options.math }),

@@ -148,7 +148,7 @@ export const alerts = {
     description:
       'baton alert-test --status - No alert test was acknowledged for AlertTestOverdueDays ' +
       'days, or a test has gone unanswered for AlertTestAnswerHours hours. A real page might ' +
-      'not arrive. Risk of two signers: no. Runbook: docs/runbooks/AlertDeliveryUntested.md',
+      'not arrive. Risk of two signers: no.',
     math: metricMath(
       'untested',
       sub('(m1 >= ${AlertTestOverdueDays}) || (m2 >= ${AlertTestAnswerHours})'),
@@ -181,8 +181,7 @@ export const alerts = {
     description:
       'baton status - An event for watch, survey, start-on-alarm, announce, relay or ' +
       'alert-test was not processed and is in the dead-letter queue. Risk of two signers: no. ' +
-      'At worst, a failover did not start or an alert did not arrive. Runbook: ' +
-      'docs/runbooks/DeadLetters.md',
+      'At worst, a failover did not start or an alert did not arrive.',
     metric: metric(
       'AWS/SQS',
       'ApproximateNumberOfMessagesVisible',

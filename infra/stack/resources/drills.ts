@@ -51,7 +51,7 @@ export const drills = {
     description:
       'baton switchover VALIDATOR - A validator has not changed its holder for ' +
       'DrillOverdueDays days, so its failover is untested. Plan a switchover during working ' +
-      'hours. Risk of two signers: no. Runbook: docs/runbooks/DrillOverdue.md',
+      'hours. Risk of two signers: no.',
     metric: batonMetric('DrillAgeDays'),
     minutes: 5,
     threshold: ref('DrillOverdueDays'),

@@ -202,7 +202,7 @@ export const fencing = {
     description:
       'baton fence-test - A fence that a failover would use failed its last test, or has not ' +
       'passed one for 26 hours. Risk of two signers: no. A failover may find no proof, and ' +
-      'then no node signs. Runbook: docs/runbooks/FenceTestFailed.md',
+      'then no node signs.',
     // Without FILL, the last data point before a gap would delay the alarm by several minutes.
     math: metricMath(
       'failed',

@@ -111,7 +111,7 @@ export const slack = {
       'baton status - The Slack functions failed or were throttled in 3 of 5 minutes, or Slack ' +
       'refuses their messages. Buttons may not work, and messages may be missing.' +
       ' Answer with baton approve instead. Risk ' +
-      'of two signers: no. Runbook: docs/runbooks/SlackFailing.md',
+      'of two signers: no.',
     math: sumMetrics('troubles', [
       ...lambdaMetrics('Errors', ['Slack', 'Announce']),
       ...lambdaMetrics('Throttles', ['Slack', 'Announce']),

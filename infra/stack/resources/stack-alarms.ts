@@ -8,6 +8,7 @@ import {
   metric,
   metricMath,
   sumMetrics,
+  withRunbook,
 } from '../helpers/alarms.ts';
 import {
   prefixed,
@@ -76,10 +77,9 @@ const errorFilters = Object.fromEntries(
 /** A throttled call logs nothing. This metric misses none, but also counts other applications. */
 const regionThrottles = metric('AWS/Lambda', 'Throttles', {}, 'Sum');
 
-const describeMaintenance = (id: string): string =>
+const maintenanceDescription =
   'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. ' +
-  'Nothing is down yet, so this can wait for working hours. Risk of two signers: no. ' +
-  `Runbook: docs/runbooks/${id}.md`;
+  'Nothing is down yet, so this can wait for working hours. Risk of two signers: no.';
 
 const anyAlarm = (ids: readonly string[]): Intrinsic =>
   sub(ids.map((id) => 'ALARM("${' + id + '}")').join(' OR '));
@@ -91,7 +91,7 @@ export const stackAlarms = {
       'baton status - Functions that a failover needs were throttled in 2 of 3 minutes, ' +
       "because the account's concurrency is used up. The workflow retries, so failovers take " +
       'longer. With Monitoring=essential, other functions in this Region count too. ' +
-      'Risk of two signers: no. Runbook: docs/runbooks/FunctionThrottled.md',
+      'Risk of two signers: no.',
     math: when(
       'FullMonitoring',
       sumMetrics('throttles', lambdaMetrics('Throttles', criticalFunctions)),
@@ -106,8 +106,7 @@ export const stackAlarms = {
     description:
       'baton status - Functions ended with an error in 3 of 5 minutes. One failed failover ' +
       'causes fewer errors, so suspect a missing permission, a defect or an AWS outage. Risk ' +
-      'of two signers: no. Baton never releases a key after an error. Runbook: ' +
-      'docs/runbooks/FunctionFailing.md',
+      'of two signers: no. Baton never releases a key after an error.',
     math: when(
       'Home',
       when(
@@ -130,10 +129,12 @@ export const stackAlarms = {
     Condition: 'FullAtHome',
     Properties: {
       AlarmName: prefixed('ValidatorNeedsHuman'),
-      AlarmDescription:
+      AlarmDescription: withRunbook(
+        'ValidatorNeedsHuman',
         'baton status - A validator needs attention now. Baton also sends a page that names each ' +
-        'one. This alarm fires even if those pages cannot be sent. Risk of two signers: no. ' +
-        'TwoSignersSuspected fires separately. Runbook: docs/runbooks/ValidatorNeedsHuman.md',
+          'one. This alarm fires even if those pages cannot be sent. Risk of two signers: no. ' +
+          'TwoSignersSuspected fires separately.',
+      ),
       AlarmRule: anyAlarm(validatorAlarms),
       // The survey sees a pause within a minute. After a resume, FleetPaused stays in alarm for two
       // more minutes, which gives the children time to clear.
@@ -150,7 +151,7 @@ export const stackAlarms = {
     Condition: 'FullAtHome',
     Properties: {
       AlarmName: prefixed('FleetNeedsCare'),
-      AlarmDescription: describeMaintenance('FleetNeedsCare'),
+      AlarmDescription: withRunbook('FleetNeedsCare', maintenanceDescription),
       AlarmRule: anyAlarm(maintenanceAlarms),
       ...alarmActions('onAlarm'),
     },
@@ -158,7 +159,7 @@ export const stackAlarms = {
   // It cannot share the composite's name: a change of Monitoring creates one before deleting the other.
   ...alarm('MaintenanceDue', {
     condition: 'EssentialAtHome',
-    description: describeMaintenance('MaintenanceDue'),
+    description: maintenanceDescription,
     metric: batonMetric('MaintenanceDue'),
     minutes: 15,
     missingData: 'notBreaching',

@@ -91,8 +91,7 @@ export const survey = {
     description:
       'baton status - The survey has not completed for 3 minutes. Baton would not notice two ' +
       'signers, silent guards or pending approvals. Risk of two signers: no new risk, but ' +
-      'Baton would not detect it. Check the gates that baton status shows. Runbook: ' +
-      'docs/runbooks/SurveySilent.md',
+      'Baton would not detect it. Check the gates that baton status shows.',
     ...missingHeartbeat('SurveyDone', 'surveys'),
   }),
   // Notifies directly, on the first data point, and nothing suppresses it. It has no OK action,
@@ -102,7 +101,7 @@ export const survey = {
       'baton status - Two nodes of one validator reported an open gate in four checks, 12 s ' +
       'apart. A normal handover never does that. Stop the node that is not the holder ' +
       'immediately. Risk of two signers: YES. This alarm fires on the first data point, even ' +
-      'for paused validators. Runbook: docs/runbooks/TwoSignersSuspected.md',
+      'for paused validators.',
     ...gauge('TwoSigners', 1),
     notify: 'onAlarm',
   }),
@@ -111,38 +110,33 @@ export const survey = {
       'baton status - For 2 minutes, a validator has been in a state that Baton has not resolved ' +
       'by itself. It is in phase FENCING or FENCED with no failover running, an item is ' +
       "unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the " +
-      'status names a cloned node or a suspected double signature. Runbook: ' +
-      'docs/runbooks/NeedsPerson.md',
+      'status names a cloned node or a suspected double signature.',
     ...gauge('NeedsPerson', 2),
   }),
   ...alarm('GuardSilent', {
     description:
       'baton status - The guard of a node has not reported for 3 minutes. The node may be ' +
       'down. A standby without a guard cannot take over. A holder without a guard cannot prove ' +
-      'by itself that it has stopped. Risk of two signers: no. Runbook: ' +
-      'docs/runbooks/GuardSilent.md',
+      'by itself that it has stopped. Risk of two signers: no.',
     ...gauge('GuardsSilent', 3),
   }),
   ...alarm('GuardUnarmed', {
     description:
       'baton status - A guard that should stop signing when it cannot read the lease is not ' +
       'armed in this term. Baton therefore cannot use lapsed as evidence. Risk of two signers: ' +
-      'no. A failover may be slower, but it is no less safe. Runbook: ' +
-      'docs/runbooks/GuardUnarmed.md',
+      'no. A failover may be slower, but it is no less safe.',
     ...gauge('GuardsUnarmed', 15),
   }),
   ...alarm('StandbyNotReady', {
     description:
       'baton status - A standby has been unable to take over for 15 minutes. It is not synced, ' +
-      'lags behind, runs an incompatible build, or reports distress. Risk of two signers: no. ' +
-      'Runbook: docs/runbooks/StandbyNotReady.md',
+      'lags behind, runs an incompatible build, or reports distress. Risk of two signers: no.',
     ...gauge('StandbysNotReady', 15),
   }),
   ...alarm('ApprovalWaiting', {
     description:
       'baton status - A plan or an attestation is waiting for an answer. Nothing moves until ' +
-      'someone answers, and nothing moves if the question expires. Risk of two signers: no. ' +
-      'Runbook: docs/runbooks/ApprovalWaiting.md',
+      'someone answers, and nothing moves if the question expires. Risk of two signers: no.',
     ...gauge('ApprovalWaitingSeconds', 1),
     threshold: ref('ApprovalWaitingSeconds'),
   }),
@@ -151,14 +145,14 @@ export const survey = {
     description:
       'baton status - A validator is jailed, is heading for a penalty, or has another critical ' +
       'duty health condition. Baton has sent an alert that names it, so this alarm notifies ' +
-      'nobody. Risk of two signers: no. Runbook: docs/runbooks/DutyHealthCritical.md',
+      'nobody. Risk of two signers: no.',
     ...gauge('DutyHealthCritical', 2),
   }),
   ...alarm('DutyHealthSilent', {
     description:
       "baton status - The watch runs, but has stopped saving a validator's duty health, or " +
       'cannot publish a critical alert about it. You would not hear of a coming penalty. Risk of ' +
-      'two signers: no. Runbook: docs/runbooks/DutyHealthSilent.md',
+      'two signers: no.',
     ...gauge('DutyHealthSilent', 5),
     notify: 'onAlarmAndOk',
   }),
@@ -169,7 +163,7 @@ export const survey = {
     description:
       'baton status - Every validator is paused, so no failover will start and ' +
       'ValidatorNeedsHuman is suppressed. This alarm notifies nobody. Risk of two signers: no. ' +
-      'TwoSignersSuspected still fires. Runbook: docs/runbooks/FleetPaused.md',
+      'TwoSignersSuspected still fires.',
     math: metricMath('paused', 'FILL(m1, 0)', [batonMetric('FleetPaused', 'Minimum')]),
     minutes: 3,
     breachingMinutes: 1,

@@ -101,8 +101,7 @@ export const table = {
     condition: 'Home',
     description:
       'baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. ' +
-      'Armed guards that cannot read the lease in time stop signing. Risk of two signers: no. ' +
-      'Runbook: docs/runbooks/TableThrottled.md',
+      'Armed guards that cannot read the lease in time stop signing. Risk of two signers: no.',
     // FILL, because alarms on AWS/DynamoDB may keep their state when data is missing, regardless of
     // TreatMissingData.
     math: metricMath('throttles', 'FILL(m1, 0) + FILL(m2, 0)', [
@@ -120,8 +119,7 @@ export const table = {
       'baton status - The lease table is unsafe for one of two reasons. If it has replicas ' +
       'without strong consistency, its conditional writes do not lock: pause every validator ' +
       'first. If it was restored and nobody has adopted it, Baton releases no key. Risk of two ' +
-      'signers: YES, when two Regions write. Do not start a failover. Runbook: ' +
-      'docs/runbooks/TableUnsafe.md',
+      'signers: YES, when two Regions write. Do not start a failover.',
     metric: batonMetric('TableUnsafe'),
     minutes: 1,
     missingData: 'ignore',

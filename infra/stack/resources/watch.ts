@@ -175,7 +175,7 @@ export const watch = {
       'baton status - A watcher has completed no round for 3 minutes. If it is the only one, ' +
       'this stack detects no failure and starts no failover. With several watchers ' +
       '(WatchShards), the others cover its validators. Risk of two signers: no. Guards keep ' +
-      'running without the watch. Runbook: docs/runbooks/WatcherSilent.md',
+      'running without the watch.',
     ...missingHeartbeat('WatchRounds', 'rounds'),
   }),
   ...alarm('ValidatorFailing', {
@@ -183,7 +183,7 @@ export const watch = {
     description:
       'baton status - A validator has been failing for most of 2 minutes, longer than a ' +
       'failover takes. Its policy is watch, an approval is pending, or a failover did not ' +
-      'succeed. Risk of two signers: no. Runbook: docs/runbooks/ValidatorFailing.md',
+      'succeed. Risk of two signers: no.',
     metric: batonMetric('FleetFailing', 'Average'),
     minutes: 2,
     threshold: halfOfOneValidator,
@@ -193,8 +193,7 @@ export const watch = {
     condition: 'Home',
     description:
       'baton status - For most of 3 minutes, too few vantages could tell whether a validator ' +
-      'signs. Baton treats it as alive and starts no failover for it. Risk of two signers: no. ' +
-      'Runbook: docs/runbooks/ChainUnobservable.md',
+      'signs. Baton treats it as alive and starts no failover for it. Risk of two signers: no.',
     metric: batonMetric('FleetUnobservable', 'Average'),
     minutes: 3,
     threshold: halfOfOneValidator,

@@ -110,7 +110,7 @@ export const workflow = {
       'baton status - A failover was refused or has failed. Its message says what ' +
       'happened, who may sign, and what to run next. baton explain EXECUTION shows every step. ' +
       'Risk of two signers: no. Baton releases a key only after proof, even when a failover ' +
-      'fails. Runbook: docs/runbooks/FailoverFailed.md',
+      'fails.',
     condition: 'Home',
     // ExecutionsFailed also counts a denial, and an execution that yields to another.
     metric: batonMetric('FailoversFailed', 'Sum'),
@@ -120,15 +120,13 @@ export const workflow = {
   ...alarm('FailoverTimedOut', {
     description:
       'baton status - A failover ran longer than two days and timed out. A validator may be in ' +
-      'phase FENCING or FENCED, with no node signing. Risk of two signers: no. Runbook: ' +
-      'docs/runbooks/FailoverTimedOut.md',
+      'phase FENCING or FENCED, with no node signing. Risk of two signers: no.',
     ...anyExecution('ExecutionsTimedOut'),
   }),
   ...alarm('FailoverAborted', {
     description:
       'baton status - Someone stopped a failover by hand, so it sent no message. A validator ' +
-      'may be in phase FENCING or FENCED, with no node signing. Risk of two signers: no. ' +
-      'Runbook: docs/runbooks/FailoverAborted.md',
+      'may be in phase FENCING or FENCED, with no node signing. Risk of two signers: no.',
     ...anyExecution('ExecutionsAborted'),
   }),
 } satisfies Resources;

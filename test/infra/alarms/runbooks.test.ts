@@ -140,6 +140,12 @@ describe('descriptions of the alarms', () => {
     expect(description.endsWith(` Runbook: docs/runbooks/${id}.md`)).toBe(true);
     expect(description.length).toBeLessThanOrEqual(1024);
   });
+  test("each links to the stack's copy of its runbook", () => {
+    const url = 'https://wiki.example.com/baton/';
+    for (const [id, { description }] of listAlarms(homeWith({ RunbooksUrl: url }))) {
+      expect(description.split(' ').at(-1)).toBe(`${url}${id}.md`);
+    }
+  });
   test('a description warns of two signers exactly when its runbook does', () => {
     const yes = [...alarms]
       .filter(([, { description }]) => description.includes('signers: YES'))
