@@ -27,12 +27,25 @@ test('polls are recognised by their state', () => {
     ...task('Fence', { state: 'fenced', sentence: 'No power.' }),
   ];
   expect(listOperatorSteps(events)).toHaveLength(2);
-  expect(listOperatorSteps(events, { skipPolls: true })).toMatchObject([{ sentence: 'No power.' }]);
+  expect(listOperatorSteps(events, { pollGapMs: Infinity })).toMatchObject([
+    { sentence: 'No power.' },
+  ]);
+});
+
+test('a long wait is shown at intervals, and its end at once', () => {
+  const events = [0, 3, 6, 9, 12, 15].flatMap((second) =>
+    task('Verify', { state: second < 15 ? 'pending' : 'signing' }).map((event) => ({
+      ...event,
+      atMs: second * 1_000,
+    })),
+  );
+  const steps = listOperatorSteps(events, { pollGapMs: 5_000 });
+  expect(steps.map(({ startedMs }) => startedMs)).toEqual([6_000, 12_000, 15_000]);
 });
 
 test('the poll that gives up is shown, as failed', () => {
   const events = task('Verify', { state: 'exhausted', sentence: 'No signature.' });
-  expect(listOperatorSteps(events, { skipPolls: true })).toMatchObject([{ failed: true }]);
+  expect(listOperatorSteps(events, { pollGapMs: Infinity })).toMatchObject([{ failed: true }]);
 });
 
 test.each([
@@ -124,7 +137,7 @@ describe('the steps that operators see', () => {
   test('omit choices, and what a wait only passes on', () => {
     const output = { state: 'pending', sentence: 'Waiting.' };
     const events = [...task('Fenced', output), ...task('Quarantine', output)];
-    expect(listOperatorSteps(events, { skipPolls: true, nowMs: 9 })).toEqual([
+    expect(listOperatorSteps(events, { pollGapMs: Infinity, nowMs: 9 })).toEqual([
       { ...step, state: 'Quarantine', tookMs: 1 },
     ]);
   });
@@ -147,7 +160,7 @@ describe('the steps that operators see', () => {
   test('include a poll that ended in an error', () => {
     const error = { type: 'TaskFailed', atMs: 0, error: 'Throttled' };
     const events = task('Fence', { state: 'pending' }).toSpliced(1, 0, error);
-    expect(listOperatorSteps(events, { skipPolls: true })).toMatchObject([{ failed: true }]);
+    expect(listOperatorSteps(events, { pollGapMs: Infinity })).toMatchObject([{ failed: true }]);
   });
   test.each([
     ['Reassess', 'amber is off.'],

@@ -158,15 +158,20 @@ interface StepOptions {
 /**
  * Each visit to a state that operators are shown. A later call returns the same entries first, so a
  * command can print the new ones.
- * @param options.skipPolls omits the runs of Fence and Verify that have no result yet.
+ * @param options.pollGapMs omits a run of Fence or Verify that has no result yet, unless this much
+ * time has passed since the previous entry.
  */
 export const listOperatorSteps = (
   events: readonly HistoryEvent[],
-  { nowMs, skipPolls = false }: StepOptions & { readonly skipPolls?: boolean } = {},
-): StepAttempt[] =>
-  readPasses(events, nowMs)
-    .filter(({ isPoll }) => !(skipPolls && isPoll))
-    .map(({ isPoll: _, ...step }) => step);
+  { nowMs, pollGapMs }: StepOptions & { readonly pollGapMs?: number } = {},
+): StepAttempt[] => {
+  const steps: StepAttempt[] = [];
+  for (const { isPoll, ...step } of readPasses(events, nowMs)) {
+    const gapMs = step.startedMs - (steps.at(-1)?.startedMs ?? 0);
+    if (!isPoll || pollGapMs === undefined || gapMs >= pollGapMs) steps.push(step);
+  }
+  return steps;
+};
 
 const continues = (before: Pass | undefined, pass: Pass): before is Pass =>
   before?.state === pass.state &&

@@ -180,7 +180,7 @@ class Drill {
     let firstNew: Signature | null = null;
     const reportSteps = async (): Promise<HistoryEvent[]> => {
       const events = await workflow.history(execution);
-      const steps = listOperatorSteps(events, { skipPolls: true }).filter(
+      const steps = listOperatorSteps(events, { pollGapMs: Infinity }).filter(
         ({ sentence }) => sentence !== '',
       );
 

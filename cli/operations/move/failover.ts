@@ -64,6 +64,8 @@ const maxPolls = 7_200;
 /** Step Functions is eventually consistent, so it may not know a new execution for a moment. */
 const maxMissingPolls = 30;
 const reportAfterFailures = 5;
+/** A step that is still waiting says so at this interval. */
+const waitReminderMs = 20_000;
 
 /** The approval or attestation that this execution is waiting for, if any. */
 export const findOpenQuestion = async (
@@ -158,7 +160,7 @@ export const followExecution = async (
     }
     failures = [];
     const { described, events } = progress;
-    const steps = listOperatorSteps(events);
+    const steps = listOperatorSteps(events, { pollGapMs: waitReminderMs });
     for (const step of steps.slice(printedSteps)) context.output.progress(formatStep(step));
     printedSteps = Math.max(printedSteps, steps.length);
     if (described.status !== 'RUNNING') {
