@@ -5,7 +5,7 @@ import { parseFields } from '../../../core/config/parse-fields.ts';
 import { describeAnswers, type DescribeAnswers } from './describe.ts';
 
 /** The steps that need the operator's consent. */
-const consents = ['single-operator', 'stop', 'moves', 'remove-key'] as const;
+const consents = ['single-operator', 'stop', 'statement-alone', 'moves', 'remove-key'] as const;
 export type Consent = (typeof consents)[number];
 
 const protectAnswers = describeAnswers.extend({

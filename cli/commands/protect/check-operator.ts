@@ -78,12 +78,22 @@ const checkStatement = async (
   return diagnosis.state === 'ok' ? diagnosis : { ...diagnosis, next };
 };
 
+const describeDaemon = ({ answers }: Setup): Diagnosis => {
+  const consent = answers ? ' Add "statement-alone" to confirm, or it may stay down.' : '';
+  return diagnose(
+    'warn',
+    "Baton knows nothing of this daemon's key, and its vantages may not prove that it has stopped.",
+    `Name its key file to each guard, and remove the plain key yourself (docs/guides/other-chains.md#any-systemd-service).${consent}`,
+  );
+};
+
 export const checkOperator = async (setup: Setup, config: ValidatorConfig): Promise<Finding[]> => {
   const diagnoses = {
     'sign-in': await attempt(() => checkSignIn(setup, config)),
     approvers: await checkApprovers(setup, config),
     options: await attempt(() => checkFiles(setup)),
     statement: await checkStatement(setup, config),
+    ...(config.chain.kind === 'systemd' && { daemon: describeDaemon(setup) }),
     'vantages-here': await checkVantages(setup.context, config),
   };
   const subject = { validator: config.id, node: null };

@@ -5,6 +5,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { formatInstallerCommand, type KeyFiles } from '../../../core/guard/key-files.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
+import { exitCodes } from '../../io/exit-codes.ts';
 import { hasHolderHandedOver } from '../../operations/admission/handed-over.ts';
 import { applyAndWait } from '../../operations/hand-over/apply-and-wait.ts';
 import { describeStopLength } from '../../operations/hand-over/wait.ts';
@@ -28,6 +29,7 @@ import {
   requireConsent,
   type Phase,
   type Setup,
+  pauseForConsent,
 } from './phase.ts';
 import { getRecoveryFiles } from './recovery.ts';
 
@@ -167,6 +169,12 @@ const run = async (setup: Setup): Promise<void> => {
       // Nothing can be printed after SIGKILL.
       if (!wasStopped) outage.print();
       return () => handOver(setup, host, holder);
+    },
+    confirmStatement: async (question) => {
+      const isAnswered = answers?.confirm?.includes('statement-alone');
+      if (isAnswered || (await context.confirm(question))) return true;
+      const exitCode = outage.isOngoing ? exitCodes.handedOver : exitCodes.refused;
+      throw pauseForConsent(setup, 'statement-alone', question, exitCode);
     },
     onEnrolled: () => beginOutage(setup, holder, { isEnrolled: true }),
   });

@@ -65,19 +65,29 @@ export class Pause extends Error {
   }
 }
 
-/** @throws Pause unless the operator agrees, or the answers file does. */
-export const requireConsent = async (
-  { context, answers, options }: Setup,
+export const pauseForConsent = (
+  { answers, options }: Setup,
   consent: Consent,
   question: string,
-): Promise<void> => {
-  if (answers ? answers.confirm?.includes(consent) : await context.confirm(question)) return;
-  throw new Pause(
+  exitCode?: number,
+): Pause =>
+  new Pause(
     `This was not confirmed: ${question}`,
     answers
       ? `Add "${consent}" to confirm in ${options.answers}.`
       : 'Answer yes at a terminal, or give --answers FILE.',
+    exitCode,
   );
+
+/** @throws Pause unless the operator agrees, or the answers file does. */
+export const requireConsent = async (
+  setup: Setup,
+  consent: Consent,
+  question: string,
+): Promise<void> => {
+  const { context, answers } = setup;
+  if (answers ? answers.confirm?.includes(consent) : await context.confirm(question)) return;
+  throw pauseForConsent(setup, consent, question);
 };
 
 /** At a terminal, a setting of the stack needs no question unless it affects another validator. */

@@ -43,6 +43,8 @@ export interface WaitOptions extends ApplyOptions, RecoveryOptions {
   readonly checkClient?: CheckOptions['checkClient'];
   /** The caller knows that the hand-over has begun, although no guard may report that. */
   readonly isStopped?: boolean;
+  /** Replaces the terminal for the question that a chain leaves if it cannot confirm the silence. */
+  readonly confirmStatement?: (question: string) => Promise<boolean>;
   readonly onEnrolled?: () => void;
 }
 
@@ -212,9 +214,9 @@ const enrolAndWait = async (
       `${id} will not sign for ${describeStopLength(config)}. Expect an alert about that.`,
     );
   }
+  const question = `${falseAttestationWarning}\nEnrol on your statement alone?`;
   const confirmStatement = async (): Promise<boolean> =>
-    options.yes === true ||
-    context.confirm(`${falseAttestationWarning}\nEnrol on your statement alone?`);
+    options.yes === true || (options.confirmStatement?.(question) ?? context.confirm(question));
   const wait = new HandOverWait(context, config);
   const waitForSilence = async (): Promise<Silence> => {
     if (wouldHalt && !(await confirmStatement())) return 'declined';

@@ -133,6 +133,15 @@ test.each<[string, () => unknown]>([
   expect(await cli.leases().read(hub)).toBeUndefined();
 });
 
+test('a script enrols without proof of silence only if its answers allow that', async () => {
+  world.halts = true;
+  const { exitCode, next } = await run(['stop']);
+  expect([exitCode, next]).toEqual([10, expect.stringContaining('"statement-alone"')]);
+  expect(await cli.leases().read(hub)).toBeUndefined();
+  await run(['stop', 'statement-alone']);
+  expect(await cli.leases().read(hub)).toMatchObject({ holder: amber, term: 1 });
+});
+
 test('a wrong key is not sealed, and one that was is replaced', async () => {
   const other = makeKeyFromSeed(Buffer.alloc(32, 2));
   const keyFile = cli.file('other.json', other.file);

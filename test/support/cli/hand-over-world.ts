@@ -39,6 +39,8 @@ const createWorld = () => ({
   stoppedMs: Infinity,
   /** Something else keeps signing with the key. */
   hasOtherSigner: false,
+  /** The chain halts at the stop for a reason of its own. */
+  halts: false,
   /** From the stop until amber's guard reports that it has handed over. */
   restartMs: 8_000,
   resumesAt: Infinity,
@@ -56,7 +58,7 @@ export let identity = '';
 
 export const toHeight = (ms: number): number => 100 + Math.floor(ms / blockMs);
 const getHead = (): number =>
-  toHeight(world.power >= 34 ? Math.min(world.nowMs, world.stoppedMs) : world.nowMs);
+  toHeight(world.halts || world.power >= 34 ? Math.min(world.nowMs, world.stoppedMs) : world.nowMs);
 const isSigned = (height: number): boolean =>
   world.hasOtherSigner || height <= toHeight(world.stoppedMs) || height >= world.resumesAt;
 
