@@ -2,7 +2,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { guardDynamo } from '../../adapters/aws/clients.ts';
+import { agentRetry } from '../../core/guard/ssm-agent.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { findRenewalSecond } from '../../test/support/ssm-agent.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import type { GuardConfig } from '../config/config.ts';
@@ -63,6 +65,28 @@ test('without credentials a read fails within its timeout, and STS is not called
   for (let read = 0; read < 300; read += 1) expect((await after(0.2))[1]).toBeLessThan(1_001);
   expect(sts.calls).toBeLessThan(12);
 });
+
+test.each([
+  ['as Baton configures it', agentRetry.maxSleepSeconds, true],
+  ['with its own defaults', undefined, false],
+])(
+  'with the SSM agent %s (%s), an outage is over within two minutes: %s',
+  async (_, cap, isSoon) => {
+    const delays: number[] = [];
+    for (const outageSeconds of [340, 3_700, 7_300]) {
+      const { sts, after } = createHarness();
+      const renewalSecond = findRenewalSecond(outageSeconds, cap);
+      Object.assign(sts, { down: true, tookMs: 0 });
+      let second = 0;
+      for (let key = null; key === null; second += 5) {
+        sts.down = second < renewalSecond;
+        [key] = await after(5);
+      }
+      delays.push(second - outageSeconds);
+    }
+    expect(Math.max(...delays) <= 120).toBe(isSoon);
+  },
+);
 
 test('the request after a rejection waits for new credentials, at most once a second', async () => {
   const { after, onRejected } = createHarness();

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import type { Clock } from '../../core/safety/time.ts';
+import { type Clock, durationMs } from '../../core/safety/time.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import type { LocalMachine, ScriptResult } from '../machines.ts';
 import type { Caller } from './server.ts';
@@ -110,4 +110,22 @@ test('a late agent runs a command that has timed out, and a command that runs tw
   expect(ran).toEqual([5_000]);
   expect(await pollStatuses({ whim: { times: 2 } }, [10])).toEqual(['Success Success 4']);
   expect(ran.length).toBe(3);
+});
+
+test('an agent runs five commands at once, and the waiting ones after its next boot', async () => {
+  const clock = new VirtualClock();
+  const machine = createMachine(clock, {
+    reachable: () => clock.monotonicMs() < 5_000 || clock.monotonicMs() >= 200_000,
+    run: async () => {
+      ran.push(clock.monotonicMs());
+      await clock.sleep(durationMs(10_000));
+      return { exitCode: 0, stdout: '', stderr: '' };
+    },
+  });
+  const machines = { get: () => machine };
+  const ssm = new LocalSsm({ machines, clock, documents: { say: document }, visibleAfterMs: 0 });
+  const input = { DocumentName: 'say', InstanceIds: ['i-1'], Comment: 'c', TimeoutSeconds: 30 };
+  for (let sent = 0; sent < 12; sent += 1) await ssm.handle('SendCommand', input, caller);
+  await clock.run(clock.sleep(durationMs(300_000)));
+  expect(ran).toEqual([...Array(5).fill(0), ...Array(5).fill(200_000)]);
 });

@@ -112,11 +112,15 @@ export interface LocalSsmOptions {
 }
 
 const waitReachableMs = durationMs(100);
+/** An agent runs this many commands at once. As many again can wait, and it turns further ones back. */
+const agentWorkers = 5;
 
 export class LocalSsm implements Service {
   readonly target = 'AmazonSSM';
   readonly #options: LocalSsmOptions;
   readonly #commands: CommandLog;
+  /** The commands that the agents have accepted and not finished, oldest first. */
+  readonly #accepted = new Set<SentCommand>();
 
   constructor(options: LocalSsmOptions) {
     this.#options = options;
@@ -128,6 +132,10 @@ export class LocalSsm implements Service {
     const { machines, clock } = this.#options;
     const { agentWakesMs = -Infinity } = getMachineRecord(machines, id);
     return clock.monotonicMs() < agentWakesMs ? undefined : machines.get(id);
+  }
+
+  #listAccepted({ node }: SentCommand): SentCommand[] {
+    return [...this.#accepted].filter((command) => command.node === node);
   }
 
   async #run(
@@ -146,7 +154,7 @@ export class LocalSsm implements Service {
     }
     if (beginsAfterMs > 0) await clock.sleep(durationMs(beginsAfterMs));
     // The service waits for the delivery timeout plus the execution timeout.
-    while (!machine.reachable()) {
+    while (!machine.reachable() || this.#listAccepted(command).length >= 2 * agentWorkers) {
       if (signal?.aborted) return;
       if (clock.monotonicMs() - command.sentMs > limits.deliveryMs + limits.runMs) {
         this.#commands.end(command, 'DeliveryTimedOut');
@@ -155,6 +163,12 @@ export class LocalSsm implements Service {
       await clock.sleep(waitReachableMs);
     }
     command.isStarted = true;
+    this.#accepted.add(command);
+    // A waiting command has no age limit, and outlasts a loss of power.
+    while (this.#listAccepted(command).indexOf(command) >= agentWorkers || !machine.reachable()) {
+      if (signal?.aborted) return;
+      await clock.sleep(waitReachableMs);
+    }
     if (lateMs > 0) {
       this.#commands.end(command, 'ExecutionTimedOut');
       await clock.sleep(durationMs(lateMs));
@@ -162,6 +176,7 @@ export class LocalSsm implements Service {
     const result = await machine
       .run(script, env, limits.runMs)
       .catch(logAndReturn('Running an SSM script', undefined));
+    this.#accepted.delete(command);
     // A machine that went away while the script ran never responds, so the command times out.
     if (result && machine.reachable()) this.#commands.finish(command, result);
     else this.#commands.end(command, 'ExecutionTimedOut');

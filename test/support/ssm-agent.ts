@@ -13,3 +13,15 @@ id=$(${register} "$*")
 echo "key of $id" >Vault/RegistrationKey
 printf '{"ManagedInstanceID":"%s","Region":"%s"}' "$id" "$8" >registration
 `;
+
+/**
+ * When the agent next gets credentials, after an outage that began with a failed renewal at 0. It
+ * pauses for 2^n seconds and up to 20 more, but never for longer than its cap.
+ */
+export const findRenewalSecond = (outageSeconds: number, maxSleepSeconds = 1_800): number => {
+  let second = 0;
+  for (let failures = 0; second < outageSeconds; failures += 1) {
+    second += Math.min(2 ** failures + 20, maxSleepSeconds);
+  }
+  return second;
+};

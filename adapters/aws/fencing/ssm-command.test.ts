@@ -214,7 +214,12 @@ describe('the result', () => {
       'unit not found',
     ],
     ['no more than 300 characters', { StandardOutputContent: 'x'.repeat(301) }, 'x'.repeat(300)],
-    ['nothing', {}, ''],
+    [
+      "the script's last error, and not the line that the agent appends",
+      { StandardErrorContent: 'unit not found\nfailed to run commands: exit status 1' },
+      'unit not found',
+    ],
+    ['a reason even if the script never ran', {}, expect.stringMatching(/\w/)],
   ])('a failure reports %s', async (_, content, reason) => {
     expect(await getResult(invocation('Failed', content))).toEqual({ outcome: 'failed', reason });
   });
