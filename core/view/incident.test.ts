@@ -41,6 +41,7 @@ const lost: Incident = {
 test('the page says what happens to the validators of each mode', () => {
   expect(buildIncidentPage(lost)).toEqual({
     kind: 'trouble',
+    runbook: 'ValidatorFailing',
     page: lost.page,
     subject: wording('amber'),
     message: wording(
@@ -49,7 +50,6 @@ test('the page says what happens to the validators of each mode', () => {
       'hub-1, hub-4',
       'baton failover VALIDATOR',
       'baton status',
-      'docs/runbooks/ValidatorFailing.md',
     ),
   });
 });

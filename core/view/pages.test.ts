@@ -51,7 +51,6 @@ describe('the pages that are due', () => {
     '61',
     '43',
     'baton failover hub-1',
-    'docs/runbooks/ValidatorFailing.md',
   );
 
   test('include a validator that has been down for 45 s', () => {
@@ -63,6 +62,7 @@ describe('the pages that are due', () => {
         members: [expect.objectContaining(member)],
         notice: {
           kind: 'trouble',
+          runbook: 'ValidatorFailing',
           page: getKey(),
           validator: 'hub-1',
           subject: wording('hub-1'),
@@ -87,6 +87,7 @@ describe('the pages that are due', () => {
         members: all.map((member): unknown => expect.objectContaining(member)),
         notice: {
           kind: 'trouble',
+          runbook: 'ValidatorFailing',
           page: getKey(),
           subject: wording(title),
           message: wording(title, 'hub-1, hub-2, hub-3', 'baton status', message),

@@ -51,7 +51,7 @@ describe('a decision', () => {
       quorum: 1,
       execution: run('one'),
       validator: v,
-      sentence: wording(alex, 'hub-1'),
+      sentence: wording('alex', 'hub-1'),
     });
     expect(world.approvals.get(id)?.decisions).toEqual([
       { by: alex, answer: 'approve', atMs: nowMs },
@@ -311,7 +311,7 @@ describe('approvers are notified of a decision', () => {
         validator: v,
         execution: run('one'),
         subject: wording('hub-1', 'pending'),
-        message: wording(alex, 'hub-1'),
+        message: wording('alex', 'hub-1'),
       },
     ]);
     await submitting(sam, { answer: 'deny' });

@@ -172,13 +172,11 @@ describe('registering a hybrid machine', () => {
     expect(await setup.activate('cedar', 'node')).toEqual({ id: 'new', code: 'secret' });
     expect(sent).toEqual([list, create, create]);
   });
-  test('replaces the unused activations of exactly that name, from every page', async () => {
+  test('replaces the activations of exactly that name, from every page', async () => {
     const { sent, setup } = setupWith(
       { ActivationList: [activation('a1'), activation('other', 'cedar-2')], NextToken: 'next' },
       { ActivationList: [activation(), activation('a2')] },
-      listAgents(),
       {},
-      listAgents(),
       {},
       created,
     );
@@ -186,9 +184,7 @@ describe('registering a hybrid machine', () => {
     expect(sent).toEqual([
       list,
       request('DescribeActivations', { Filters, NextToken: 'next' }),
-      queryAgent('ActivationIds', 'a1'),
       request('DeleteActivation', { ActivationId: 'a1' }),
-      queryAgent('ActivationIds', 'a2'),
       request('DeleteActivation', { ActivationId: 'a2' }),
       create,
     ]);
