@@ -196,7 +196,12 @@ export const fullParts: readonly CiPart[] = [
     name: 'deploy',
     description: 'the template, its permissions and the built functions',
     needs: ['python3-venv', 'shellcheck', 'systemd', 'venv'],
-    jobs: [{ command: npm('check:deploy') }],
+    jobs: [
+      { command: npm('check:deploy') },
+      {
+        command: `env PATH="$PWD/.cache/venv/bin:$PATH" SAM_CLI_TELEMETRY=0 ${npm('sam:build', '--build-dir .cache/ci/sam-build')}`,
+      },
+    ],
   },
   {
     name: 'localstack',

@@ -127,5 +127,5 @@ test('an agent runs five commands at once, and the waiting ones after its next b
   const input = { DocumentName: 'say', InstanceIds: ['i-1'], Comment: 'c', TimeoutSeconds: 30 };
   for (let sent = 0; sent < 12; sent += 1) await ssm.handle('SendCommand', input, caller);
   await clock.run(clock.sleep(durationMs(300_000)));
-  expect(ran).toEqual([...Array(5).fill(0), ...Array(5).fill(200_000)]);
+  expect(ran).toEqual([0, 0, 0, 0, 0, 200_000, 200_000, 200_000, 200_000, 200_000]);
 });

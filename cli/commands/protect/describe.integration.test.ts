@@ -423,8 +423,10 @@ describe('a second run', () => {
     await run(both);
   });
 
-  test('does nothing once everything is there', async () => {
-    expect(await run([])).toEqual({ questions: [], connections: [], text: '' });
+  test('asks and changes nothing once everything is there', async () => {
+    const before = [readFileSync(file, 'utf8'), readGuards()];
+    expect(await run([])).toMatchObject({ questions: [], connections: [] });
+    expect([readFileSync(file, 'utf8'), readGuards()]).toEqual(before);
   });
 
   test('replaces the files of a run that ended before it wrote validators.yaml', async () => {

@@ -112,7 +112,7 @@ describe('with an endpoint', () => {
       vantages: [{ name: 'east-example' }, { name: 'west-example' }],
       policy: {
         mode: 'approve',
-        approvers: ['role/baton-approver'],
+        approvers: ['role/baton-approver', 'permission-set/baton-approver'],
         evidence: ['relinquished', 'stopped', 'powered-off'],
         onControlPlaneLoss: 'hold',
         powerOn: true,
@@ -396,7 +396,10 @@ describe('the policy', () => {
   test('one person alone gets the operator’s role, and the command that allows it', async () => {
     const { json, printed } = await run({ ...online, approvers: 'one' }, { stackName: 'ours' });
     expect(linesWith(printed, /^one: /)).toMatchSnapshot();
-    expect(read().policy).toMatchObject({ approvers: ['role/ours-operator'], quorum: 1 });
+    expect(read().policy).toMatchObject({
+      approvers: ['role/ours-operator', 'permission-set/ours-operator'],
+      quorum: 1,
+    });
     expect(json.commands[0]).toBe('sam deploy --parameter-overrides SingleOperator=true');
     expect(json.commands.join()).not.toMatch(/custodian|requester/);
   });
@@ -420,7 +423,7 @@ describe('the policy', () => {
   test('an inconsistent policy and unsafe timing are asked again', async () => {
     const { printed } = await run({
       ...advanced,
-      'policy.approvers': ['', 'role/baton-approver, user/robin'],
+      'policy.approvers': ['role/baton-approver', 'role/baton-approver, user/robin'],
       'policy.quorum': ['2', '2'],
       change: ['y', 'y', 'n'],
       'timing.leaseMs': '5000',

@@ -1,16 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { generateIdentity } from 'age-encryption';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { parse, stringify } from 'yaml';
 import { protectJson } from '../../../cli/commands/protect/json.ts';
 import { Hosts } from '../../../cli/commands/protect/hosts.ts';
 import type { ProtectOptions, Setup } from '../../../cli/commands/protect/phase.ts';
 import { protect } from '../../../cli/commands/protect/protect.ts';
 import { prepareStandbys } from '../../../cli/commands/protect/standby-clients.ts';
 import type { SshHost } from '../../../cli/operations/ssh/host.ts';
-import { BatonError } from '../../../core/errors.ts';
+import type { BatonError } from '../../../core/errors.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import * as cli from '../../support/cli/cli-harness.ts';
 import {
@@ -104,7 +102,7 @@ test('a wrong setting of the client shows before the question', async () => {
 test('a colleague without any file finishes a hand-over that has failed halfway', async () => {
   installer.failsHalfway = true;
   await expect(run(['stop'])).rejects.toMatchObject({
-    fix: expect.stringContaining('--hand-back'),
+    fix: expect.stringContaining('--hand-back') as string,
   });
   for (const file of [path, inFolder('hub-1.key.age'), inFolder('hub-1.identity.txt')])
     rmSync(file);

@@ -180,13 +180,17 @@ describe('locateKey', () => {
     expect(await locate(holder)).toEqual({ keyFile: holder.keyFiles[0] });
   });
 
-  test('takes one of several identical files, but none of two different ones', async () => {
+  test('takes one of several identical files, and two different ones only on Solana', async () => {
     const holder = await createKeyHolder(clientKeys.Solana);
     const second = writeFile(join(holder.root, 'voter.json'), toSolanaFile(hubKey));
     const files = holder.report([...holder.keyFiles, second]);
     expect(await locate(holder, files)).toEqual({ keyFile: holder.keyFiles[0] });
     writeFile(second, toSolanaFile(makeKeyFromSeed(Buffer.alloc(32, 9))));
-    expect(await locate(holder, files)).toBeUndefined();
+    expect(await locate(holder, files)).toEqual({
+      keyFile: holder.keyFiles[0],
+      moreFiles: [second],
+    });
+    expect(await locateKey(holder.host, makeConfig(), files)).toBeUndefined();
   });
 
   test('finds nothing if a configured keystore is missing', async () => {
