@@ -24,7 +24,8 @@ export const answer: Task<
   | 'metrics'
   | 'notify'
   | 'singleOperator'
-> = (input, deps, signal) => recordDecision({ ...input, noticeMs: durationMs(4_000) }, deps, signal);
+> = (input, deps, signal) =>
+  recordDecision({ ...input, noticeMs: durationMs(4_000) }, deps, signal);
 
 /** A response hides AWS's own message from an operator, but the self-test is there to quote it. */
 const answerWithExceptions: typeof answer = async (input, ...rest) => {
