@@ -22,7 +22,7 @@ import {
   type Discovery,
   type DiscoveryQuery,
 } from '../../core/guard/discovery.ts';
-import { KeyWalk } from '../hand-over/key-walk.ts';
+import { KeyWalk } from './key-walk.ts';
 import { createLaunchHost, type LaunchHost } from '../launch/host.ts';
 import { inspectAgent } from './agent.ts';
 import { identifyMachine } from './machine.ts';

@@ -7,7 +7,7 @@ import type {
 } from '../../chains/interface/node/layout.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { pluralize } from '../../core/format.ts';
-import { KeyWalk } from './key-walk.ts';
+import { KeyWalk } from '../discovery/key-walk.ts';
 
 /** Keys that are not this validator's. No lease covers them, so another machine may sign with them. */
 

@@ -14,7 +14,7 @@ import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { readHighestTerm } from '../state/term-file.ts';
 import { ForeignKeySearch } from './foreign-keys.ts';
-import { KeyWalk, type FoundFile } from './key-walk.ts';
+import { KeyWalk, type FoundFile } from '../discovery/key-walk.ts';
 import { readMarker } from '../state/marker.ts';
 import { readRecord } from './record.ts';
 import { readSettings, settingsByPath } from './settings.ts';

@@ -9,7 +9,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { listParents } from '../machine/machine-facts.ts';
 import type { Inventory } from './inventory.ts';
-import { KeyWalk, readSmallFile, type FoundFile } from './key-walk.ts';
+import { KeyWalk, readSmallFile, type FoundFile } from '../discovery/key-walk.ts';
 import { readMarker } from '../state/marker.ts';
 import { getKeptFolder, isReversible, listKeptFiles, readRecord } from './record.ts';
 import { getReplacedFolder } from './replace.ts';

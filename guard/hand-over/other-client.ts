@@ -10,7 +10,7 @@ import type { Obstacle, Outsider } from '../../chains/interface/node/launch.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { ownSetupFile, type Inventory } from './inventory.ts';
-import { KeyWalk, type FoundFile } from './key-walk.ts';
+import { KeyWalk, type FoundFile } from '../discovery/key-walk.ts';
 import { isRunning, type NodeMachine } from './machine.ts';
 
 /**

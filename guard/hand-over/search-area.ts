@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { listClientFolder, resolveLinks } from '../../adapters/os/client-files.ts';
 import type { ClientLaunch } from '../../chains/interface/node/launch.ts';
-import { isSystemFolder } from './key-walk.ts';
+import { isSystemFolder } from '../discovery/key-walk.ts';
 
 /** Which folders the search for copies covers. */
 
