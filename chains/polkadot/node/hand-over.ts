@@ -21,7 +21,8 @@ const inspectionMs = durationMs(10_000);
 const unpackRecovered = (recovered: Buffer, context: RecoveryContext): RecoveredKey => {
   const { config, layout, taken } = context;
   const keys = parseSessionKeys(recovered, parseNode(config.chain).sessionKeys ?? '');
-  const [keystore] = [...taken.map(dirname), ...layout.unusedPlaces];
+  const takenFile = taken[0];
+  const keystore = takenFile === undefined ? layout.unusedPlaces[0] : dirname(takenFile);
   if (keystore === undefined) {
     throw refuse("the node's own keystore was not found", 'Add --home DIR with its base path.');
   }

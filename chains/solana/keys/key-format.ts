@@ -60,8 +60,9 @@ const read = (text: string): ParsedKey | null => {
 const joinFiles: KeyFormat['joinFiles'] = (texts, { chain }) => {
   const byAddress = new Map(texts.map((text) => [read(text)?.publicKey, text]));
   const identity = byAddress.get(parseConfig(chain).identity);
-  const [voter = identity, ...others] = [...byAddress.values()].filter((text) => text !== identity);
-  if (identity && others.length === 0) return `{"identity": ${identity}, "voter": ${voter}}`;
+  const voters = [...byAddress.values()].filter((text) => text !== identity);
+  const voter = voters[0] ?? identity;
+  if (identity && voters.length <= 1) return `{"identity": ${identity}, "voter": ${voter}}`;
   throw new BatonError(
     'KeyInvalid',
     'the client loads other keys than its identity and one voter',

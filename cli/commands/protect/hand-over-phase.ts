@@ -127,9 +127,10 @@ const askToStop = async (setup: Setup, holder: Holder): Promise<void> => {
     `${config.id} will not sign for ${describeStopLength(config)}. Expect an alert about that.`,
     `To undo the stop, press Ctrl-C, and run ${formatHandBack(holder)}`,
   ];
-  for (const line of [...(outage.isOngoing ? [] : cost), ...(answers ? [] : [statement])]) {
-    context.output.progress(line);
+  if (!outage.isOngoing) {
+    for (const line of cost) context.output.progress(line);
   }
+  if (!answers) context.output.progress(statement);
   const question = outage.isOngoing
     ? `Let ${config.id} sign through Baton?`
     : `Stop ${config.id} on ${config.holder} now?`;
