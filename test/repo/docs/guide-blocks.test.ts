@@ -24,7 +24,9 @@ describe.each([
   });
 
   test('has commands under the headings that its rig test follows', () => {
-    const headings = findNames(/guide\.steps?\((['"])(?<name>.+?)\1/g);
+    const headings = findNames(
+      /(?:guide\.steps?\(|(?:signer|keymanager|wayBack): )(['"])(?<name>.+?)\1/g,
+    );
     expect(headings).not.toEqual([]);
     for (const heading of headings) expect(guide.steps(heading)).not.toEqual([]);
   });

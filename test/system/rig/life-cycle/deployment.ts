@@ -10,6 +10,8 @@ import type { SetUp } from './set-up.ts';
 /** One row of the life cycle on the rig. */
 export interface Deployment {
   readonly arrangement: Arrangement;
+  /** Otherwise the operator types the single commands. */
+  readonly usesProtect: boolean;
   readonly row: RigRow;
   readonly station: Workstation;
   readonly operator: Operator;
@@ -36,5 +38,6 @@ export const startDeployment = async (
   const create = (node: NodeName): Machine => new Machine({ ...shared, name: node });
   const isAlone = arrangement === 'one-node' || arrangement === 'refused';
   const machines = [create('amber'), ...(isAlone ? [] : [create('birch')])] as const;
-  return { arrangement, row, station, operator, setUp, machines };
+  const usesProtect = arrangement !== 'active-active' && arrangement !== 'stash';
+  return { arrangement, usesProtect, row, station, operator, setUp, machines };
 };

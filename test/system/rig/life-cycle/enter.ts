@@ -7,25 +7,21 @@ import { matchClient } from './set-up.ts';
 
 /** From an empty account to a protected validator, with the manual's single commands. */
 
-const readManual = ({ setUp, machines }: Deployment): Guide => {
+const readManual = ({ setUp }: Deployment): Guide => {
   const manual = Guide.read('docs/reference/set-up-commands.md');
   manual.substitute({
     'hub-1': setUp.validator,
     'gaiad.service': setUp.unit,
-    'amber birch': machines.map(({ name }) => name).join(' '),
     // Baton cannot compare a raw key.
     ...(setUp.sealFlags?.includes('--raw') && {
       'ok  recovery  hub-1.key.age opens, and holds the sealed key.': 'warn recovery … opens',
-    }),
-    ...(machines.length === 1 && {
-      'hub-1/birch: its guard is installed and reporting.': '…',
     }),
   });
   return manual;
 };
 
 export const deploy = async (deployment: Deployment): Promise<void> => {
-  const { row, station, operator, setUp, machines } = deployment;
+  const { usesProtect, row, station, operator, setUp, machines } = deployment;
   await operator.type(`baton eject . --region ${homeSite.region} --email operator@example.com`);
   await station.startAccount({ allSchedules: true });
   for (const machine of machines) {
@@ -33,7 +29,7 @@ export const deploy = async (deployment: Deployment): Promise<void> => {
     await machine.boot();
     await station.attach(machine.name, row.isOutsideEc2 ? `m${machine.id}` : machine.id, machine);
     await station.allowSsh(machine.name);
-    if (!row.usesProtect) station.aws.inventory.restartsAgent.add(machine.id);
+    if (!usesProtect) station.aws.inventory.restartsAgent.add(machine.id);
     await setUp.installClient(machine);
   }
   if (row.usesIdentityCenter) await station.useIdentityCenter('two');
@@ -57,7 +53,6 @@ export const prepare = async (deployment: Deployment): Promise<void> => {
   const manual = readManual(deployment);
   const run = await readRun(deployment);
   const added = await operator.follow(manual.step('Install the guards'));
-  for (const machine of machines) await setUp.afterGuard?.(machine);
   const [, forStandby] = /birch: .*If it is a standby.*\s+(sudo .*)/.exec(added) ?? [];
   if (forStandby) await machines[1]?.type(forStandby);
   await operator.follow(manual.step('Install the guards', 1));
@@ -80,27 +75,11 @@ export const handOver = async (deployment: Deployment): Promise<void> => {
     onOutput: (text) => text.includes(command) && printed.resolve(),
   });
   assert.equal(await Promise.race([applying, printed.promise]), undefined);
-  await setUp.beforeHandOver?.(holder);
-  await holder.type(`${command} ${setUp.handOverFlags ?? ''}`);
+  await holder.type(command);
   const output = await applying;
   await holder.type(`rm -rf /var/lib/baton/${setUp.validator}/hand-over/[0-9]*`);
   // Nothing signs before it has members, and no key ever moves.
   if (deployment.arrangement === 'active-active') return;
   operator.compare(apply, output);
   await operator.follow(manual.step('Switch over'));
-};
-
-export const beRefused = async (deployment: Deployment): Promise<void> => {
-  const {
-    operator,
-    setUp,
-    machines: [holder],
-  } = deployment;
-  const describe = async (): Promise<string[]> => [
-    await readRun(deployment),
-    await holder.must(`systemctl cat ${setUp.unit}; grep -rl '"crypto"' /home | sort`),
-  ];
-  const before = await describe();
-  assert.match(await operator.type('baton node add amber', { exitCode: 6 }), /Rocket Pool/);
-  assert.deepEqual(await describe(), before);
 };

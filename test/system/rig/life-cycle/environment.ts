@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { waitForSigners } from '../../../support/life-cycle/check.ts';
 import type { Environment, FleetStatus, MachineEvent } from '../../../support/life-cycle/life.ts';
 import type { Deployment } from './deployment.ts';
-import { beRefused, deploy, handOver, prepare, watch } from './enter.ts';
+import { deploy, handOver, prepare, watch } from './enter.ts';
 import type { Machine } from './machine.ts';
-import { finishProtecting, protectUntilHandedOver } from './protect.ts';
+import { beRefused, finishProtecting, protectUntilHandedOver } from './protect.ts';
 import { matchClient } from './set-up.ts';
 
 /** The life cycle's machines and commands on the rig. */
@@ -52,13 +52,13 @@ const reboot = async (machine: Machine): Promise<void> => {
 };
 
 export const toEnvironment = (deployment: Deployment): Environment => {
-  const { arrangement, row, station, operator, setUp, machines } = deployment;
+  const { arrangement, usesProtect, station, operator, setUp, machines } = deployment;
   const { validator } = setUp;
   const [amber, ...standbys] = machines;
   const getMachine = (node: string): Machine =>
     machines.find(({ name }) => name === node) ?? assert.fail(`there is no machine ${node}`);
-  let isProtecting = row.usesProtect === true;
-  const identity = row.usesProtect ? `${validator}.identity.txt` : 'identity.txt';
+  let isProtecting = usesProtect;
+  const identity = usesProtect ? `${validator}.identity.txt` : 'identity.txt';
   const environment: Environment = {
     nodes: [amber.name, ...standbys.map(({ name }) => name)],
     eventually,
@@ -74,7 +74,7 @@ export const toEnvironment = (deployment: Deployment): Environment => {
     },
     handOver: async () => {
       if (arrangement === 'refused') return beRefused(deployment);
-      if (row.usesProtect) return protectUntilHandedOver(deployment);
+      if (usesProtect) return protectUntilHandedOver(deployment);
       await prepare(deployment);
       await handOver(deployment);
     },

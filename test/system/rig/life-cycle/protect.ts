@@ -11,11 +11,12 @@ const ownCredentials = '[default]\naws_access_key_id=OF-A-BACKUP\naws_secret_acc
 /** @returns the phase at which the command has paused, if any. */
 const protect = async (
   deployment: Deployment,
-  confirm: readonly string[],
+  consents: readonly string[],
 ): Promise<string | undefined> => {
   const { operator, setUp, machines } = deployment;
   const nodes = machines.map(({ name }) => ({ name }));
   const statement = 'Only on amber, and it was never copied.';
+  const confirm = setUp.isDaemon ? [...consents, 'statement-alone'] : consents;
   operator.write('protect.json', JSON.stringify({ nodes, statement, confirm }));
   const command = `baton protect ${setUp.validator} --answers protect.json --json >result.json`;
   const output = await operator.type(`${command}; echo "exit $?"; cat result.json`);
@@ -49,11 +50,37 @@ export const protectUntilHandedOver = async (deployment: Deployment): Promise<vo
   if (machines.length === 1) assert.equal(await protect(deployment, allConsents), undefined);
 };
 
+const removePlainKeyByHand = async (deployment: Deployment): Promise<void> => {
+  const { operator, machines } = deployment;
+  assert.equal(await protect(deployment, allConsents), 'remove-key');
+  const { next } = protectJson.parse(JSON.parse(operator.read('result.json')));
+  await machines[0].type(`rm ${/offline storage: (.*)/.exec(next ?? '')?.[1]}`);
+};
+
 export const finishProtecting = async (
   deployment: Deployment,
   approve: () => Promise<void>,
 ): Promise<void> => {
   assert.equal(await protect(deployment, allConsents), 'switchover');
   await approve();
+  if (deployment.setUp.isDaemon) await removePlainKeyByHand(deployment);
   assert.equal(await protect(deployment, allConsents), undefined);
+};
+
+export const beRefused = async (deployment: Deployment): Promise<void> => {
+  const {
+    operator,
+    setUp,
+    machines: [holder],
+  } = deployment;
+  const describe = async (): Promise<string[]> => [
+    await readRun(deployment),
+    await holder.must(`systemctl cat ${setUp.unit}; grep -rl '"crypto"' /home | sort`),
+  ];
+  const before = await describe();
+  assert.match(
+    await operator.type(`baton protect ${setUp.validator}`, { exitCode: 7 }),
+    /Rocket Pool/,
+  );
+  assert.deepEqual(await describe(), before);
 };

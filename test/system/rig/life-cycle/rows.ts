@@ -23,8 +23,6 @@ export interface RigRow {
   readonly build: (installation: string) => Promise<unknown>;
   start(options: SetUpOptions): Promise<SetUp>;
   readonly runsContainers?: boolean;
-  /** Otherwise the operator types the single commands. */
-  readonly usesProtect?: boolean;
   readonly usesIdentityCenter?: boolean;
   /** The machine is also removed once, and added again. */
   readonly isOutsideEc2?: boolean;
@@ -46,7 +44,6 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
   'cometbft-one-node': {
     ...cometbft,
     start: (options) => startCometbft(options, 'one-node'),
-    usesProtect: true,
     isOutsideEc2: true,
   },
   'cometbft-two-nodes': { ...cometbft, start: (options) => startCometbft(options, 'standby') },
@@ -58,12 +55,11 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
   'ethereum-keymanager': { ...prysm, start: (options) => startEthereum(options, 'keymanager') },
   'eth-docker': { ...docker, start: startEthDocker },
   'rocket-pool': { ...docker, start: startRocketPool },
-  solana: { ...fake, start: startSolana, usesProtect: true, lacksRealClient: !isAgaveBuilt() },
+  solana: { ...fake, start: startSolana, lacksRealClient: !isAgaveBuilt() },
   'near-producer': { ...fake, start: (options) => startNear(options, 'producer') },
   'near-endorser': {
     ...fake,
     start: (options) => startNear(options, 'endorser'),
-    usesProtect: true,
     usesIdentityCenter: true,
   },
   'polkadot-insert-key': { ...fake, start: (options) => startPolkadot(options, 'insert-key') },

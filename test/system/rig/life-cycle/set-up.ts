@@ -31,8 +31,9 @@ export interface SetUp extends Witness {
   readonly binds: readonly (readonly [from: string, to: string])[];
   /** What follows `baton seal VALIDATOR`, in a row with the single commands. */
   readonly sealFlags?: string;
-  readonly handOverFlags?: string;
-  /** Writes validators.yaml, the guards' files and the key to the operator's folder. */
+  /** Baton can neither compare the key, nor see on the chain that it has fallen silent. */
+  readonly isDaemon?: boolean;
+  /** Writes validators.yaml and the guards' files, and any key that `sealFlags` names. */
   writeFiles(): void | Promise<void>;
   /** Installs the client as it runs before Baton. Only amber has the key. */
   installClient(machine: Machine): Promise<void>;

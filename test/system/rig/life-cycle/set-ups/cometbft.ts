@@ -108,7 +108,7 @@ export const startCometbft = async (
       for (const name of Object.keys(machineIds)) {
         operator.write(`guards/${name}/hub-1.json`, guide.file('guards/birch/hub-1.json'));
       }
-      operator.write(keyFile, net.key);
+      if (arrangement === 'active-active') operator.write(keyFile, net.key);
     },
     installClient: async (machine) => {
       const source = net.homes[machine.name === 'amber' ? active : standby]?.dir ?? '';

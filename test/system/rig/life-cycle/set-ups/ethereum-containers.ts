@@ -108,10 +108,6 @@ export const startEthDocker = async (options: SetUpOptions): Promise<SetUp> => {
       await machine.type(`sudo -u staker cp -r /opt/site ${folder}/.eth`);
       await startWithKeys(machine);
     },
-    afterGuard: async (machine) => {
-      if (machine.name === 'amber') return;
-      await operator.follow(guide.step("Start the standby's client"), machine);
-    },
     beforeHandOver: (amber) => configure(amber, true),
     goBack: async (holder, recovered) => {
       await operator.follow(guide.step('Back to a wallet'));

@@ -74,7 +74,6 @@ export const startEthereumNetwork = async (dir: string) => {
       ...createWitness(net, recorders),
       validator: 'pool-1',
       unit: 'prysm-validator.service',
-      sealFlags: `--key-file ${site}/validator_keys --password-file ${site}/password.txt`,
       binds: [
         [programs.validator, '/usr/local/bin/validator'],
         [site, '/opt/site'],

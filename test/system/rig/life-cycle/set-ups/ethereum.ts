@@ -63,10 +63,6 @@ export const startEthereum = async (
       await operator.follow(guide.step(headings.signer), machine);
       if (mode === 'keymanager') await operator.follow(guide.step(headings.keymanager), machine);
     },
-    afterGuard: async (machine) => {
-      if (machine.name === 'amber') return;
-      await operator.follow(guide.step("Start the standby's client"), machine);
-    },
     beforeHandOver: async (amber) => installUnit(amber, headings[mode]),
     goBack: async (holder, recovered) => {
       assert.deepEqual([...recorders.birch.registered], [feeRecipient]);

@@ -125,14 +125,12 @@ export const startLightning = async ({ installation, operator }: SetUpOptions): 
       [join(net.folder, 'btcd.cert'), '/opt/btcd.cert'],
       [examples, '/usr/local/lib/baton'],
     ],
-    sealFlags: '--key-file password --raw',
-    handOverFlags: `--key-file ${passwordFile}`,
+    isDaemon: true,
     writeFiles: () => {
       operator.write('validators.yaml', guide.block('Lightning', 'yaml'));
       for (const name of Object.keys(machineIds)) {
         operator.write(`guards/${name}/ln-1.json`, guide.block('Lightning', 'json'));
       }
-      operator.write('password', password);
     },
     installClient: async (machine) => {
       for (const url of [east, `https://${net.etcd}`, `https://${net.rpc}`]) machine.forward(url);
@@ -148,9 +146,8 @@ export const startLightning = async ({ installation, operator }: SetUpOptions): 
       if (machine.name === 'amber') await machine.type(`systemctl enable --now ${names.unit}`);
     },
     afterGuard: async (machine) => {
-      const isHolder = machine.name === 'amber';
-      await machine.runInstaller(names, `--key-file ${isHolder ? passwordFile : guardedFile}`);
-      if (!isHolder) await machine.runInstaller(names, '--hand-over');
+      const keyFile = machine.name === 'amber' ? passwordFile : guardedFile;
+      await machine.runInstaller(names, `--key-file ${keyFile}`);
     },
     beforeHandOver: (amber) => configure(amber),
     goBack: (holder, key) => operator.handBack(names, holder, () => configure(holder, key)),

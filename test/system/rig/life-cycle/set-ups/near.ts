@@ -52,16 +52,13 @@ export const startNear = async (
     ...names,
     ...network.witness,
     binds: [[getFakeClient(installation), names.program]],
-    sealFlags: `--key-file ${keyFile}`,
-    writeFiles: () => {
-      operator.write(keyFile, JSON.stringify(chain.key));
-      return operator.init({
+    writeFiles: () =>
+      operator.init({
         ...names,
         shown: Guide.read('docs/guides/other-chains.md').block('NEAR', 'yaml'),
         vantages: vantages.map(({ url }) => url),
         guard: { accountId, publicKey, home },
-      });
-    },
+      }),
     installClient: async (machine) => {
       writeTimeline(machine, network.timeline);
       machine.write(`/etc/systemd/system/${names.unit}`, unit);

@@ -91,9 +91,9 @@ export const startPolkadot = async (
     ...network.witness,
     ...(isDistinct ? { registerKeys } : { beforeHandOver: (amber) => configure(amber) }),
     binds: [[getFakeClient(installation), names.program]],
-    sealFlags: `--key-file keys.json${isDistinct ? ' --raw' : ''}`,
+    sealFlags: '--key-file any.txt --raw',
     writeFiles: () => {
-      operator.write('keys.json', JSON.stringify({ keys: isDistinct ? [] : ownKeys }));
+      if (isDistinct) operator.write('any.txt', 'No key moves.');
       return operator.init({
         ...names,
         shown: `${guide.block('Polkadot', 'yaml')}timing: {verifyDeadlineMs: 900000}`,
@@ -115,10 +115,12 @@ export const startPolkadot = async (
     afterGuard: async (machine) => {
       if (!isDistinct && machine.name === 'birch') await configure(machine);
     },
-    goBack: (holder, recovered) =>
-      operator.handBack(names, holder, async () => {
-        await configure(holder, (JSON.parse(recovered) as { keys: Keys }).keys);
+    goBack: (holder, recovered) => {
+      const follow = async (): Promise<void> => {
+        await configure(holder, []);
         await network.waitForBlocks(11);
-      }),
+      };
+      return operator.handBack(names, holder, follow, isDistinct ? undefined : recovered);
+    },
   };
 };
