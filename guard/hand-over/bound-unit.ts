@@ -104,10 +104,13 @@ export const boundSetup: ClientSetup = {
   },
 
   planWayBack: async (machine, input) => {
-    const restore = input.options.keyFiles.length > 0 ? planRecoveredKey(machine, input) : null;
-    return () => {
-      unlinkDaemonKey(machine, input.record);
-      return restore?.();
+    const unlink = (): void => unlinkDaemonKey(machine, input.record);
+    if (input.options.keyFiles.length === 0) return { disconnect: unlink };
+    const { restore, setting } = planRecoveredKey(machine, input);
+    const disconnect = (): void => {
+      unlink();
+      restore();
     };
+    return { disconnect, keyInstruction: setting };
   },
 };

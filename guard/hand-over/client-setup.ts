@@ -11,6 +11,13 @@ export interface WayBackInput {
   readonly options: HandOptions;
 }
 
+export interface WayBackPlan {
+  /** Undoes `connect`, once the sign state and the kept files are back. */
+  readonly disconnect: () => void;
+  /** Tells the operator with which setting the client loads its key. */
+  readonly keyInstruction?: string;
+}
+
 /** How the hand-over ties a client's unit to its guard. */
 export interface ClientSetup {
   /** Whether the unit stops with its guard. */
@@ -22,9 +29,6 @@ export interface ClientSetup {
   isConnected(machine: NodeMachine, inventory: Inventory): boolean;
   /** The client is stopped, and its key has moved. */
   connect(machine: NodeMachine, inventory: Inventory, record: HandOverRecord): Promise<void>;
-  /**
-   * Refuses, or returns what undoes `connect` once the sign state and the kept files are back. That
-   * may return the setting with which the client loads its key.
-   */
-  planWayBack(machine: NodeMachine, input: WayBackInput): Promise<() => string | void>;
+  /** Refuses what would make the way back fail, and changes nothing. */
+  planWayBack(machine: NodeMachine, input: WayBackInput): Promise<WayBackPlan>;
 }

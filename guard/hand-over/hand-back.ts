@@ -191,14 +191,13 @@ const giveKeyBack = async (
   const wayBack = await describeWayBack(machine, record, lease);
   await transfer.checkWayBack(toTransferContext(machine, inventory, options.state), wayBack);
   const input = { inventory, record, lease, options };
-  const disconnect = await getClientSetup(config).planWayBack(machine, input);
+  const plan = await getClientSetup(config).planWayBack(machine, input);
   const wasKeyless = !lease && record.plan?.paths.length === 0 && !isReversible(record);
   const needsNoKeyFile =
     wasKeyless || record.hadSigner || !!record.signerAddress || rules.keepsOwnKeys?.(config);
 
   const instructions: string[] = [];
   let isStarted = false;
-  let keyInstruction = describeMissingKey(record);
   const stop = async (): Promise<void> => {
     writeRecord(stateDir, record);
     await leaveLease(machine);
@@ -221,7 +220,7 @@ const giveKeyBack = async (
     const [first, ...others] = restoreFiles(stateDir, record);
     const more = others.length > 0 ? ` and ${pluralize(others.length, 'other file')}` : '';
     if (first !== undefined) print(`Restored ${first}${more}.`);
-    keyInstruction = disconnect() ?? keyInstruction;
+    plan.disconnect();
   };
   const finish = async (): Promise<void> => {
     const { state, foreign } = await inspect();
@@ -229,7 +228,9 @@ const giveKeyBack = async (
     if (foreign && !record.hadSigner && lease) {
       instructions.push(`It stays stopped, because ${foreign.cause}. ${foreign.fix}`);
     }
-    if (!needsNoKeyFile && state !== 'own') instructions.push(keyInstruction);
+    if (!needsNoKeyFile && state !== 'own') {
+      instructions.push(plan.keyInstruction ?? describeMissingKey(record));
+    }
     const canStart = instructions.length === 0;
     if (canStart && record.wasEnabled) await setEnabled(machine, true);
     isStarted = canStart && (record.wasRunning || lease !== undefined);

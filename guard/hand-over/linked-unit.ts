@@ -49,7 +49,7 @@ export const createLinkedSetup = (link: SignerLink): ClientSetup => {
     planWayBack: async (machine, { inventory, record, lease, options }) => {
       const { validator, paths } = machine.config;
       const last = maxWatermark(readGuardWatermark(machine), lease?.evidence?.watermark ?? null);
-      return link.planWayBack(toLinkContext(machine, inventory), {
+      const disconnect = await link.planWayBack(toLinkContext(machine, inventory), {
         validator,
         wasEnrolled: lease !== undefined,
         signerAddress: record.signerAddress ?? '',
@@ -62,6 +62,7 @@ export const createLinkedSetup = (link: SignerLink): ClientSetup => {
         putFile: (place, bytes) =>
           putFile(paths.stateDir, { ...place, path: resolveFolders(place.path) }, bytes),
       });
+      return { disconnect };
     },
   };
 };

@@ -38,15 +38,15 @@ const unpack = ({ config }: NodeMachine, input: WayBackInput): RecoveredKey => {
   }
 };
 
-/**
- * Checks the key, and changes nothing.
- * @returns what writes the files, and then says how to make the client load them.
- */
-export const planRecoveredKey = (machine: NodeMachine, input: WayBackInput): (() => string) => {
+/** Checks the key, and changes nothing. Only `restore` writes the files. */
+export const planRecoveredKey = (
+  machine: NodeMachine,
+  input: WayBackInput,
+): Pick<RecoveredKey, 'setting'> & { readonly restore: () => void } => {
   const { record, options } = input;
   const { files, ownedLike, setting } = unpack(machine, input);
   const { uid, gid } = statSync(ownedLike);
-  return () => {
+  const restore = (): void => {
     for (const { path, bytes } of files) {
       const owner = record.files.find((file) => file.path === path) ?? { uid, gid, mode: 0o600 };
       provideFolder(dirname(path), record, owner);
@@ -55,6 +55,6 @@ export const planRecoveredKey = (machine: NodeMachine, input: WayBackInput): (()
     }
     const source = options.keyFiles.find((file) => !files.some(({ path }) => path === file));
     if (source !== undefined) machine.print(`Delete ${source}, which is a copy of the key.`);
-    return setting;
   };
+  return { restore, setting };
 };
