@@ -37,14 +37,35 @@ export const openTerminal = (): Terminal => {
 const back = '<';
 class WentBack extends Error {}
 
+/** Prints the heading only if something follows. */
+export const withHeading = (terminal: Terminal, heading: string): Terminal => {
+  let isPrinted = false;
+  const printHeading = (): void => {
+    if (!isPrinted) terminal.print(heading);
+    isPrinted = true;
+  };
+  return {
+    ...terminal,
+    print: (line) => {
+      printHeading();
+      terminal.print(line);
+    },
+    ask: (question) => {
+      printHeading();
+      return terminal.ask(question);
+    },
+  };
+};
+
 /**
  * Lets the operator go back one question. The questions start again, and all answers but the last
  * are replayed without output.
  */
 export const withBackNavigation = async <T>(
-  terminal: Terminal,
+  plain: Terminal,
   questions: (terminal: Terminal) => Promise<T>,
 ): Promise<T> => {
+  const terminal = withHeading(plain, `Type ${back} to go back one question.`);
   const history: { question: string; line: string }[] = [];
   let next = 0;
   const replaying: Terminal = {
@@ -68,7 +89,6 @@ export const withBackNavigation = async <T>(
       throw new WentBack();
     },
   };
-  terminal.print(`Type ${back} to go back one question.`);
   for (;;) {
     try {
       return await questions(replaying);

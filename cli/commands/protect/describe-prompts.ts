@@ -1,7 +1,7 @@
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Discovery } from '../../../core/guard/discovery.ts';
-import { prompt, withBackNavigation, type Terminal } from '../../io/prompt.ts';
+import { prompt, withBackNavigation, withHeading, type Terminal } from '../../io/prompt.ts';
 import type { Context } from '../../operations/context.ts';
 import { promptGuards, promptUnit } from '../../operations/init/guard-prompts.ts';
 import { promptApproval, promptMachines, type PromptDeps } from '../../operations/init/prompts.ts';
@@ -35,26 +35,6 @@ const toTerminal = ({ ask, output }: Context): Terminal => ({
   },
   close: () => undefined,
 });
-
-/** Prints the heading only if a question follows. */
-const withHeading = (terminal: Terminal, heading: string): Terminal => {
-  let isPrinted = false;
-  const printHeading = (): void => {
-    if (!isPrinted) terminal.print(heading);
-    isPrinted = true;
-  };
-  return {
-    ...terminal,
-    print: (line) => {
-      printHeading();
-      terminal.print(line);
-    },
-    ask: (question) => {
-      printHeading();
-      return terminal.ask(question);
-    },
-  };
-};
 
 /** Going back one question replays the others, which must not connect to each node again. */
 const createInspect = (context: Context, openHost: OpenHost): Inspect => {

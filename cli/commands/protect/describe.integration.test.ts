@@ -425,7 +425,7 @@ describe('a second run', () => {
 
   test('asks and changes nothing once everything is there', async () => {
     const before = [readFileSync(file, 'utf8'), readGuards()];
-    expect(await run([])).toMatchObject({ questions: [], connections: [] });
+    expect(await run([])).toMatchObject({ text: '', questions: [], connections: [] });
     expect([readFileSync(file, 'utf8'), readGuards()]).toEqual(before);
   });
 
