@@ -7,6 +7,7 @@ import {
   parseSessionRole,
 } from '../../../core/config/roles.ts';
 import { requireStatement } from '../../operations/apply/apply.ts';
+import { checkApprovers } from '../../operations/checks/check-config.ts';
 import {
   attempt,
   diagnose,
@@ -17,6 +18,7 @@ import {
 } from '../../operations/checks/finding.ts';
 import { readIdentities } from '../../operations/hand-over/check-recovery.ts';
 import { checkVantages } from '../../operations/hand-over/checks.ts';
+import { readSingleOperator } from '../../operations/single-operator.ts';
 import { needsSingleOperator, type Setup } from './phase.ts';
 
 /** Whether the operator's sign-in, options and machine will serve the later phases. */
@@ -39,7 +41,7 @@ const checkSignIn = async (setup: Setup, config: ValidatorConfig): Promise<Diagn
 };
 
 /** Earlier releases wrote only the entry for IAM users. */
-const checkApprovers = async (
+const checkApproverKind = async (
   { context }: Setup,
   { policy }: ValidatorConfig,
 ): Promise<Diagnosis> => {
@@ -55,6 +57,17 @@ const checkApprovers = async (
     );
   }
   return ok('The approvers suit your kind of sign-in.');
+};
+
+/** The role of a single operator may not exist yet. */
+const checkQuorum = async (setup: Setup, config: ValidatorConfig): Promise<Diagnosis> => {
+  const { context, options } = setup;
+  const willBeAlone = await needsSingleOperator(setup, config);
+  const requester = willBeAlone ? context : await context.asRole('requester');
+  const isAlone = willBeAlone || (await readSingleOperator(context));
+  const diagnosis = checkApprovers(config, { value: await requester.whoAmI() }, isAlone);
+  if (diagnosis.state === 'ok') return diagnosis;
+  return { ...diagnosis, next: `Correct policy.approvers or policy.quorum in ${options.file}.` };
 };
 
 const checkFiles = async ({ options }: Setup): Promise<Diagnosis> => {
@@ -88,9 +101,11 @@ const describeDaemon = ({ answers }: Setup): Diagnosis => {
 };
 
 export const checkOperator = async (setup: Setup, config: ValidatorConfig): Promise<Finding[]> => {
+  const signIn = await attempt(() => checkSignIn(setup, config));
   const diagnoses = {
-    'sign-in': await attempt(() => checkSignIn(setup, config)),
-    approvers: await checkApprovers(setup, config),
+    'sign-in': signIn,
+    approvers: await checkApproverKind(setup, config),
+    ...(signIn.state === 'ok' && { quorum: await checkQuorum(setup, config) }),
     options: await attempt(() => checkFiles(setup)),
     statement: await checkStatement(setup, config),
     ...(config.chain.kind === 'systemd' && { daemon: describeDaemon(setup) }),
