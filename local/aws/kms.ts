@@ -1,4 +1,5 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
+import { parseSessionRole } from '../../core/config/roles.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
@@ -25,8 +26,8 @@ export interface LocalKmsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly keyId: string;
   /**
-   * The key policy: the actions of each caller, where the session name `*` stands for any. Any
-   * other caller needs a grant.
+   * The key policy: the actions of each caller, where the session name `*` stands for any, also
+   * of the permission set with that role's name. Any other caller needs a grant.
    */
   readonly policy: Readonly<Record<string, readonly string[]>>;
   /** How long a grant takes to apply without its token, in milliseconds. */
@@ -157,7 +158,8 @@ export class LocalKms implements Service {
     tokens: unknown = [],
   ): void {
     const { policy } = this.#options;
-    const actions = policy[caller.arn] ?? policy[caller.arn.replace(/[^/]+$/, '*')];
+    const anySession = caller.arn.replace(/\/.*/, `/${parseSessionRole(caller.arn)}/*`);
+    const actions = policy[caller.arn] ?? policy[anySession];
     if (caller.arn === rootArn || actions?.includes(action)) return;
     if (this.#hasGrant(caller, action, context, Array.isArray(tokens) ? tokens : [])) return;
     throw new ServiceError(

@@ -20,6 +20,7 @@ const protect = async (
   operator.write('protect.json', JSON.stringify({ nodes, statement, confirm }));
   const command = `baton protect ${setUp.validator} --answers protect.json --json >result.json`;
   const output = await operator.type(`${command}; echo "exit $?"; cat result.json`);
+  assert.doesNotMatch(output, /^\{"error"/m);
   const { done, phases } = protectJson.parse(JSON.parse(operator.read('result.json')));
   assert.match(output, done ? /exit 0/ : /exit (7|10)/);
   return phases.find((phase) => !phase.done)?.name;
