@@ -21,6 +21,7 @@ import {
   readStoredConfig,
 } from './phase.ts';
 import { getRecoveryFiles, hideIdentity } from './recovery.ts';
+import { rethrowWithSignInAdvice } from './sign-in.ts';
 import { waitForStackUpdate } from './stack-parameter.ts';
 import { requireSupported } from './supported.ts';
 import { readVerdict } from './verdict.ts';
@@ -136,7 +137,6 @@ export const protect = async (
   );
   const hosts = new Hosts(connect, [...answered, ...parseDestinations(options.ssh ?? [])]);
   const outage = new Outage(context.output);
-  return outage.reportDuring(() =>
-    runPhases({ context, validator, options, answers, hosts, outage }),
-  );
+  const setup = { context, validator, options, answers, hosts, outage };
+  return outage.reportDuring(() => runPhases(setup).catch(rethrowWithSignInAdvice));
 };

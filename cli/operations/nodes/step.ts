@@ -10,6 +10,9 @@ import type { Context } from '../context.ts';
 
 export const rerunHint = 'Then run the same command again: it continues from here.';
 
+export const renewCredentials =
+  'Renew your AWS credentials, and check them with: aws sts get-caller-identity.';
+
 export const setupFailed = (message: string, fix: string): BatonError =>
   new BatonError('SetupFailed', message, { fix: `${fix} ${rerunHint}` });
 
@@ -26,9 +29,7 @@ const suggestFix = (error: unknown): string => {
   if (/Throttl|RequestLimitExceeded|SlowDown/.test(name) || $fault === 'server') {
     return 'AWS is limiting or failing requests, so wait a few minutes.';
   }
-  if (refusal === 'credentials') {
-    return 'Renew your AWS credentials, and check them with: aws sts get-caller-identity.';
-  }
+  if (refusal === 'credentials') return renewCredentials;
   if (name === 'TimeoutError' || /^E(CONN|TIMEDOUT|NOTFOUND|AI_|NET|HOST|PIPE)/.test(code ?? '')) {
     return 'Check that this machine reaches AWS, and set https_proxy if it needs a proxy.';
   }
