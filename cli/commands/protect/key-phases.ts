@@ -146,7 +146,10 @@ export const removeKeyPhase: Phase = {
     }
     if (state !== 'ok') throw new Pause('The recovery copy is not verified.', byHand(kept));
     const host = await reachHolder(setup, config);
-    if (!host) throw new Pause(`SSH does not reach ${config.holder}.`, byHand(kept));
+    if (!host) {
+      const next = `Make SSH reach that node, or move this from it to offline storage: ${kept}`;
+      throw new Pause(`SSH does not reach ${config.holder}.`, next);
+    }
     const { copy, identity } = getRecoveryFiles(setup);
     context.output.progress(
       `The stack never returns a key. Without ${kept} on ${config.holder}, only ${copy} and ${identity} can bring it back.`,
