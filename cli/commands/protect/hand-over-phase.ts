@@ -2,9 +2,11 @@ import { retry } from '../../../adapters/aws/poll.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import { formatInstallerCommand, type KeyFiles } from '../../../core/guard/key-files.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
+import { readLiveReports } from '../../../functions/queries/reports.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { hasHolderHandedOver } from '../../operations/admission/handed-over.ts';
 import { applyAndWait } from '../../operations/hand-over/apply-and-wait.ts';
@@ -51,11 +53,24 @@ const formatHandBack = ({ config, files }: Holder): string => {
 const beginOutage = (setup: Setup, holder: Holder, { isEnrolled = false } = {}): void => {
   const { id } = holder.config;
   const retire = isEnrolled ? `baton retire ${id} --stop, and then ` : '';
-  setup.outage.notice = [
+  setup.outage.begin([
     `${id} is NOT signing until its hand-over has finished.`,
     `  To continue, as any custodian: ${formatRerun(setup)}`,
     `  To go back, run ${retire}${formatHandBack(holder)}`,
-  ];
+  ]);
+};
+
+/** A hand-over stops the guard too, so a holder that no longer reports its key may be in one. */
+const suspectOutage = async (setup: Setup, holder: Holder): Promise<void> => {
+  const { config, files } = holder;
+  if (listPaths(files, 'loaded').length === 0) return;
+  const [report] = await readLiveReports(setup.context, config.id, [getFirstHolder(config).id]);
+  if (getKeyState(report) === 'own') return;
+  setup.outage.suspect([
+    `${config.id} may NOT be signing: its guard on ${config.holder} no longer reports the key, and only SSH can show whether a hand-over has begun.`,
+    `  To continue, make SSH reach ${config.holder}, and run: ${formatRerun(setup)}`,
+    `  To go back, run ${formatHandBack(holder)}`,
+  ]);
 };
 
 const isHandedOver = async ({ context, validator }: Setup): Promise<boolean> => {
@@ -69,23 +84,26 @@ const isHandedOver = async ({ context, validator }: Setup): Promise<boolean> => 
   return (await records.readReport(validator, lease.holder))?.signing === true;
 };
 
-const isStopped = async (setup: Setup, config: ValidatorConfig): Promise<boolean> => {
+/** @returns null if only the holder's machine could tell, and SSH does not reach it. */
+const isStopped = async (setup: Setup, config: ValidatorConfig): Promise<boolean | null> => {
   if (await hasBegunEnrolment(setup)) return !(await isHandedOver(setup));
   if (await hasHolderHandedOver(setup.context, config)) return true;
   const host = setup.hosts.openGuarded(config.id, getFirstHolder(config));
-  return hasBegunHandOver(host, config.id).catch(logAndReturn('Asking the holder', false));
+  return hasBegunHandOver(host, config.id).catch(logAndReturn('Asking the holder', null));
 };
 
 /** Finds out whether an earlier run, or an operator, has stopped the validator. */
 export const noticeEarlierStop = async (setup: Setup, config: ValidatorConfig): Promise<void> => {
   const { records, lease } = setup.context;
-  if (!(await isStopped(setup, config))) return;
+  const hasStopped = await isStopped(setup, config);
+  if (hasStopped === false) return;
   const files = await records.readKeyFiles(config.id, getFirstHolder(config).id);
-  beginOutage(
-    setup,
-    { config, files },
-    { isEnrolled: (await lease.read(config.id)) !== undefined },
-  );
+  if (hasStopped) {
+    const isEnrolled = (await lease.read(config.id)) !== undefined;
+    beginOutage(setup, { config, files }, { isEnrolled });
+  } else {
+    await suspectOutage(setup, { config, files });
+  }
   setup.outage.print();
 };
 
@@ -108,7 +126,7 @@ const handOver = async (setup: Setup, host: SshHost, { config, files }: Holder):
     if (line.startsWith('Warning')) output.progress(`! ${holder}: ${line}`);
   }
   if (result.exitCode === 0) return;
-  if (!(await hasBegunHandOver(host, id))) setup.outage.notice = [];
+  if (!(await hasBegunHandOver(host, id))) setup.outage.end();
   const { cause, fix } = describeRefusal(result);
   throw new BatonError('SetupFailed', `the hand-over on ${holder} failed: ${cause}`, { fix });
 };
@@ -180,7 +198,7 @@ const run = async (setup: Setup): Promise<void> => {
     onEnrolled: () => beginOutage(setup, holder, { isEnrolled: true }),
   });
   reportResult(setup, result);
-  outage.notice = [];
+  outage.end();
 };
 
 export const handOverPhase: Phase = {

@@ -6,16 +6,37 @@ import type { Output } from '../../io/output.ts';
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export class Outage {
-  /** That it is down, and the commands to continue and to go back. Empty while it signs. */
-  notice: readonly string[] = [];
+  #notice: readonly string[] = [];
+  #isOngoing = false;
   readonly #output: Output;
 
   constructor(output: Output) {
     this.#output = output;
   }
 
+  /** That it is down or may be, and the commands to continue and to go back. Empty while it signs. */
+  get notice(): readonly string[] {
+    return this.#notice;
+  }
+
+  /** The hand-over has stopped it, so the checks before the stop are left out. */
   get isOngoing(): boolean {
-    return this.notice.length > 0;
+    return this.#isOngoing;
+  }
+
+  begin(notice: readonly string[]): void {
+    this.#notice = notice;
+    this.#isOngoing = true;
+  }
+
+  /** A suspicion is printed like an outage, but skips no check. */
+  suspect(notice: readonly string[]): void {
+    this.#notice = notice;
+  }
+
+  end(): void {
+    this.#notice = [];
+    this.#isOngoing = false;
   }
 
   print(): void {
@@ -23,7 +44,7 @@ export class Outage {
   }
 
   readonly #onSignal = (signal: NodeJS.Signals): void => {
-    if (this.isOngoing) this.#output.progress('');
+    if (this.notice.length > 0) this.#output.progress('');
     this.print();
     // This listener is gone now, so the signal ends the process.
     process.kill(process.pid, signal);
@@ -35,7 +56,7 @@ export class Outage {
     try {
       return await work();
     } catch (error) {
-      if (this.isOngoing && error instanceof BatonError) {
+      if (this.notice.length > 0 && error instanceof BatonError) {
         const { code, message, field, reason, cause } = error;
         const fix = [error.fix, ...this.notice].join('\n');
         throw new BatonError(code, message, { field, reason, cause, fix });

@@ -56,7 +56,8 @@ const toPausedResult = (setup: Setup, doneCount: number, pause: Pause): Result =
     lines: [message],
     next: {
       action: next,
-      after: outage.isOngoing ? outage.notice : [`Then continue with: ${formatRerun(setup)}`],
+      after:
+        outage.notice.length > 0 ? outage.notice : [`Then continue with: ${formatRerun(setup)}`],
     },
     json: {
       validator,
