@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Context } from '../../operations/context.ts';
@@ -75,7 +76,7 @@ const storeKey = async (
   const config = await readConfig(setup);
   const { keyFile, ...source } = await findKeySource(setup, config);
   const recovery = await prepareRecovery(setup);
-  const { copy } = getRecoveryFiles(setup);
+  const { copy, identity } = getRecoveryFiles(setup);
   if (seals) {
     const options = { ...source, recovery, recoveryOut: copy, replace: true, mustMatch: true };
     const { lines } = await seal(custodian, config.id, keyFile, options);
@@ -89,7 +90,12 @@ const storeKey = async (
     });
   }
   const { state, sentence } = await checkRecovery(setup, custodian);
-  if (state === 'fail') throw new Pause(sentence, 'Name the right key with --key-file FILE.');
+  if (state === 'fail') {
+    const next = [copy, identity].every(existsSync)
+      ? 'Name the right key with --key-file FILE.'
+      : 'Run this command again, which writes a new recovery copy.';
+    throw new Pause(sentence, next);
+  }
   output.progress(sentence);
   output.progress(`! ${adviseStorage(setup)}`);
 };
