@@ -73,7 +73,7 @@ const toPausedResult = (setup: Setup, doneCount: number, pause: Pause): Result =
 
 const toFinishedResult = async (setup: Setup): Promise<Result> => {
   const { id, nodes } = await readConfig(setup);
-  const { message, lines, exitCode } = await readVerdict(setup);
+  const { message, lines, next, exitCode } = await readVerdict(setup);
   const finished = phaseNames.map((name) => ({
     name,
     done: true,
@@ -81,6 +81,7 @@ const toFinishedResult = async (setup: Setup): Promise<Result> => {
   }));
   return {
     lines,
+    next,
     json: { validator: id, done: true, phases: finished, message, next: null },
     exitCode,
   };

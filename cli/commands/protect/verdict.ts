@@ -4,7 +4,7 @@ import { formatList } from '../../../core/format.ts';
 import { runChecks } from '../../operations/checks/examine.ts';
 import { exitCodeByState, findWorstState, type Finding } from '../../operations/checks/finding.ts';
 import { formatBriefly } from '../../operations/checks/format-findings.ts';
-import { readConfig, type Setup } from './phase.ts';
+import { formatRerun, readConfig, type Setup } from './phase.ts';
 import { getRecoveryFiles, listRecoveryCopies } from './recovery.ts';
 
 /** The last screen of `baton protect`: what the doctor finds now. */
@@ -12,6 +12,7 @@ import { getRecoveryFiles, listRecoveryCopies } from './recovery.ts';
 interface Verdict {
   readonly message: string;
   readonly lines: readonly string[];
+  readonly next: string | null;
   readonly exitCode: number;
 }
 
@@ -41,5 +42,8 @@ export const readVerdict = async (setup: Setup): Promise<Verdict> => {
       : []),
     `  Delete every other copy of the key, including earlier snapshots of ${config.holder}. A machine restored from one would sign too.`,
   ];
-  return { message, lines, exitCode: exitCodeByState[findWorstState(checks)] };
+  const next = checks.some(({ state }) => state === 'unknown')
+    ? `If your AWS sign-in has expired or the connection was lost, restore it, and check again: ${formatRerun(setup)}`
+    : null;
+  return { message, lines, next, exitCode: exitCodeByState[findWorstState(checks)] };
 };
