@@ -12,7 +12,7 @@ import type { Services } from '../cloud/clients.ts';
 import { SimEc2 } from '../cloud/ec2.ts';
 import type { Faults } from '../faults/faults.ts';
 import { callKms, createKms } from '../cloud/kms.ts';
-import { Lambda } from '../cloud/lambda.ts';
+import { Lambda, type LambdaOptions } from '../cloud/lambda.ts';
 import { Machine } from '../node/machine.ts';
 import { jo, Operators } from '../operators.ts';
 import type { Prng } from '../prng.ts';
@@ -46,6 +46,11 @@ export interface Shared {
   readonly log: (message: string) => void;
 }
 
+export interface StackOptions extends Pick<LambdaOptions, 'plant'> {
+  /** Nobody approves or attests unless the test types the command. */
+  readonly isUnattended?: boolean;
+}
+
 /** The bound that the policy assumes. */
 const drift = 0.05;
 
@@ -74,7 +79,7 @@ export class Stack {
   readonly #destroyed = new Set<string>();
   readonly #watchers = new Set<string>();
 
-  constructor(name: string, shared: Shared) {
+  constructor(name: string, shared: Shared, { plant, isUnattended }: StackOptions = {}) {
     const { scheduler, random, wire, chain, faults, seed } = shared;
     const { machines } = this;
     const serial = Buffer.from(name).toString('hex').padStart(12, '0');
@@ -111,6 +116,7 @@ export class Stack {
       ...parts,
       services: () => services,
       rate: () => 1 + random.between(-drift, drift),
+      plant,
       onLogged: () => undefined,
     });
     this.lambda = lambda;
@@ -136,7 +142,7 @@ export class Stack {
       machines,
       log: logWithName,
       checker: { onOutput: () => undefined },
-      scenario: { attests: true, answerers: ['honest'] },
+      scenario: { attests: !isUnattended, answerers: isUnattended ? [] : ['honest'] },
       switches: { falseAttestation: false },
       get healing() {
         return !faults.enabled;
@@ -195,7 +201,7 @@ export class Stack {
     if (pk.startsWith('approval#') && !before) {
       this.operators.onPendingRequest(unmarshall(after) as ApprovalRecord);
     }
-    if (pk.startsWith('config#') && after['hash']) {
+    if (/^config#[^#]+$/.test(pk) && after['hash']) {
       const config = this.config(pk.slice('config#'.length));
       if (config) this.#installLater(config);
     }
@@ -228,9 +234,7 @@ export class Stack {
   #install(config: ValidatorConfig, node: NodeConfig): void {
     const installed = this.#installed.get(node.id);
     if (!installed) {
-      const files = { config };
-      this.#installed.set(node.id, files);
-      this.#addMachine(files, node);
+      this.addMachine({ config }, node).boot();
     } else if (watchedKey(installed.config) !== watchedKey(config)) {
       this.#shared.log(`The guard of ${node.name} is installed for the new key.`);
       installed.config = config;
@@ -239,7 +243,9 @@ export class Stack {
     }
   }
 
-  #addMachine(files: { readonly config: ValidatorConfig }, node: NodeConfig): void {
+  /** The machine is off. Whenever its guard starts, it reads `files`. */
+  addMachine(files: { config: ValidatorConfig }, node: NodeConfig): Machine {
+    this.#installed.set(node.id, files);
     const { scheduler, random, wire, chain, checker, log } = this.#shared;
     const folder = join(this.#shared.folder, node.name);
     mkdirSync(folder);
@@ -280,6 +286,6 @@ export class Stack {
     this.machines.set(node.id, machine);
     this.#shared.machines.push(machine);
     machine.destroyed = this.#destroyed.has(files.config.id);
-    machine.boot();
+    return machine;
   }
 }
