@@ -1,219 +1,130 @@
-import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { stringify } from 'yaml';
-import { protect } from '../../../cli/commands/protect/protect.ts';
-import { formatError, listLines } from '../../../cli/io/output.ts';
-import type { Context } from '../../../cli/operations/context.ts';
-import type { SshHost } from '../../../cli/operations/ssh/host.ts';
-import { BatonError } from '../../../core/errors.ts';
-import { Random } from '../../safety/fuzz/random.ts';
-import * as cli from '../../support/cli/cli-harness.ts';
-import { path, toHeight, world } from '../../support/cli/hand-over-world.ts';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { Decrypter, Encrypter, generateIdentity, identityToRecipient } from 'age-encryption';
+import { describe, expect, test, vi } from 'vitest';
+import { Outage } from '../../../cli/commands/protect/outage.ts';
+import { firstKey } from '../../safety/sim/operator/keys.ts';
+import { openRecoveryCopy } from '../../support/cli/protect-world.ts';
 import {
-  connect,
-  createProtectContext,
-  editFile,
-  getKeptFile,
-  getKeyFile,
-  inFolder,
-  installer,
-  openRecoveryCopy,
-  useProtectWorld,
-} from '../../support/cli/protect-world.ts';
-import { amber, hubKey, makeKeyFromSeed } from '../../support/core.ts';
+  disturbances,
+  disturbAtRandom,
+  disturbWhen,
+  getPhase,
+  kinds,
+  phases,
+  type Hit,
+  type Scene,
+} from './protect-disturbed/disturbances.ts';
+import { beginWatched, playToEnd } from './protect-disturbed/story.ts';
 
 /**
- * Disturbs `baton protect` at random, from the preparation of a single node to the shred. The
- * operator does only what the screen says. BATON_SEEDS=FROM-TO selects other seeds.
+ * Disturbs `baton protect` at random, from a watched validator to the shred. The operator does only
+ * what the screen says. BATON_SEEDS=FROM-TO selects other seeds.
  */
 
-cli.useCli({ inMemory: true });
-useProtectWorld();
-
-const [firstSeed = 1, lastSeed = 24] = process.env['BATON_SEEDS']?.split('-').map(Number) ?? [];
+const chosen = process.env['BATON_SEEDS'];
+const [firstSeed = 1, lastSeed = 6] = chosen?.split('-').map(Number) ?? [];
 const seeds = Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);
-const disturbedRuns = 8;
-const maxRuns = disturbedRuns + 3;
-const maxSilentMs = 121_000;
-const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-const never = new Promise<never>(() => undefined);
-const saysDown = /NOT signing.*\n.*baton protect hub-1.*\n.*--hand-back/;
-const isDown = (): boolean => world.stoppedMs < Infinity && toHeight(world.nowMs) < world.resumesAt;
+const settings = seeds.map((seed) => ({ seed, nodes: 1 + (seed % 2), isAlone: seed % 4 < 2 }));
 
-class Run {
-  readonly screen: string[] = [];
-  readonly killed = Promise.withResolvers<'killed'>();
-  isOver = false;
-  isExpired = false;
-  lostConnections = 0;
-  saysNo = false;
-  printedMs = world.nowMs;
-
-  print(line: string): void {
-    if (this.isOver) return;
-    this.screen.push(line);
-    this.printedMs = world.nowMs;
-  }
-
-  kill(): void {
-    this.isOver = true;
-    this.killed.resolve('killed');
-  }
-}
-
-const watchAnother = async (number: number): Promise<void> => {
-  const { publicKey } = makeKeyFromSeed(Buffer.alloc(32, number));
-  const chain = { kind: 'cometbft', chainId: 'other-1', publicKey };
-  const validators = [
-    { id: `other-${number}`, chain, vantages: [{ name: 'rpc', url: 'http://127.0.0.1:1' }] },
-  ];
-  await cli.baton('apply', cli.file('other.yaml', stringify({ version: 1, validators })), '--yes');
+const expectProtected = async (scene: Scene): Promise<void> => {
+  const outcome = await playToEnd(scene);
+  const story = scene.terminal.lines.join('\n');
+  const signer = scene.world.nodes.length === 1 ? 'amber' : 'birch';
+  expect(outcome, story).toEqual({
+    gaveUp: undefined,
+    silentOutage: undefined,
+    able: [signer],
+    signing: [signer],
+    doubleSigning: [],
+    plainKeys: [],
+  });
+  await expect(openRecoveryCopy(scene.operator.safe), story).resolves.toBe(firstKey.text);
 };
 
-const disturbances: Record<string, (run: Run, random: Random) => unknown> = {
-  kill: (run) => run.kill(),
-  'Ctrl-C': (run) => {
-    const kill = vi.spyOn(process, 'kill').mockReturnValue(true);
-    process.listeners('SIGINT').at(-1)?.('SIGINT');
-    kill.mockRestore();
-    run.kill();
-  },
-  'expired sign-in': (run) => (run.isExpired = true),
-  'lost connection': (run, random) => (run.lostConnections = random.pick([1, 2, 5])),
-  'failed installer': () => (installer.failsHalfway = true),
-  'edited file': () => appendFileSync(path, '# A note\n'),
-  'broken file': () => appendFileSync(path, '[\n'),
-  'lost identity': () => rmSync(inFolder('hub-1.identity.txt'), { force: true }),
-  'changed fleet': (_, random) => watchAnother(random.pick([20, 21, 22, 23])),
-  'wrong answer': (run) => (run.saysNo = true),
-};
-/** None of these may end a run that has stopped the validator. */
-const harmless = ['edited file', 'broken file', 'lost identity', 'changed fleet', 'none'];
+describe('at random', () => {
+  const allHits: Hit[] = [];
+  const felt: string[] = [];
 
-/** Calls `step` before and after each method of the object, and of the objects in it. */
-const intercept = <T extends object>(target: T, step: () => Promise<void>): T =>
-  new Proxy(target, {
-    get: (_, name) => {
-      const value: unknown = Reflect.get(target, name);
-      if (typeof value === 'object' && value !== null) return intercept(value, step);
-      if (typeof value !== 'function') return value;
-      return async (...args: unknown[]) => {
-        await step();
-        const result: unknown = await value.apply(target, args);
-        await step();
-        return result;
-      };
-    },
+  test.each(settings)('seed $seed ends protected (nodes: $nodes)', async (setting) => {
+    const scene = await beginWatched(setting);
+    const hits = disturbAtRandom(scene);
+    await expectProtected(scene);
+    allHits.push(...hits);
+    felt.push(...scene.world.felt);
   });
 
-/** @returns the exit code, which is 1 for any error. */
-const runProtect = async (run: Run, onStep: () => unknown, onShred: () => Promise<void>) => {
-  const step = async (): Promise<void> => {
-    if (!run.isOver) await onStep();
-    if (run.isOver) await never;
-  };
-  const callAws = async (): Promise<void> => {
-    await step();
-    if (!run.isExpired) return;
-    const cause = Object.assign(new Error('expired'), { name: 'ExpiredTokenException' });
-    throw new BatonError('LeaseUnreachable', 'the table refused', { cause, fix: 'Sign in again.' });
-  };
-  const callSsh = async (): Promise<void> => {
-    await step();
-    if (run.lostConnections === 0) return;
-    run.lostConnections -= 1;
-    throw new BatonError('SetupFailed', 'the connection is lost', {
-      fix: 'Run the command again.',
-    });
-  };
-  const base = createProtectContext();
-  const context: Context = {
-    ...base,
-    records: intercept(base.records, callAws),
-    lease: intercept(base.lease, callAws),
-    keys: intercept(base.keys, callAws),
-    output: { ...base.output, progress: (line) => run.print(line) },
-    confirm: async (question) => {
-      run.print(question);
-      if (question.includes('shred') && !run.saysNo)
-        return onShred().then(
-          () => true,
-          () => false,
-        );
-      return !run.saysNo;
-    },
-  };
-  const openHost = (destination: string): SshHost => intercept(connect(destination), callSsh);
-  const ended = protect(context, cli.hub, { file: path }, openHost).then(
-    (result) => ({ text: listLines(result).join('\n'), exitCode: result.exitCode }),
-    (error: BatonError) => ({ text: formatError(error.toJSON()), exitCode: 1 }),
-  );
-  const end = await Promise.race([ended, run.killed.promise]);
-  if (end === 'killed') return end;
-  run.print(end.text);
-  run.isOver = true;
-  return end.exitCode;
-};
-
-/** A killed run never removes its listeners. */
-const restoreListenersAfterTest = (): void => {
-  for (const signal of signals) {
-    const before = process.listeners(signal);
-    onTestFinished(() => {
-      for (const listener of process.listeners(signal)) {
-        if (!before.includes(listener)) process.off(signal, listener);
-      }
-    });
-  }
-};
-
-test.each(seeds)(
-  'seed %i ends with one signer and a recovery copy',
-  { timeout: 120_000 },
-  async (seed) => {
-    const random = new Random(seed, 'protect', 0);
-    restoreListenersAfterTest();
-    editFile(([{ nodes }]) => nodes?.pop());
-    const validFile = readFileSync(path, 'utf8');
-    let story = '';
-    let offline: string | undefined;
-    const storeOffline = async (): Promise<void> => {
-      offline = await openRecoveryCopy();
-    };
-    let silentMs = 0;
-
-    for (let count = 0; ; count += 1) {
-      expect(count, story).toBeLessThan(maxRuns);
-      const run = new Run();
-      const name = count < disturbedRuns ? random.pick(Object.keys(disturbances)) : 'none';
-      let stepsLeft = random.between(1, random.pick([100, 400, 800]));
-      const onStep = (): unknown => {
-        if (isDown()) silentMs = Math.max(silentMs, world.nowMs - run.printedMs);
-        stepsLeft -= 1;
-        return stepsLeft === 0 && disturbances[name]?.(run, random);
-      };
-      const wasPending = installer.failsHalfway;
-      const end = await runProtect(run, onStep, storeOffline);
-      const screen = run.screen.join('\n');
-      story += `\n$ baton protect   (${name}: ${end})\n${screen}`;
-      if (end === 0) break;
-
-      if (isDown()) {
-        // A run that ends before it has read the stack leaves the earlier notice standing.
-        const hasBegun = screen.includes('/9]');
-        const lastWords = name === 'kill' ? screen : screen.split('\n').slice(-3).join('\n');
-        expect(hasBegun ? lastWords : story, story).toMatch(saysDown);
-        if (!wasPending) expect(harmless, story).not.toContain(name);
-      }
-      if (end !== 'killed') expect(screen, story).toContain('next:');
-      if (screen.includes('ConfigInvalid')) writeFileSync(path, validFile);
+  test.skipIf(chosen)('together the seeds strike every phase, and with every kind', () => {
+    expect(new Set(allHits.map(({ phase }) => phase))).toEqual(new Set(phases));
+    expect(new Set(allHits.map(({ kind }) => kind))).toEqual(new Set(kinds));
+    const lost = ['lost aws', 'lost ssh'];
+    for (const effect of [...lost, 'expired sign-in', 'wrong answer', 'changed fleet']) {
+      expect(felt).toContain(effect);
     }
+  });
+});
 
-    expect(silentMs, story).toBeLessThanOrEqual(maxSilentMs);
-    expect(await cli.leases().read(cli.hub), story).toMatchObject({ holder: amber, term: 1 });
-    expect(isDown(), story).toBe(false);
-    expect(world.resumesAt).toBeGreaterThan(toHeight(world.stoppedMs));
-    expect([getKeyFile(), getKeptFile()].filter(existsSync)).toEqual([]);
-    expect(offline, story).toBe(hubKey.file);
-  },
-);
+const beginSimply = (): Promise<Scene> => beginWatched({ seed: 0, nodes: 1, isAlone: true });
+
+const loseSsh = ({ world }: Scene): void => {
+  world.lostUntilMs.ssh = world.scheduler.nowMs + 60_000;
+};
+
+describe('at a chosen point', () => {
+  test('the identity is lost during the seal', async () => {
+    const scene = await beginSimply();
+    const isWritten = () => existsSync(join(scene.world.folder, 'hub-1.identity.txt'));
+    disturbWhen(scene, isWritten, () => disturbances['lost identity'](scene));
+    await expectProtected(scene);
+  });
+
+  test('SSH is lost before the shred', async () => {
+    const scene = await beginSimply();
+    const isLastPhase = () => getPhase(scene.terminal) === 'remove-key';
+    disturbWhen(scene, isLastPhase, () => loseSsh(scene));
+    await expectProtected(scene);
+  });
+
+  test('SSH is lost after a hand-over that has stopped the client and its guard', async () => {
+    const scene = await beginSimply();
+    disturbances['failed installer'](scene);
+    const isStopped = () => scene.world.machines.some(({ nodeDisabled }) => nodeDisabled);
+    disturbWhen(scene, isStopped, () => {
+      loseSsh(scene);
+      disturbances.kill(scene);
+    });
+    await expectProtected(scene);
+  });
+});
+
+describe('controls', () => {
+  test('without the notice before the stop, the outage is silent', async () => {
+    const scene = await beginSimply();
+    vi.spyOn(Outage.prototype, 'print').mockReturnValue();
+    expect((await playToEnd(scene)).silentOutage).toBe('the screen has no notice');
+  });
+
+  test('without the notice at an error, the outage is silent', async () => {
+    const scene = await beginSimply();
+    vi.spyOn(Outage.prototype, 'reportDuring').mockImplementation((work) => work());
+    disturbances['failed installer'](scene);
+    expect((await playToEnd(scene)).silentOutage).toBe('the last words have no notice');
+  });
+
+  test('a copy that Baton writes and verifies with another identity does not open', async () => {
+    const scene = await beginSimply();
+    const identity = await generateIdentity();
+    const recipient = await identityToRecipient(identity);
+    const addRecipient = Reflect.get(Encrypter.prototype, 'addRecipient');
+    const addIdentity = Reflect.get(Decrypter.prototype, 'addIdentity');
+    vi.spyOn(Encrypter.prototype, 'addRecipient').mockImplementation(function (this: Encrypter) {
+      addRecipient.call(this, recipient);
+    });
+    vi.spyOn(Decrypter.prototype, 'addIdentity').mockImplementation(function (this: Decrypter) {
+      addIdentity.call(this, identity);
+    });
+    expect(await playToEnd(scene)).toMatchObject({ gaveUp: undefined, plainKeys: [] });
+    vi.restoreAllMocks();
+    await expect(openRecoveryCopy(scene.operator.safe)).rejects.toThrow('no identity matched');
+  });
+});
