@@ -10,7 +10,11 @@ const otherKinds = '**/*.{slow,browser,prometheus,rig,package}.test.ts';
 const failover = ['test/safety/sim/tests/failover.test.ts'];
 
 /** These replace the logger or the clock for the whole process, so each needs its own. */
-const isolated = ['test/safety/fuzz/fuzz.test.ts', 'test/safety/sim/**/*.test.ts'];
+const isolated = [
+  'test/safety/fuzz/fuzz.test.ts',
+  'test/safety/sim/**/*.test.ts',
+  'test/integration/cli/protect-disturbed.test.ts',
+];
 
 /** Slow tests that repeat the searches and the drills at length. Only `.ci/run --full` runs them. */
 const long = [
