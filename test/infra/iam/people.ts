@@ -56,7 +56,7 @@ export class People {
   readonly users = new Map<string, User>();
   readonly #devices = new Set<string>();
   readonly #unusedCodes = new Set<string>();
-  readonly #permissionSets = new Map<string, { policies: Policy[]; users: string[] }>();
+  readonly #permissionSets = new Map<string, { policies: string[]; users: string[] }>();
   #stack: Stack;
   #codeCount = 0;
 
@@ -99,7 +99,16 @@ export class People {
     if (!found?.users.includes(user)) throw new Error(`${user} has no access to ${permissionSet}`);
     const path = `aws-reserved/sso.amazonaws.com/${region === 'us-east-1' ? '' : `${region}/`}`;
     const arn = `arn:aws:iam::${account}:role/${path}AWSReservedSSO_${permissionSet}_0123456789abcdef`;
-    return { arn, session: user, policies: found.policies, context: {} };
+    const policies = found.policies.map((name) => this.#getManagedPolicy(name));
+    return { arn, session: user, policies, context: {} };
+  }
+
+  /** A permission set refers to it by name, and so follows each deployment. */
+  #getManagedPolicy(name: string): Policy {
+    const arn = `arn:aws:iam::${account}:policy/${name}`;
+    const policy = this.#findResources('ManagedPolicy').get(arn);
+    if (!policy) throw new Error(`the stack has no policy ${name}`);
+    return toPolicy(name, policy);
   }
 
   /** True for the calls of IAM users, and for an administrator's AssumeRole into the home stack. */
@@ -201,10 +210,7 @@ export class People {
       },
       'attach-customer-managed-policy-reference-to-permission-set': () => {
         const name = option('customer-managed-policy-reference').replace('Name=', '');
-        const policy = this.#findResources('ManagedPolicy').get(
-          `arn:aws:iam::${account}:policy/${name}`,
-        );
-        permissionSet().policies.push(toPolicy(name, must(policy)));
+        permissionSet().policies.push(this.#getManagedPolicy(name).holder);
       },
       'create-account-assignment': () => {
         must(option('target-id') === account);
