@@ -25,7 +25,7 @@ import {
   requireStackConsent,
 } from './phase.ts';
 import { setStackParameter } from './stack-parameter.ts';
-import { prepareStandbys } from './standby-clients.ts';
+import { hasUnboundStandby, prepareStandbys } from './standby-clients.ts';
 import { requireSupported } from './supported.ts';
 import { Survey } from './survey.ts';
 
@@ -103,7 +103,8 @@ export const preparePhase: Phase = {
     return (
       stored?.hash === hashJson(config) &&
       (await monitored.list()).includes(setup.validator) &&
-      !(await needsSingleOperator(setup, config))
+      !(await needsSingleOperator(setup, config)) &&
+      !(await hasUnboundStandby(setup, config))
     );
   },
   run: async (setup) => {

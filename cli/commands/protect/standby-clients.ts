@@ -4,6 +4,7 @@ import {
   describeKeyState,
   formatHandOver,
   getKeyState,
+  type KeyState,
   type NodeKeys,
 } from '../../../core/failover/readiness/own-key.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
@@ -65,11 +66,28 @@ const handOverStandby = async (setup: Setup, { node, files }: NodeKeys): Promise
   await pollUntil(context, catchUpMs, () => readKeys(setup, node), isReady);
 };
 
+const listStandbys = ({ nodes, holder }: ValidatorConfig): NodeConfig[] =>
+  nodes.filter(({ name }) => name !== holder);
+
+const readKeyState = async (setup: Setup, node: NodeConfig): Promise<KeyState> => {
+  const { report, files } = await readKeys(setup, node);
+  return getKeyState(report, files);
+};
+
+/** An earlier run leaves a standby alone while a guard cannot tell where the key is. */
+export const hasUnboundStandby = async (
+  setup: Setup,
+  config: ValidatorConfig,
+): Promise<boolean> => {
+  const states = await Promise.all(listStandbys(config).map((node) => readKeyState(setup, node)));
+  if (!states.includes('unbound')) return false;
+  return (await readKeyState(setup, getFirstHolder(config))) === 'own';
+};
+
 export const prepareStandbys = async (setup: Setup, config: ValidatorConfig): Promise<void> => {
-  const { id, chain, holder, nodes } = config;
-  const ofHolder = await readKeys(setup, getFirstHolder(config));
-  const isSignerKnown = getKeyState(ofHolder.report, ofHolder.files) === 'own';
-  for (const node of nodes.filter(({ name }) => name !== holder)) {
+  const { id, chain, holder } = config;
+  const isSignerKnown = (await readKeyState(setup, getFirstHolder(config))) === 'own';
+  for (const node of listStandbys(config)) {
     const keys = await readKeys(setup, node);
     const { files, report } = keys;
     if (!files || !report) continue;

@@ -292,6 +292,25 @@ test.each([
   },
 );
 
+test('a standby that an earlier run had to leave alone is handed over by the next', async () => {
+  await run([]);
+  await writeKeyFiles(amber, { inventory: inventories.own });
+  const distress = 'NotHandedOver: it runs without its guard';
+  await records().writeReport(makeReport({ node: birch, distress, sequence: world.nowMs + 1 }));
+  // SSH leads to amber's folder, so the attempt on birch ends with the command for that node.
+  expect(await run(['stop'])).toMatchObject({
+    phase: 'prepare',
+    next: expect.stringContaining('--hand-over') as string,
+  });
+});
+
+test('a key that its guard has not found leads to the command that names it', async () => {
+  await writeKeyFiles(amber, { inventory: inventories.unknown });
+  const hosts = () => ({ destination: 'amber', run: async () => Buffer.from('') });
+  const { json } = await protect(createContext(), hub, { file: path }, hosts);
+  expect(json.next).toMatch(/install\.sh .* --key-file PATH/);
+});
+
 describe('after the hand-over of a single node', () => {
   beforeEach(async () => {
     editFile(([{ nodes }]) => nodes?.pop());

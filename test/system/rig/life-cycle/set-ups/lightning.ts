@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { listen } from '../../../../../local/loopback.ts';
 import { Guide } from '../../../../support/guide.ts';
 import { LightningNet } from '../../../clients/lightning-net.ts';
@@ -16,6 +17,8 @@ const home = '/home/lnd/.lnd';
 const passwordFile = '/home/lnd/password';
 const guardedFile = '/run/baton/ln-1/key';
 const blockMs = 10_000;
+/** The guard reports the file within this time. */
+const keySearchMs = 15_000;
 /** The type, the timeouts and the sandbox are those of lnd's sample. */
 const unit = `[Service]
 Type=notify
@@ -148,6 +151,7 @@ export const startLightning = async ({ installation, operator }: SetUpOptions): 
     afterGuard: async (machine) => {
       const keyFile = machine.name === 'amber' ? passwordFile : guardedFile;
       await machine.runInstaller(names, `--key-file ${keyFile}`);
+      await sleep(keySearchMs);
     },
     beforeHandOver: (amber) => configure(amber),
     goBack: (holder, key) => operator.handBack(names, holder, () => configure(holder, key)),
