@@ -322,7 +322,7 @@ const checkRoom = (state: ValidatorState, node: NodeId): Diagnosis | null => {
   );
   return diagnose(
     hasOther ? 'warn' : 'fail',
-    `Not ready: ${unavailable.reason}.`,
+    `Not ready: ${endWithPeriod(unavailable.reason)}`,
     unavailable.next,
   );
 };
@@ -351,7 +351,7 @@ const checkReady = (
     ...moveKinds.planned,
     ignoresKeys: true,
   });
-  if (reason !== null) return fail(`Not ready: ${reason}.`, status);
+  if (reason !== null) return fail(`Not ready: ${endWithPeriod(reason)}`, status);
   if (isDown) {
     return diagnose(
       'warn',
