@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
 import type { Context } from '../../operations/context.ts';
 import { pollUntil } from '../../operations/nodes/step.ts';
 import { findMismatch } from '../../operations/seal/compare-key.ts';
@@ -39,12 +40,16 @@ const findKeySource = async (setup: Setup, config: ValidatorConfig): Promise<Key
   const { keyFile, passwordFile } = setup.options;
   if (keyFile !== undefined) return { keyFile, passwordFile };
   const host = await reachHolder(setup, config);
-  const found =
-    host && (await locateKey(host, config, await readKeyFiles(setup, getFirstHolder(config))));
+  const files = await readKeyFiles(setup, getFirstHolder(config));
+  const found = host && (await locateKey(host, config, files));
   if (!found) {
+    const onNode =
+      host && files
+        ? `Name its file there: ${formatInstallerCommand({ validator: config.id, unit: files.unit }, '--key-file PATH')}`
+        : 'Make SSH reach that node.';
     throw new Pause(
       `Baton cannot find the key on ${config.holder}.`,
-      'Make SSH reach that node, or copy the key to the machine on which you run baton, and add --key-file FILE.',
+      `${onNode}\nOr copy the key to the machine on which you run baton, and add --key-file FILE.`,
     );
   }
   const password = readPassword(setup);
@@ -60,7 +65,7 @@ const findKeySource = async (setup: Setup, config: ValidatorConfig): Promise<Key
 
 /** False too if the key is verifiably another one. */
 const isSealed = async (custodian: Context, config: ValidatorConfig): Promise<boolean> => {
-  const vault = await custodian.records.readVault(config.id);
+  const vault = await custodian.records.vaults.read(config.id);
   return (
     vault !== undefined && (await findMismatch(custodian, config, vault))?.code !== 'KeyInvalid'
   );
@@ -163,7 +168,7 @@ export const removeKeyPhase: Phase = {
     const question = 'Are both files in offline storage, so that Baton may shred the plain key?';
     await requireConsent(setup, 'remove-key', question);
     const { removed, left } = await removeKeptKey(host, config, files, {
-      sealed: await custodian.records.readVault(validator),
+      sealed: await custodian.records.vaults.read(validator),
       password: readPassword(setup),
     });
     if (removed.length > 0)

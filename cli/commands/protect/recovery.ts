@@ -83,7 +83,7 @@ export const listRecoveryCopies = (setup: Setup): string[] => {
 export const checkRecovery = async (setup: Setup, custodian: Context): Promise<Diagnosis> => {
   const { copy, identity } = getRecoveryFiles(setup);
   const config = await readConfig(setup);
-  const vault = await custodian.records.readVault(config.id);
+  const vault = await custodian.records.vaults.read(config.id);
   if (!vault) throw new Pause(`${config.id} has no sealed key.`, `baton doctor ${config.id}`);
   return attempt(() => checkRecoveryCopy({ config, vault }, copy, identity));
 };

@@ -9,6 +9,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { tryParseJson } from '../../../core/parse.ts';
 import { diagnose, fail, ok, type Diagnosis } from '../checks/finding.ts';
+import type { KeyIdentity } from '../seal/compare-key.ts';
 import { parseKeyBytes } from '../seal/read-key.ts';
 
 /** Checks that the operators can get the key back after the hand-over. */
@@ -47,19 +48,19 @@ export const readIdentities = (file: string): string[] => {
 const keystoreList = z.object({ keystores: z.array(z.string()) });
 const keystore = z.object({ pubkey: z.string().min(1) });
 
-/** Null if the copy does not show it. */
-const readPublicKey = async (config: ValidatorConfig, bytes: Buffer): Promise<string | null> => {
+/** Without `publicKey` if the copy does not show it. */
+const identifyCopy = async (config: ValidatorConfig, bytes: Buffer): Promise<KeyIdentity> => {
   const keystores = tryParseJson(keystoreList, decodeText(bytes))?.keystores;
   if (keystores) {
     const keys = keystores.flatMap((text) => tryParseJson(keystore, text)?.pubkey ?? []);
     const prefixed = keys.map((key) => `0x${key.replace(/^0x/, '').toLowerCase()}`);
-    return keys.length === keystores.length ? hashKeySet(prefixed) : null;
+    return keys.length === keystores.length ? { publicKey: hashKeySet(prefixed) } : {};
   }
   const options = { chain: config.chain, raw: false, warn: () => undefined };
   const key = await parseKeyBytes('the recovery copy', bytes, options);
   key.plaintext.fill(0);
   key.original.fill(0);
-  return key.publicKey;
+  return { publicKey: key.publicKey ?? undefined, voter: key.voter };
 };
 
 /** @throws BatonError InputInvalid for a file that cannot be read. */
@@ -96,14 +97,19 @@ export const checkRecoveryCopy = async (
   }
   const bytes = Buffer.from(opened.buffer, opened.byteOffset, opened.byteLength);
   try {
-    const publicKey = vault.publicKey === undefined ? null : await readPublicKey(config, bytes);
-    if (publicKey === null) {
+    const { publicKey, voter } =
+      vault.publicKey === undefined ? {} : await identifyCopy(config, bytes);
+    if (publicKey === undefined) {
       const message = `${copy} opens, but Baton cannot compare it with the sealed key.`;
       return diagnose('warn', message, `Compare it yourself: age -d -i ${identity} ${copy}`);
     }
-    return publicKey === vault.publicKey
-      ? ok(`${copy} opens, and holds the sealed key.`)
-      : fail(`${copy} holds a different key: ${publicKey}.`, sealAgain);
+    if (publicKey !== vault.publicKey) {
+      return fail(`${copy} holds a different key: ${publicKey}.`, sealAgain);
+    }
+    if (vault.voter !== undefined && voter !== vault.voter) {
+      return fail(`${copy} lacks the sealed voter, ${vault.voter}.`, sealAgain);
+    }
+    return ok(`${copy} opens, and holds the sealed key.`);
   } finally {
     bytes.fill(0);
   }
