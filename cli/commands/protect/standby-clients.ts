@@ -46,7 +46,23 @@ const startClient = async (setup: Setup, node: NodeConfig, unit: string): Promis
   }
 };
 
-const handOverStandby = async (setup: Setup, { node, files }: NodeKeys): Promise<void> => {
+/** A client may call itself synced while it is further behind than the policy allows. */
+const hasCaughtUp = async (
+  setup: Setup,
+  config: ValidatorConfig,
+  node: NodeConfig,
+): Promise<boolean> => {
+  const { files, report } = await readKeys(setup, node);
+  if (files?.handOver === 'pending' || !report?.synced || report.distress) return false;
+  const ofHolder = await setup.context.records.readReport(config.id, getFirstHolder(config).id);
+  return (ofHolder?.height ?? 0) - (report.height ?? 0) <= config.policy.maxLag;
+};
+
+const handOverStandby = async (
+  setup: Setup,
+  config: ValidatorConfig,
+  { node, files }: NodeKeys,
+): Promise<void> => {
   const { context, validator, hosts } = setup;
   context.output.progress(
     `${validator}/${node.name}: restarting its client under its guard, and waiting for it to catch up`,
@@ -61,9 +77,7 @@ const handOverStandby = async (setup: Setup, { node, files }: NodeKeys): Promise
     const { cause, fix } = describeRefusal(result);
     throw new Pause(`${node.name}: ${cause}`, fix, exitCodes.notFit);
   }
-  const isReady = (keys: ReportedKeys): boolean =>
-    keys.files?.handOver !== 'pending' && keys.report?.synced === true && !keys.report.distress;
-  await pollUntil(context, catchUpMs, () => readKeys(setup, node), isReady);
+  await pollUntil(context, catchUpMs, () => hasCaughtUp(setup, config, node), Boolean);
 };
 
 const listStandbys = ({ nodes, holder }: ValidatorConfig): NodeConfig[] =>
@@ -100,7 +114,7 @@ export const prepareStandbys = async (setup: Setup, config: ValidatorConfig): Pr
       );
     }
     if (state === 'unbound' && isSignerKnown) {
-      await handOverStandby(setup, keys);
+      await handOverStandby(setup, config, keys);
     } else if (state !== 'none') {
       const { message, fix } = describeKeyState(id, keys);
       setup.context.output.progress(`! ${files.unit} is left alone, because ${message}. ${fix}`);
