@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
+import { quoteForShell } from '../../io/shell.ts';
 import type { Context } from '../../operations/context.ts';
 import { pollUntil } from '../../operations/nodes/step.ts';
 import { findMismatch } from '../../operations/seal/compare-key.ts';
@@ -129,6 +130,30 @@ const isKeyRemoved = async (setup: Setup, config: ValidatorConfig): Promise<bool
   return files?.handOver === 'none' && listPaths(files, 'kept').length === 0;
 };
 
+const adviseRemoval = ({ holder }: ValidatorConfig, paths: readonly string[]): string =>
+  `Move this from ${holder} to offline storage: ${paths.join(', ')}`;
+
+const waitForRemoval = async (setup: Setup, config: ValidatorConfig): Promise<void> => {
+  const { context } = setup;
+  context.output.progress('Waiting for the guard to confirm that the plain key is gone.');
+  if (await pollUntil(context, searchMs, () => isKeyRemoved(setup, config), Boolean)) return;
+  const message = `The guard on ${config.holder} still reports the plain key.`;
+  throw new Pause(message, `baton doctor ${config.id}`);
+};
+
+/** The guard's report may be older than the operator's last step. */
+const requireRemovalByHand = async (
+  setup: Setup,
+  config: ValidatorConfig,
+  { paths, reason }: { readonly paths: readonly string[]; readonly reason: string },
+): Promise<void> => {
+  const host = await reachHolder(setup, config);
+  const script = `ls -d ${paths.map(quoteForShell).join(' ')} 2>/dev/null || true`;
+  const left = await host?.run(script, { action: 'looking for the plain key' });
+  if (left?.length !== 0) throw new Pause(reason, adviseRemoval(config, paths));
+  await waitForRemoval(setup, config);
+};
+
 export const removeKeyPhase: Phase = {
   title: 'Remove the plain key',
   change: 'Opens the recovery copy again, asks, and shreds the key file that the hand-over kept.',
@@ -137,14 +162,15 @@ export const removeKeyPhase: Phase = {
     const { context, validator } = setup;
     const config = await readConfig(setup);
     const files = await readKeyFiles(setup, getFirstHolder(config));
-    const kept = listPaths(files, 'kept').join(', ');
+    const paths = listPaths(files, 'kept');
+    const kept = paths.join(', ');
     if (!files || kept === '') {
       const message = `The guard on ${config.holder} does not report where the plain key is.`;
       throw new Pause(message, `baton doctor ${validator}`);
     }
-    const byHand = (paths: string): string =>
-      `Move this from ${config.holder} to offline storage: ${paths}`;
-    if (config.kmsKey !== undefined) throw new Pause('There is no recovery copy.', byHand(kept));
+    const leaveToOperator = (reason: string): Promise<void> =>
+      requireRemovalByHand(setup, config, { paths, reason });
+    if (config.kmsKey !== undefined) return leaveToOperator('There is no recovery copy.');
     const custodian = await context.asRole('custodian');
     const { state, sentence } = await checkRecovery(setup, custodian);
     context.output.progress(sentence);
@@ -155,7 +181,7 @@ export const removeKeyPhase: Phase = {
         adviseStorage(setup),
       );
     }
-    if (state !== 'ok') throw new Pause('The recovery copy is not verified.', byHand(kept));
+    if (state !== 'ok') return leaveToOperator('The recovery copy is not verified.');
     const host = await reachHolder(setup, config);
     if (!host) {
       const next = `Make SSH reach that node, or move this from it to offline storage: ${kept}`;
@@ -176,12 +202,12 @@ export const removeKeyPhase: Phase = {
     if (left.length > 0) {
       throw new Pause(
         left.map(({ path, reason }) => `${path} was left alone: ${reason}`).join('\n'),
-        byHand(left.map(({ path }) => path).join(', ')),
+        adviseRemoval(
+          config,
+          left.map(({ path }) => path),
+        ),
       );
     }
-    context.output.progress('Waiting for the guard to confirm that.');
-    if (await pollUntil(context, searchMs, () => isKeyRemoved(setup, config), Boolean)) return;
-    const message = `The guard on ${config.holder} still reports the plain key.`;
-    throw new Pause(message, `baton doctor ${validator}`);
+    return waitForRemoval(setup, config);
   },
 };

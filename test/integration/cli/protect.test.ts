@@ -331,6 +331,14 @@ describe('after the hand-over of a single node', () => {
     },
   );
 
+  test('a key that Baton cannot compare is left to the operator, and asked for only once', async () => {
+    const { box, dataKey } = (await records().readVault(hub)) ?? expect.fail();
+    await records().writeVault(hub, { box, dataKey });
+    expect(await run(['remove-key'])).toMatchObject({ exitCode: 10, phase: 'remove-key' });
+    rmSync(getKeptFile());
+    expect(await run(['remove-key'])).toMatchObject({ phase: undefined });
+  });
+
   test('the last screen shows what the doctor finds, and claims no switchover', async () => {
     await run(['remove-key']);
     await writeKeyFiles(amber, { files: [{ path: '/root/key.bak', role: 'copy' }] });
