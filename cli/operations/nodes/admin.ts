@@ -13,7 +13,7 @@ import { BatonError } from '../../../core/errors.ts';
 import type { Context } from '../context.ts';
 import { openProfile } from '../stack/credentials.ts';
 import { Ejected } from './ejected.ts';
-import { runStep } from './step.ts';
+import { toStepError } from './step.ts';
 
 export interface AdminOptions {
   readonly from?: string;
@@ -83,7 +83,12 @@ const loadCallers = async (
 /** Reads the home stack. Call it again after a deployment. */
 export const withStack = async (admin: Omit<Admin, 'stack' | 'bucket'>): Promise<Admin> => {
   const { stack: name, region } = admin.home;
-  const stack = await runStep(admin, `Reading stack ${name}`, () => admin.at().stacks.read(name));
+  const stack = await admin
+    .at()
+    .stacks.read(name)
+    .catch((error: unknown) => {
+      throw toStepError(`Reading stack ${name}`, error);
+    });
   if (!stack) {
     throw new BatonError('InputInvalid', `there is no stack ${name} in ${region}`, {
       field: '--stack',
