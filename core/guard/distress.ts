@@ -21,6 +21,10 @@ export type DistressCode =
   | 'RecordLost'
   /** A full disk or an outage of AWS keeps the guard from opening its gate. */
   | 'OpenInterrupted'
+  /** The guard could not open its term, or its file contradicts that term. */
+  | 'OpenFailed'
+  | 'GuardRefused'
+  | 'KeyInvalid'
   /** The validator can sign without its guard. */
   | 'OwnKey'
   /** The guard only reports, because it cannot tell whether the validator has its own key. */
@@ -35,6 +39,8 @@ export type DistressCode =
   | 'HealthUnknown'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */
   | 'FloorHolds'
+  /** The gate is open, but the guard has refused every duty for longer than a move explains. */
+  | 'DutiesRefused'
   /** The node has stored a block that it cannot apply, as an old binary does at an upgrade. */
   | 'BlockNotApplied'
   /** The node asked for a signature that no guard can give. It still votes. */
@@ -117,6 +123,11 @@ export const signerStopped: Distress = {
   code: 'SignerStopped',
   message: 'the watermark could not be written, so nothing more is signed.',
 };
+
+export const dutiesRefused = (reason: string): Distress => ({
+  code: 'DutiesRefused' satisfies DistressCode,
+  message: `the guard refuses every duty: ${reason}. See docs/runbooks/NeedsPerson.md.`,
+});
 
 export const healthUnknown: Distress = {
   code: 'HealthUnknown',

@@ -25,6 +25,7 @@ import { toAddress } from '../protocol/identity.ts';
 import { UnappliedBlock } from './unapplied-block.ts';
 import { UnsupportedRequests } from '../../shared/signer/unsupported-requests.ts';
 import { VoteReplay } from './vote-replay.ts';
+import { WatermarkLead } from './watermark-lead.ts';
 
 /**
  * CometBFT: the guard is the signer. The node runs on both holder and standby, and only the gate
@@ -60,6 +61,7 @@ export class CometbftDriver implements Driver {
   readonly #unappliedBlock: UnappliedBlock;
   readonly #keyWait: KeyWait;
   readonly #unsupported: UnsupportedRequests;
+  readonly #lead: WatermarkLead;
   #isGateOpen = false;
   /** The term in which this node was last activated; null if unknown. */
   #term: Term | null;
@@ -84,6 +86,7 @@ export class CometbftDriver implements Driver {
     this.#unappliedBlock = new UnappliedBlock({ clock, rpc, fetchJson });
     this.#keyWait = new KeyWait(clock);
     this.#unsupported = new UnsupportedRequests(clock);
+    this.#lead = new WatermarkLead(clock);
     this.#signer = new Signer({
       chainId: options.config.chain.chainId,
       state: options.state,
@@ -99,6 +102,7 @@ export class CometbftDriver implements Driver {
       signer: this.#signer,
       horizon: this.#node.horizon,
       onUnsupported: (reason) => this.#unsupported.record(reason),
+      onChainId: (chainId) => this.#node.recordRequest(chainId),
       beforeDuty: async (height) => {
         this.#keyWait.recordRequest(height);
         if (!this.#isGateOpen) await this.#keyWait.wait(signal);
@@ -172,6 +176,10 @@ export class CometbftDriver implements Driver {
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const health = await this.#nodeHealth(isHolder, signal);
     this.#voteReplay.recordHeight(health.height);
+    const blocked = this.#lead.check(health, {
+      last: this.#signer.loaded ? this.#signer.watermark() : null,
+      given: this.#signer.floor,
+    });
     if (!isHolder || !this.#isGateOpen) return health;
     if (!this.#signer.loaded) {
       return { ...health, stalled: true, distress: signerStopped };
@@ -181,6 +189,7 @@ export class CometbftDriver implements Driver {
       distress:
         health.distress ??
         (await this.#voteReplay.check(this.#signer.watermark(), signal)) ??
+        blocked ??
         this.#unsupported.distress,
     };
   }

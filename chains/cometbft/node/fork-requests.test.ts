@@ -119,6 +119,26 @@ describe.each(['release', 'gate'])('with custody %s', (custody) => {
     expect(await readDistress()).toBe(null);
   });
 
+  test('a vote for another chain is reported only until the node asks for the right one', async () => {
+    const { activate, send, readDistress } = await connect(custody, () => false);
+    const prevote = Buffer.from('08011008', 'hex');
+    await activate();
+    await send(frame(3, { 1: prevote, 2: 'old' }));
+    expect((await readDistress())?.code).toBe('WrongChain');
+    await send(frame(3, { 1: prevote, 2: 'c' }));
+    expect(await readDistress()).toBe(null);
+  });
+
+  test('a chain below the last vote is reported, unless it catches up', async () => {
+    const { activate, state, clock, readDistress } = await connect(custody);
+    state.save({ watermark: { kind: 'consensus', height: 90, round: 0, step: 3 }, detail: null });
+    await activate();
+    expect(await readDistress()).toBe(null);
+    await clock.run(clock.sleep(durationMs(30_000)));
+    expect((await readDistress())?.code).toBe('DutiesRefused');
+    expect(await readDistress(false)).toBe(null);
+  });
+
   test('raw bytes are refused, without an alert, whenever the node may not sign', async () => {
     let answers: boolean[] = [];
     const { activate, send, driver, readDistress } = await connect(

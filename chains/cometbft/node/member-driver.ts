@@ -15,6 +15,7 @@ import { MemberSigner } from './privval/member-signer.ts';
 import { toAddress } from '../protocol/identity.ts';
 import { UnsupportedRequests } from '../../shared/signer/unsupported-requests.ts';
 import { VoteReplay } from './vote-replay.ts';
+import { WatermarkLead } from './watermark-lead.ts';
 
 /**
  * CometBFT, active-active: the node always runs, and its signer claims each duty from the arbiter.
@@ -33,6 +34,7 @@ export class CometbftMemberDriver implements MemberDriver {
   readonly #voteReplay: VoteReplay;
   readonly #publicKey: Buffer;
   readonly #unsupported: UnsupportedRequests;
+  readonly #lead: WatermarkLead;
   #isGateOpen = false;
   #connection: Pick<Connection, 'connected' | 'run'> | null = null;
 
@@ -53,6 +55,7 @@ export class CometbftMemberDriver implements MemberDriver {
     this.#node = new NodeHealth({
       clock,
       rpc: chain.rpc,
+      chainId: chain.chainId,
       fetchJson,
       signed: () => this.#signer.watermark(),
     });
@@ -64,6 +67,7 @@ export class CometbftMemberDriver implements MemberDriver {
       address: toAddress(chain.publicKey),
     });
     this.#unsupported = new UnsupportedRequests(clock);
+    this.#lead = new WatermarkLead(clock);
     this.#signer = new MemberSigner({
       chainId: chain.chainId,
       validator,
@@ -86,6 +90,7 @@ export class CometbftMemberDriver implements MemberDriver {
       signer: this.#signer,
       horizon: this.#node.horizon,
       onUnsupported: (reason) => this.#unsupported.record(reason),
+      onChainId: (chainId) => this.#node.recordRequest(chainId),
       clock,
       signal,
     });
@@ -114,6 +119,10 @@ export class CometbftMemberDriver implements MemberDriver {
   async health(isMember: boolean, signal: AbortSignal): Promise<Health> {
     const health = await this.#node.check(this.#connection?.connected === true, signal);
     this.#voteReplay.recordHeight(health.height);
+    const blocked = this.#lead.check(health, {
+      last: this.#signer.loaded ? this.#signer.watermark() : null,
+      given: this.#signer.floor,
+    });
     if (!isMember || !this.#isGateOpen) return health;
     if (!this.#signer.loaded) {
       return { ...health, stalled: true, distress: signerStopped };
@@ -123,7 +132,7 @@ export class CometbftMemberDriver implements MemberDriver {
     await this.#voteReplay.check(null, signal);
     return {
       ...health,
-      distress: health.distress ?? this.#signer.fault ?? this.#unsupported.distress,
+      distress: health.distress ?? this.#signer.fault ?? blocked ?? this.#unsupported.distress,
     };
   }
 }

@@ -24,8 +24,7 @@ const toHorizonHead = (height: number): number => (height === 0 ? Infinity : hei
 interface NodeHealthOptions {
   readonly clock: Clock;
   readonly rpc: string;
-  /** If given, a node on another chain is reported as distress. */
-  readonly chainId?: string;
+  readonly chainId: string;
   readonly fetchJson: typeof getJson;
   readonly signed: () => Watermark | null;
 }
@@ -34,6 +33,7 @@ export class NodeHealth {
   readonly horizon: Horizon;
   readonly #options: NodeHealthOptions;
   #lastSeenMs: MonotonicMs;
+  #requestedChainId: string | undefined;
 
   constructor(options: NodeHealthOptions) {
     this.#options = options;
@@ -55,21 +55,35 @@ export class NodeHealth {
     });
   }
 
+  /** @returns whether the node has requested a duty of the guard's chain. */
+  recordRequest(chainId: string): boolean {
+    this.#requestedChainId = chainId;
+    return chainId === this.#options.chainId;
+  }
+
+  #checkChain(network: string | undefined): Health | null {
+    const { rpc, chainId } = this.#options;
+    if (network === undefined || network === chainId) return null;
+    const message = `the node at ${formatAddress(rpc)} (chain.rpc) is on ${network.slice(0, 50)}, but chain.chainId is ${chainId}.`;
+    return { synced: false, height: null, distress: { code: 'WrongChain', message } };
+  }
+
   /** @param connected whether the node is connected to its signer now. */
   async check(connected: boolean, signal: AbortSignal): Promise<Health> {
-    const { clock, rpc, chainId, fetchJson } = this.#options;
+    const { clock, rpc, fetchJson } = this.#options;
     const address = `${formatAddress(rpc)} (chain.rpc)`;
     const now = clock.monotonicMs();
     if (connected) this.#lastSeenMs = now;
+    else this.#requestedChainId = undefined;
+    const refused = this.#checkChain(this.#requestedChainId);
+    if (refused) return refused;
     const disconnectedMs = elapsedMs(this.#lastSeenMs, now);
     try {
       const { sync_info: sync, node_info: info } = status.parse(
         await fetchJson(rpc, '/status', signal),
       );
-      if (chainId !== undefined && info !== undefined && info.network !== chainId) {
-        const message = `the node at ${address} is on ${info.network.slice(0, 50)}, but chain.chainId is ${chainId}.`;
-        return { synced: false, height: null, distress: { code: 'WrongChain', message } };
-      }
+      const wrongChain = this.#checkChain(info?.network);
+      if (wrongChain) return wrongChain;
       this.horizon.recordHead(toHorizonHead(sync.latest_block_height));
       const distress =
         disconnectedMs > maxDisconnectedMs

@@ -57,6 +57,8 @@ export interface ConnectionOptions {
   readonly signal: AbortSignal;
   /** Called for a request that is unknown, unreadable or never signable. */
   readonly onUnsupported?: (reason: string) => void;
+  /** Called with each duty's chain id. If it returns false, the caller reports the refusal itself. */
+  readonly onChainId?: (chainId: string) => boolean;
 }
 
 export class Connection {
@@ -86,7 +88,11 @@ export class Connection {
       );
     }
     const { duty, chainId } = request;
-    return whenReady(signer.sign(duty, chainId), (outcome) => this.#encodeOutcome(duty, outcome));
+    const isOwnChain = this.#options.onChainId?.(chainId) ?? true;
+    return whenReady(signer.sign(duty, chainId), (outcome) => {
+      if (!outcome.ok && isOwnChain) this.#reportIfPermanent(outcome);
+      return this.#encodeOutcome(duty, outcome);
+    });
   }
 
   async #refuseBeyondHorizon(request: PrivvalRequest): Promise<Buffer | null> {
@@ -99,7 +105,6 @@ export class Connection {
 
   #encodeOutcome(duty: Vote | Proposal, outcome: SignOutcome): Buffer {
     if (outcome.ok) return signedFrame(duty, outcome.signed);
-    this.#reportIfPermanent(outcome);
     return refusalFrame(duty, outcome.code, outcome.reason);
   }
 

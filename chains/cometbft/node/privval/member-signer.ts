@@ -98,6 +98,7 @@ export class MemberSigner {
   readonly #arbiter: ArbiterClient;
   #queue: Promise<unknown> = Promise.resolve();
   #fault: Distress | null = null;
+  #floor: Watermark | null = null;
 
   constructor(options: MemberSignerOptions) {
     this.#options = options;
@@ -148,6 +149,11 @@ export class MemberSigner {
    */
   get fault(): Distress | null {
     return this.#fault;
+  }
+
+  /** The arbiter's watermark at its last refusal. */
+  get floor(): Watermark | null {
+    return this.#floor;
   }
 
   /** Resolves when no request is in progress. */
@@ -369,6 +375,7 @@ export class MemberSigner {
    */
   #recordOutcome(outcome: ClaimOutcome, duty: Watermark): void {
     if (outcome.outcome === 'refused' && outcome.found?.phase === 'open') {
+      this.#floor = outcome.found.watermark;
       this.#save({ watermark: duty, detail: null });
     }
     const isClosed = outcome.outcome === 'refused' && outcome.found?.phase !== 'open';

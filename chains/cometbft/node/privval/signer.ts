@@ -82,6 +82,10 @@ export class Signer {
     this.#floor = floor;
   }
 
+  get floor(): Watermark | null {
+    return this.#floor;
+  }
+
   /** False after `unload`, and after a failed watermark write until the key is loaded again. */
   get loaded(): boolean {
     return this.#key !== null;

@@ -113,6 +113,22 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     };
   };
 
+  test.each([
+    ['for unknown keys', `0x${'ab'.repeat(48)}`, 3],
+    ['below the watermark', publicKeys[0], 5],
+  ])('refusing every vote %s is reported until one is signed', async (_, key, epochs) => {
+    const { sign, url, distress } = await opened();
+    expect(await sign(makeVoteRequest(4, 5))).toBe(200);
+    for (let epoch = 1; epoch <= epochs; epoch += 1) {
+      expect(await distress()).toBe(null);
+      const body = JSON.stringify(makeVoteRequest(epoch - 1, epoch, '09'));
+      await fetch(url.replace(publicKeys[0], key), { method: 'POST', body });
+    }
+    expect(await distress()).toMatch(/^DutiesRefused:/);
+    expect(await sign(makeVoteRequest(5, 6))).toBe(200);
+    expect(await distress()).toBe(null);
+  });
+
   test("an aggregate with Gloas's root is signed, whichever fork it names", async () => {
     const { sign, distress } = await opened();
     expect([await sign(plainAggregate), await sign(laterAggregate)]).toEqual([200, 200]);

@@ -16,8 +16,9 @@ import { Callers } from './callers.ts';
 import { getFeeRecipient, isForBuilders, signRequest } from './duties.ts';
 import { HistoryShrinker } from './history-shrinker.ts';
 import { Refusals } from './refusals.ts';
+import { RefusedVotes } from './refused-votes.ts';
 import { serveSigner, type SignerService } from './server.ts';
-import { EthereumSigner, getSlashablePosition } from './signer.ts';
+import { EthereumSigner, getSlashablePosition, type BlsOutcome } from './signer.ts';
 import { HistoryStore } from './store.ts';
 
 const mainnetForkVersion = '0x00000000';
@@ -40,6 +41,7 @@ export class SignerHost {
   readonly #horizon: Horizon;
   readonly #callers: Callers;
   readonly #refusals: Refusals;
+  readonly #refusedVotes = new RefusedVotes();
   #isServing = false;
 
   /**
@@ -97,6 +99,18 @@ export class SignerHost {
       },
       isOpen,
     });
+  }
+
+  get publicKeys(): readonly string[] {
+    return this.signer.publicKeys;
+  }
+
+  get isLoaded(): boolean {
+    return this.signer.loaded;
+  }
+
+  get isServing(): boolean {
+    return this.#isServing;
   }
 
   #toSlot(watermark: EthereumWatermark | null): number {
@@ -158,8 +172,10 @@ export class SignerHost {
         admits: (caller) => this.#callers.admits(caller),
         sign: async (publicKey, body) => {
           const reason = await this.#checkPolicy(publicKey, body);
-          if (reason !== null) return { ok: false, status: 412, reason };
-          const outcome = await sign(publicKey, body);
+          const outcome: BlsOutcome =
+            reason === null ? await sign(publicKey, body) : { ok: false, status: 412, reason };
+          if (this.signer.loaded) this.#refusedVotes.onOutcome(body, outcome);
+          if (reason !== null) return outcome;
           if (outcome.ok || !this.#lacksForkVersion(body)) this.#refusals.onOutcome(body, outcome);
           return outcome;
         },
@@ -184,6 +200,7 @@ export class SignerHost {
     this.#callers.refresh();
     const { synced, height, isReachable } = await checkBeaconHealth(this.#chain.beacon, signal);
     this.#horizon.recordHead(height);
+    if (!status.isActivated) this.#refusedVotes.clear();
     if (status.isActivated && !this.signer.loaded) {
       return {
         synced,
@@ -213,7 +230,7 @@ export class SignerHost {
         this.shrinker.distress ??
         this.#callers.fault ??
         (isReachable
-          ? this.#refusals.getDistress(status.isActivated)
+          ? (this.#refusedVotes.distress ?? this.#refusals.getDistress(status.isActivated))
           : beaconDown(this.#chain.beacon)),
     };
   }
