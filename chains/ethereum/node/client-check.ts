@@ -3,6 +3,7 @@ import type { ClientCheck } from '../../interface/node/client-check.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import { parseNode } from '../config.ts';
 import { checkDoppelganger } from './clients/doppelganger.ts';
+import { checkMissingKeys } from './clients/missing-keys.ts';
 
 const nodeVersion = z.object({ data: z.object({ version: z.string() }) });
 
@@ -14,4 +15,5 @@ export const clientCheck: ClientCheck = {
     return { name, version };
   },
   setting: checkDoppelganger,
+  missingKeys: (node, context) => checkMissingKeys(parseNode(node), context),
 };

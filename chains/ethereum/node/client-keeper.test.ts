@@ -1,19 +1,23 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { durationMs } from '../../../core/safety/time.ts';
 import { runDuring } from '../../../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { ClientKeeper } from './client-keeper.ts';
+import type { ServedKeys } from './key-reload.ts';
 import { IdleClient, type NodeUnits } from '../../../test/support/systemd/node-units.ts';
 
 const runKeeper = async (
   systemctl: NodeUnits,
   lengthMs: number,
   stateDir = tempDirForTest('keeper-'),
+  signer: ServedKeys = { publicKeys: ['a', 'b'], isServing: true, isLoaded: true },
 ): Promise<ClientKeeper> => {
   const clock = new VirtualClock();
   const keeper = new ClientKeeper({ unit: 'c.service', stateDir, clock, systemctl });
-  await runDuring(clock, keeper, () => clock.sleep(durationMs(lengthMs)));
+  await runDuring(clock, { run: (signal: AbortSignal) => keeper.run(signal, signer) }, () =>
+    clock.sleep(durationMs(lengthMs)),
+  );
   return keeper;
 };
 
@@ -61,4 +65,56 @@ test.each([
   const unit = createUnit({ state: 'inactive', loadState });
   await runKeeper(unit, 10_000, stateDir);
   expect(unit.starts).toBe(starts);
+});
+
+describe('a guard that starts with', () => {
+  const added = { publicKeys: ['a', 'b', 'c'], isServing: true, isLoaded: true };
+  const runFirstGuard = async () => {
+    const stateDir = tempDirForTest('keeper-');
+    const client = new IdleClient('c.service');
+    await runKeeper(client.units, 3_000, stateDir);
+    return { stateDir, client };
+  };
+
+  test.each([
+    ['an added key restarts its client once', added, ['stop', 'start']],
+    ['a removed key does too', { ...added, publicKeys: ['a'] }, ['stop', 'start']],
+    ['an added key does so on a standby', { ...added, isLoaded: false }, ['stop', 'start']],
+    ['the same keys does not', { ...added, publicKeys: ['b', 'a'] }, []],
+    ['an added key waits for its signer', { ...added, isServing: false }, []],
+  ])('%s', async (_, signer, log) => {
+    const { stateDir, client } = await runFirstGuard();
+    await runKeeper(client.units, 70_000, stateDir, signer);
+    await runKeeper(client.units, 70_000, stateDir, signer);
+    expect(client.log).toEqual(log);
+  });
+
+  test('an added key leaves a stopped client down', async () => {
+    const { stateDir, client } = await runFirstGuard();
+    await client.units.stop('c.service');
+    await runKeeper(client.units, 70_000, stateDir, added);
+    expect(client.log).toEqual(['stop']);
+  });
+
+  test('an added key starts its client once after a boot', async () => {
+    const { stateDir } = await runFirstGuard();
+    const client = new IdleClient('c.service');
+    client.up = false;
+    client.units.settings['InactiveExitTimestampMonotonic'] = '0';
+    await runKeeper(client.units, 70_000, stateDir, added);
+    expect(client.log).toEqual(['start']);
+  });
+
+  test.each([
+    ['is refused at first', false],
+    ['outlasts its command', true],
+  ])('an added key restarts its client once if that %s', async (_, hasEffect) => {
+    const { stateDir, client } = await runFirstGuard();
+    vi.spyOn(client.units, 'restart').mockImplementationOnce(async (unit) => {
+      if (hasEffect) await client.units.restart(unit);
+      return false;
+    });
+    await runKeeper(client.units, 100_000, stateDir, added);
+    expect(client.log).toEqual(['stop', 'start']);
+  });
 });

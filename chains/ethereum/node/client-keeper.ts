@@ -6,6 +6,7 @@ import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { CrashBackoff } from '../../shared/node/crash-backoff.ts';
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
+import { KeyReload, type ServedKeys } from './key-reload.ts';
 
 /** Each poll starts a process. */
 const pollMs = durationMs(2_000);
@@ -20,7 +21,7 @@ export interface ClientKeeperOptions {
   readonly unit: string;
   readonly stateDir: string;
   readonly clock: Clock;
-  readonly systemctl: Pick<Systemctl, 'properties' | 'start'>;
+  readonly systemctl: Pick<Systemctl, 'properties' | 'start' | 'restart'>;
 }
 
 /**
@@ -48,9 +49,13 @@ export class ClientKeeper {
   }
 
   /** Runs until the signal aborts. */
-  async run(signal: AbortSignal): Promise<void> {
-    let isResumed = false;
+  async run(signal: AbortSignal, signer?: ServedKeys): Promise<void> {
+    const reload = signer && new KeyReload({ ...this.#options, monitor: this.#monitor, signer });
+    let isResumed = await reload
+      ?.mustStayStopped()
+      .catch(logAndReturn('Checking the validator client', false));
     while (!signal.aborted) {
+      await reload?.poll().catch(logAndReturn('Restarting the client for its keys', undefined));
       // A start is refused for as long as the client would load a key.
       isResumed ||= await this.#resume().then(
         () => true,

@@ -47,6 +47,7 @@ const createDriver = (
     stopMs?: number;
     keystoreDirs?: string[];
     proposers?: object;
+    publicKeys?: readonly string[];
   } = {},
 ): KeymanagerDriver =>
   new KeymanagerDriver({
@@ -54,7 +55,7 @@ const createDriver = (
       chain: node.parse({
         kind: 'ethereum',
         mode: 'keymanager',
-        publicKeys,
+        publicKeys: options.publicKeys ?? publicKeys,
         genesisValidatorsRoot: chainRoot,
         slotsPerEpoch: 8,
         beacon: options.beacon ?? 'http://127.0.0.1:9',
@@ -83,6 +84,26 @@ const activatedDriver = async (
   await driver.activate({ key: keyFile(), floor: startingWatermark }, signal);
   return driver;
 };
+
+test.each([
+  ['more', [first], publicKeys, true],
+  ['fewer', publicKeys, [first], true],
+  ['more', [first], publicKeys, false],
+  ['fewer', publicKeys, [first], false],
+])('after a demotion, the next guard imports %s keys (%#)', async (_, old, keys, restartProves) => {
+  const earlier = await activatedDriver({ publicKeys: old, restartProves });
+  await earlier.demote();
+  const driver = createDriver({ publicKeys: keys, restartProves });
+  driver.inherit({ kind: 'keyless', usedRun: earlier.usedRun });
+  await driver.demote();
+  const floor = { ...startingWatermark, source: 5, target: 6 };
+  driver.prepare(floor);
+  await driver.activate({ key: keyFile(), floor }, signal);
+  expect(client.signsWith).toEqual([...keys]);
+  expect(keys.filter((key) => client.wouldVote(key, 5, 6))).toEqual([]);
+  await driver.demote();
+  expect([client.signsWith, await driver.watermark()]).toEqual([[], floor]);
+});
 
 describe('proposer settings', () => {
   const [usual, own] = ['ab', 'cd'].map((fill) => `0x${fill.repeat(20)}`);

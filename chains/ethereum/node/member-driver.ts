@@ -63,7 +63,7 @@ export class EthereumMemberDriver implements MemberDriver {
   async run(signal: AbortSignal): Promise<void> {
     await Promise.all([
       this.#host.run((publicKey, body) => this.sign(publicKey, body), signal),
-      this.#keeper?.run(signal),
+      this.#keeper?.run(signal, this.#host),
     ]);
   }
 

@@ -32,4 +32,13 @@ export interface ClientCheck {
    * @throws if a file cannot be read.
    */
   setting?(context: Pick<LayoutContext, 'launch' | 'home'>): ClientSetting;
+  /**
+   * The validator's keys that the client's own list lacks. They are no distress, which would keep
+   * the other keys from failing over.
+   * @throws if a file cannot be read.
+   */
+  missingKeys?(
+    node: ChainConfig,
+    context: Pick<LayoutContext, 'launch' | 'home'>,
+  ): ClientSetting | null;
 }

@@ -6,7 +6,7 @@ import type { InspectedClient } from './client.ts';
 import { findForeignKey } from './contents.ts';
 import { listClients, listImportsAtStart } from './find-client.ts';
 import { isInside } from './paths.ts';
-import { describeSigner, isGuard, toGuardUrl } from './signers.ts';
+import { describeSigner, isGuard, listMissingKeys, toGuardUrl } from './signers.ts';
 
 /** What must change so that the client starts without its keys, and signs through its guard. */
 
@@ -18,15 +18,10 @@ function* checkSignerMode(node: EthereumNode, client: InspectedClient): Generato
       fix: 'Use --network=host. In Compose, set "network_mode: host", and "networks: !reset null" if another file gives the service networks.',
     };
   }
-  const requested = new Set(
-    client.signers
-      .filter((signer) => isGuard(node, signer))
-      .flatMap((signer) => signer.publicKeys ?? node.publicKeys),
-  );
-  const missing = node.publicKeys.find((key) => !requested.has(key));
-  if (missing !== undefined) {
+  const missing = listMissingKeys(node, client.signers);
+  if (missing.length > 0) {
     yield {
-      cause: `${client.name} would not ask the guard to sign for ${requested.size === 0 ? 'any key' : missing}`,
+      cause: `${client.name} would not ask the guard to sign for ${missing.length === node.publicKeys.length ? 'any key' : missing[0]}`,
       fix: client.rules.explainSigner(url, client.view),
     };
   }

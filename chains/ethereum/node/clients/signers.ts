@@ -16,6 +16,16 @@ export const isGuard = (node: EthereumNode, signer: RemoteSigner): boolean =>
   node.mode === 'signer' &&
   parseUrl(signer)?.origin.replace('localhost', '127.0.0.1') === toGuardUrl(node);
 
+/** The validator's keys for which none of these signers is the guard. */
+export const listMissingKeys = (node: EthereumNode, signers: readonly RemoteSigner[]): string[] => {
+  const requested = new Set(
+    signers
+      .filter((signer) => isGuard(node, signer))
+      .flatMap((signer) => signer.publicKeys ?? node.publicKeys),
+  );
+  return node.publicKeys.filter((key) => !requested.has(key));
+};
+
 /** The signers, other than the guard, from which the client may get this validator's signatures. */
 export const listOtherSigners = (node: EthereumNode, client: InspectedClient): RemoteSigner[] =>
   client.signers.filter(
