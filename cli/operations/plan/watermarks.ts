@@ -5,8 +5,9 @@ import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { maxLeadOverHead, getBlockedUntilHeight } from '../../../core/failover/far-watermark.ts';
 import { getHeight, type Watermark } from '../../../core/safety/watermark.ts';
-import { readLastLane } from '../arbiter-lanes.ts';
+import { readArbiter } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
+import { isAdvancing, readAnyHead, readSignedHeight } from './chain-heights.ts';
 import type { Change } from './changes.ts';
 
 /**
@@ -46,6 +47,10 @@ export interface FarWatermark {
   readonly height: number;
   readonly sentence: string;
   readonly fix: string;
+  /** Further heights that `--accept-floor` may give. */
+  readonly accepts?: (height: number) => boolean;
+  /** The plan shows it, but it needs no acceptance. */
+  readonly isNotice?: boolean;
 }
 
 type WatermarkContext = Pick<Context, 'records' | 'lease' | 'arbiter' | 'chains' | 'clock'>;
@@ -53,30 +58,22 @@ type WatermarkContext = Pick<Context, 'records' | 'lease' | 'arbiter' | 'chains'
 /** The fields of `chain` that identify the network. */
 const chainIdentityField = /^chain\.(kind|chainId|genesisValidatorsRoot|genesisHash)$/;
 
-/**
- * Describes the downtime that the watermark would cause, or returns null if it is plausible.
- * @param head null if it cannot be observed.
- */
+const describeWait = ({ id, chain }: ValidatorConfig, height: number, head: number): string => {
+  const seconds = blockSeconds[chain.kind];
+  const time =
+    seconds === undefined ? '' : `, for about ${formatDuration((height - head) * seconds)}`;
+  return `${id} would sign nothing until the chain is at ${formatHeight(height)}${time}. The chain is at ${formatHeight(head)}.`;
+};
+
+/** Describes the downtime that the watermark would cause, or returns null if it is plausible. */
 export const checkFarWatermark = (
   { config }: Pick<Change, 'config'>,
   watermark: Watermark,
-  head: number | null,
+  head: number,
 ): Pick<FarWatermark, 'height' | 'sentence'> | null => {
   const height = getBlockedUntilHeight(watermark, getDutyNumbering(config));
-  if (head === null) {
-    return {
-      height,
-      sentence: `${config.id} signs nothing below ${formatHeight(height)}, and too few vantages report the chain’s height, which may be far lower.`,
-    };
-  }
   if (height <= head + maxLeadOverHead) return null;
-  const seconds = blockSeconds[config.chain.kind];
-  const time =
-    seconds === undefined ? '' : `, for about ${formatDuration((height - head) * seconds)}`;
-  return {
-    height,
-    sentence: `${config.id} would sign nothing until the chain is at ${formatHeight(height)}${time}. The chain is at ${formatHeight(head)}.`,
-  };
+  return { height, sentence: describeWait(config, height, head) };
 };
 
 /**
@@ -115,40 +112,74 @@ export const checkImportedState = async (
   );
 };
 
-/**
- * Whether the current watermark would block an enrolled validator on the chain that it changes to.
- */
+const relaunchFix =
+  'The same key on a relaunched chain needs a new validator id, with its own watermark (docs/operations/on-call.md#chain-events).';
+const upgradePage = 'docs/operations/on-call.md#a-new-chain-id';
+
+/** Guards follow a new chain id at once, so the right time for it is the upgrade's halt. */
+const checkUnseenChain = async (
+  context: WatermarkContext,
+  { config, before = config }: Change,
+  height: number,
+): Promise<Omit<FarWatermark, 'height'>> => {
+  const unseen = `No vantage shows the new chain yet. ${config.id} signs on it only above ${formatHeight(height)}.`;
+  if (config.chain.kind !== before.chain.kind || config.chain['chainId'] === undefined) {
+    return { sentence: unseen, fix: 'Apply this once a vantage shows the new chain.' };
+  }
+  const advances = await isAdvancing(context, before);
+  if (advances) {
+    return {
+      sentence: `The old chain still advances, and ${config.id} would stop signing on it at once.`,
+      fix: `Apply this once that chain has halted for its upgrade (${upgradePage}).`,
+    };
+  }
+  const old = advances === null ? 'Baton cannot see the old chain' : 'The old chain has halted';
+  return {
+    sentence: `${old}. ${unseen}`,
+    fix: `Check that the heights continue (${upgradePage}).`,
+    isNotice: true,
+  };
+};
+
+/** Whether what an enrolled validator has signed would block it on the chain that it changes to. */
 const checkChainChange = async (
   context: WatermarkContext,
   change: Change,
 ): Promise<FarWatermark | null> => {
-  const { config, fields } = change;
+  const { config, before = config, fields } = change;
   if (!fields.some(({ op, path }) => op === '~' && chainIdentityField.test(path))) return null;
-  const watermark =
-    config.custody === 'gate'
-      ? (await readLastLane(context, config))?.watermark
-      : (await context.lease.read(config.id))?.watermark;
-  if (!watermark) return null;
-  const fix = `The same key on a relaunched chain needs a new validator id, with its own watermark (docs/operations/on-call.md#chain-events).`;
-  if (watermark.kind !== getDutyNumbering(config).kind) {
+  const { id, custody, policy } = config;
+  const { watermark } =
+    (await (custody === 'gate' ? readArbiter(context, before) : context.lease.read(id))) ?? {};
+  const numbering = getDutyNumbering(config);
+  if (watermark && watermark.kind !== numbering.kind) {
     return {
       height: getHeight(watermark),
-      sentence: `${config.id} has a watermark from another kind of chain, so its key could never be released again.`,
-      fix,
+      sentence: `${id} has a watermark from another kind of chain, so its key could never be released again.`,
+      fix: relaunchFix,
     };
   }
-  const far = checkFarWatermark(
-    change,
-    watermark,
-    await context.chains.getHead(config, context.clock.timeout(getQueryMs(config))),
-  );
-  return (
-    far && {
-      ...far,
-      sentence: `This is another chain, and the watermark never falls. ${far.sentence}`,
-      fix,
-    }
-  );
+  const stored = watermark ? getBlockedUntilHeight(watermark, numbering) : 0;
+  const signed = await readSignedHeight(context, before);
+  const height = Math.max(stored, signed ?? 0);
+  // The old chain may advance between two runs, and earlier releases asked for the stored height.
+  const accepts = (typed: number): boolean =>
+    typed === stored || Math.abs(height - typed) <= maxLeadOverHead;
+  // Read last, because a node's height may already be that of the new chain.
+  const head = await readAnyHead(context, config);
+  if (head === null)
+    return { height, accepts, ...(await checkUnseenChain(context, change, height)) };
+  if (Math.max(stored - policy.watermarkMargin, signed ?? 0) > head + policy.maxLag) {
+    const sentence = `This is another chain, and the watermark never falls. ${describeWait(config, height, head)}`;
+    return { height, accepts, sentence, fix: relaunchFix };
+  }
+  if (signed !== null || custody === 'gate') return null;
+  return {
+    height,
+    sentence: `Baton has no record of how far ${id} has signed on the old chain.`,
+    fix: `Check that the heights continue (${upgradePage}).`,
+    isNotice: true,
+  };
 };
 
 /** The watermark that the operator must accept for this change, or null. */
@@ -159,7 +190,9 @@ export const findFarWatermark = async (
   const { config, kind, staged } = change;
   if (kind === 'unchanged') return null;
   if (kind === 'change') {
-    return (await checkChainChange(context, change)) ?? checkImportedState(context, config, staged);
+    const far = await checkChainChange(context, change);
+    if (far && !far.isNotice) return far;
+    return (await checkImportedState(context, config, staged)) ?? far;
   }
   const { vaults } = context.records;
   const vault = (await vaults.readStaged(config.id)) ?? (await vaults.readKey(config.id));
@@ -191,7 +224,9 @@ export const requireAccepted = async (
   far: FarWatermark,
   { accepted, mayPrompt }: { readonly accepted: string | undefined; readonly mayPrompt: boolean },
 ): Promise<void> => {
-  if (accepted?.split(',').includes(String(far.height)) === true) return;
+  const isMatch = (text: string): boolean =>
+    text === String(far.height) || (/^\d+$/.test(text) && far.accepts?.(Number(text)) === true);
+  if (far.isNotice || accepted?.split(',').some(isMatch)) return;
   if (mayPrompt && accepted === undefined) {
     context.output.progress(`! ${far.sentence}`);
     if (await context.confirm(`To accept that, type ${far.height}:`, String(far.height))) return;

@@ -261,13 +261,10 @@ describe('another chain for an enrolled validator', () => {
     });
     expect((await records().readConfig(hub))?.config.chain).toMatchObject({ chainId: 'hub' });
   });
-  test('needs acceptance if it cannot be observed yet', async () => {
+  test('is accepted during an upgrade, while the vantages are down', async () => {
     await onOld();
     set({ head: null });
-    expect(await baton('apply', writeValidators(relaunched), '--yes')).toBe(2);
-    expect(
-      await baton('apply', writeValidators(relaunched), '--yes', '--accept-floor', '9000002'),
-    ).toBe(0);
+    expect(await baton('apply', writeValidators(relaunched), '--yes')).toBe(0);
   });
   test('is accepted if its heights continue, as in an upgrade that only changes the name', async () => {
     await onOld();
