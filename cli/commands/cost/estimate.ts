@@ -18,6 +18,7 @@ import {
   type Line,
   type Prices,
 } from './prices.ts';
+import { findOldGuardLine } from './validator-lines.ts';
 
 /** Estimates the monthly cost of some validators and of the stack that watches them. */
 
@@ -74,6 +75,9 @@ const formatBill = (bill: Bill, cost: Cost, prices: Prices): string[] => {
       formatPart(config.id, describeCustody(config), lines),
     ),
     `Together ${formatUsd(cost.usd)}: ${formatUsd(cost.perValidatorUsd)} per validator, for ${pluralize(bill.validators.length, 'validator')}.`,
+    ...bill.validators
+      .flatMap(({ config }) => findOldGuardLine(config) ?? [])
+      .map((line) => `Add ${formatUsd(sumUsd([line], prices))} while ${line.what}.`),
     ...(bill.fitsOneStack
       ? []
       : [

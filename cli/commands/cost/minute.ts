@@ -8,6 +8,7 @@ import { getNoteShard, type SurveyNote } from '../../../core/fleet/survey-notes.
 import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../../core/guard/pace.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { coefficients } from './coefficients.ts';
+import { countPolledBytes } from './sealed-size.ts';
 
 /** The AWS calls of one minute without failures, as a linear function of the configuration. */
 
@@ -77,13 +78,15 @@ const quiet = { alert: false, failed: false };
  * consistent, at half the price. In an active-active validator, each guard reads its membership
  * instead.
  */
-export const countGuardUnits = ({
-  custody,
-  nodes: { length },
-  timing,
-}: ValidatorConfig): { reads: number; writes: number } => {
+export const countGuardUnits = (
+  config: ValidatorConfig,
+  { isOldGuard = false } = {},
+): { reads: number; writes: number } => {
+  const { custody, timing } = config;
+  const { length } = config.nodes;
+  const unitsPerRead = Math.ceil(countPolledBytes(config, isOldGuard) / readUnitBytes);
   const perMinute = (lengthMs: number): number => 60_000 / lengthMs;
-  const leaseReads = perMinute(getReadDelayMs(quiet, timing));
+  const leaseReads = unitsPerRead * perMinute(getReadDelayMs(quiet, timing));
   const holderMs = getReportIntervalMs({ ...quiet, holds: true }, timing);
   const standbyMs = getReportIntervalMs({ ...quiet, holds: false }, timing);
   if (custody === 'gate')

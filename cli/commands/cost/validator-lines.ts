@@ -6,7 +6,7 @@ import {
   type ValidatorConfig,
 } from '../../../core/config/config.ts';
 import { pluralize } from '../../../core/format.ts';
-import type { ValidatorMinute } from './minute.ts';
+import { countGuardUnits, type ValidatorMinute } from './minute.ts';
 import { hoursPerMonth, listNodeOverhead, toMonthlyMillions } from './overhead.ts';
 import type { Line } from './prices.ts';
 
@@ -54,6 +54,14 @@ const writes = (what: string, perMinute: number): Line => ({
   what,
   usage: { dynamodbWriteMillion: toMonthlyMillions(perMinute) },
 });
+
+/** Not part of the total, because the file does not show which release the guards run. */
+export const findOldGuardLine = (config: MonitoredConfig): Line | null => {
+  if (!hasNodes(config)) return null;
+  const extra = countGuardUnits(config, { isOldGuard: true }).reads - countGuardUnits(config).reads;
+  const what = `guards of an earlier release read the sealed keys of ${config.id} with every poll`;
+  return extra > 0 ? reads(what, extra) : null;
+};
 
 export const listValidatorLines = (
   config: MonitoredConfig,

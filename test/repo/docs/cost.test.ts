@@ -109,6 +109,18 @@ describe('the guards of one validator', () => {
   ])('%s', (_, config, units) => {
     expect(countGuardUnits(config)).toEqual(units);
   });
+
+  test.each([
+    ['release', 20, 1],
+    ['release', 1_000, 22],
+    ['gate', 1_000, 22],
+  ])('custody %s with %i keys: an old guard pays %i units a poll', (custody, length, units) => {
+    const publicKeys = Array.from({ length }, () => `0x${'a'.repeat(96)}`);
+    const config = makeValidator({ custody, chain: { kind: 'ethereum', publicKeys } });
+    const { reads } = countGuardUnits(makeValidator({ custody }));
+    expect(countGuardUnits(config).reads).toBe(reads);
+    expect(countGuardUnits(config, { isOldGuard: true }).reads).toBeCloseTo(units * reads);
+  });
 });
 
 test('signatures under custody gate are counted from the block time', () => {
