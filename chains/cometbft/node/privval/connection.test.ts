@@ -94,6 +94,7 @@ describe('over the socket', () => {
       signer: createSigner(isOpen),
       beforeDuty,
       horizon: new NodeHealth({
+        chainId: 'c',
         clock: systemClock,
         rpc: '',
         signed: () => null,

@@ -21,7 +21,7 @@ export const checkMissingKeys = (
     return {
       state: 'on',
       sentence: `${name} does not ask the guard to sign for ${first}${more}.`,
-      fix: `${rules.explainSigner(toGuardUrl(node), view)} Then restart the client.`,
+      fix: `${rules.explainSigner(toGuardUrl(node), view).slice(0, 470)} Then restart the client.`,
     };
   }
   return null;
