@@ -1,6 +1,6 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
@@ -129,6 +129,7 @@ export class Testnet {
   readonly homes: NodeHome[] = [];
   readonly #peers: ChildProcess[] = [];
   chainId = '';
+  initialHeight = 1;
   publicKey = '';
   /** The validator's priv_validator_key.json. */
   key = '';
@@ -288,15 +289,15 @@ export class Testnet {
    * Starts the three other validators, once. Each runs under `keeper`, which kills it however this
    * process exits.
    */
-  startPeers(): void {
-    if (this.#peers.length > 0) return;
-    for (const node of peers) {
+  startPeers(nodes = peers): void {
+    for (const node of nodes) {
+      if (this.#peers[node - 1]) continue;
       const log = openSync(join(this.#dir, `node${node}.log`), 'a');
       const child = spawn('sh', ['-c', keeper, 'keeper', ...this.getArgv(node)], {
         stdio: ['pipe', log, log],
       });
       child.stdin?.on('error', () => undefined);
-      this.#peers.push(child);
+      this.#peers[node - 1] = child;
     }
   }
 
@@ -307,6 +308,34 @@ export class Testnet {
     const ended = once(child, 'exit');
     child.stdin?.end();
     await ended;
+  }
+
+  /**
+   * Stops the other validators, and gives them the genesis of a chain that continues the heights.
+   * The old chain must have halted.
+   * @returns that genesis file.
+   */
+  async replaceGenesis(chainId: string): Promise<string> {
+    const { sync_info: last } = headSchema.parse(await this.#get('/status')).result;
+    await this.close();
+    this.#peers.length = 0;
+    this.chainId = chainId;
+    this.initialHeight = last.latest_block_height + 1;
+    const getFile = (node: number): string => join(this.#getHome(node), 'config', 'genesis.json');
+    const text = JSON.stringify({
+      ...genesis.parse(JSON.parse(readFileSync(getFile(1), 'utf8'))),
+      chain_id: chainId,
+      initial_height: String(this.initialHeight),
+      genesis_time: new Date(this.#clock.epochMs()).toISOString(),
+    });
+    for (const node of peers) {
+      const data = join(this.#getHome(node), 'data');
+      rmSync(data, { recursive: true });
+      mkdirSync(data);
+      writeFileSync(join(data, 'priv_validator_state.json'), '{"height":"0","round":0,"step":0}');
+      writeFileSync(getFile(node), text);
+    }
+    return text;
   }
 
   /** Queries the first peer, with retries, because a loaded machine may miss a deadline. */

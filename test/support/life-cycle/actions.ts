@@ -3,7 +3,7 @@ import { listOpenPages, type TopicMessage } from '../pages.ts';
 import { checkOutcome, waitForSigners } from './check.ts';
 import { listNewMessages, type Life, type MachineEvent } from './life.ts';
 import { judgeMessages } from './messages.ts';
-import type { StepName } from './steps.ts';
+import type { ChangeName, StepName } from './steps.ts';
 
 /** What happens in each step. The operator repairs the machines, and otherwise follows the messages. */
 
@@ -29,7 +29,7 @@ const hasMoved = (life: Life): boolean =>
  * Approves the request as its message says, and waits for the result. Soon after a switchover there
  * is no request, because its approval covers the way back.
  */
-const approve = async (life: Life): Promise<void> => {
+export const approve = async (life: Life): Promise<void> => {
   const { environment } = life;
   await environment.eventually(() => assert(findRequest(life) ?? hasMoved(life), 'no request'));
   const [, plan] = /baton approve \S+ --plan (\w+)/.exec(findRequest(life)?.message ?? '') ?? [];
@@ -133,11 +133,12 @@ export const actions: Readonly<Record<StepName, (life: Life) => Promise<unknown>
   },
 };
 
-/**
- * @param action replaces the step's own.
- * @returns the step's messages, and what is wrong with them. @throws Error at any other fault.
- */
-export const runStep = async (life: Life, step: StepName, action = actions[step]) => {
+/** @returns the step's messages, and what is wrong with them. @throws Error at any other fault. */
+export const runAction = async (
+  life: Life,
+  step: StepName | ChangeName,
+  action: (life: Life) => Promise<unknown>,
+) => {
   const { arrangement, holder } = life;
   await action(life);
   await checkOutcome(life);
@@ -146,3 +147,7 @@ export const runStep = async (life: Life, step: StepName, action = actions[step]
   const faults = judgeMessages({ arrangement, step, hasMoved: life.holder !== holder }, messages);
   return { messages, faults };
 };
+
+/** @param action replaces the step's own. */
+export const runStep = (life: Life, step: StepName, action = actions[step]) =>
+  runAction(life, step, action);

@@ -1,6 +1,6 @@
 import type { TopicMessage } from '../pages.ts';
 import type { Arrangement } from './rows.ts';
-import type { StepName } from './steps.ts';
+import type { ChangeName, StepName } from './steps.ts';
 
 /** Which messages an operator must get in each step, and which may come if it takes long enough. */
 
@@ -15,6 +15,7 @@ const subjects = {
   refused: /^Refused /,
   down: /: not signing$| is down$/,
   noMember: / is failing$/,
+  noChain: / is (halted|unobservable)$/,
   missedDuties:
     /: (missing .*duties|missed a proposal|delinquent|votes are lagging|heading for a penalty|low rewards)/,
   distress: / is in distress$/,
@@ -43,7 +44,27 @@ const expectOfFault = (arrangement: Arrangement, hasMoved: boolean): Expectation
     : { required: [], allowed: [...outage, 'withdrawn'] };
 };
 
-const expectOf = (arrangement: Arrangement, step: StepName, hasMoved: boolean): Expectation => {
+const ofNewTerm: Expectation = { required: ['request', 'approved', 'switchover'], allowed: [] };
+
+const ofChanges: Readonly<Record<ChangeName, Expectation>> = {
+  // The nodes and the vantages are down during the upgrade.
+  'change the chain id': {
+    required: [],
+    allowed: ['distress', 'down', 'refused', 'noChain', 'noChain'],
+  },
+  'change the policy': ofNewTerm,
+  'restore the policy': ofNewTerm,
+  'add a key': ofNewTerm,
+  'change the fee recipient': { required: [], allowed: [] },
+  'remove a key': ofNewTerm,
+};
+
+const expectOf = (
+  arrangement: Arrangement,
+  step: StepName | ChangeName,
+  hasMoved: boolean,
+): Expectation => {
+  if (step in ofChanges) return ofChanges[step as ChangeName];
   if (step === 'hand over') {
     return {
       required: [],
@@ -65,7 +86,7 @@ const toLabel = ({ subject }: TopicMessage): string =>
   )?.[0] ?? subject;
 
 export const judgeMessages = (
-  facts: { arrangement: Arrangement; step: StepName; hasMoved: boolean },
+  facts: { arrangement: Arrangement; step: StepName | ChangeName; hasMoved: boolean },
   messages: readonly TopicMessage[],
 ): string[] => {
   const { arrangement, step, hasMoved } = facts;

@@ -20,3 +20,12 @@ export const listSteps = (arrangement: Arrangement): readonly StepName[] => {
   if (arrangement === 'refused') return ['watch', 'hand over'];
   return stepNames.filter((name) => arrangement !== 'one-node' || !name.startsWith('switch'));
 };
+
+/** The routine changes, which some rows make on the rig. */
+export type ChangeName =
+  | 'change the chain id'
+  | 'change the policy'
+  | 'restore the policy'
+  | 'add a key'
+  | 'change the fee recipient'
+  | 'remove a key';

@@ -195,7 +195,7 @@ const installGuards = async (): Promise<void> => {
     selectMachine(name);
     const folder = join(station.cwd, 'guards', name);
     mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, 'hub-1.json'), guide.file('guards/birch/hub-1.json'));
+    writeFileSync(join(folder, 'hub-1.json'), guide.file('guards/hub-1.json'));
     station.aws.inventory.restartsAgent.add(machines[name].id);
   }
   const [add, prepare] = protect.steps('Install the guards');

@@ -61,7 +61,6 @@ export class EthereumSite {
       guide.substitute({
         [mainnetRoot]: this.net.genesisValidatorsRoot,
         'slotsPerEpoch: 32': `slotsPerEpoch: ${this.net.slotsPerEpoch}`,
-        '"slotsPerEpoch": 32': `"slotsPerEpoch": ${this.net.slotsPerEpoch}`,
         'validator --mainnet': `validator --chain-config-file=/opt/site/config.yml --monitoring-port=${await freePort()}`,
         'https://beacon.east.example.com': east,
         'https://beacon.west.example.com': west,

@@ -74,7 +74,7 @@ test('the stack is deployed while Prysm attests with its own wallet', async () =
 // The machines share one loopback, so their signers need two ports, which no question asks for.
 test('a first run, with answers, installs the guards', async () => {
   const guards = names.map((name) => {
-    const file = site.getGuide(name).file('guards/amber/pool-1.json');
+    const file = site.getGuide(name).file('guards/pool-1.json');
     const { signerPort } = (JSON.parse(file) as { chain: { signerPort: number } }).chain;
     return [name, { signerPort }] as const;
   });

@@ -9,6 +9,7 @@ import { listSteps } from '../../../support/life-cycle/steps.ts';
 import { reportAndExit } from '../isolate.ts';
 import { startDeployment, type Deployment } from './deployment.ts';
 import { toEnvironment } from './environment.ts';
+import { runChange } from './routine-change.ts';
 
 /** One row of the life cycle. `runIsolated` starts it, so its servers and machines end with it. */
 
@@ -24,12 +25,20 @@ const log = (line: string): void => {
 
 /** @returns the faults that do not keep the later steps from running. */
 const live = async (deployment: Deployment): Promise<string[]> => {
-  const { arrangement, operator, station } = deployment;
+  const { arrangement, operator, station, setUp } = deployment;
   const life = beginLife(arrangement, toEnvironment(deployment));
   const faults: string[] = [];
-  for (const step of listSteps(arrangement)) {
-    log(`STEP ${step}`);
-    const outcome = await runStep(life, step);
+  const changes = (setUp.changes ?? []).map((change) => ({
+    name: change.name,
+    run: () => runChange(deployment, life, change),
+  }));
+  const steps = listSteps(arrangement).flatMap((name) => [
+    ...(name === 'crash once' ? changes : []),
+    { name, run: () => runStep(life, name) },
+  ]);
+  for (const { name, run } of steps) {
+    log(`STEP ${name}`);
+    const outcome = await run();
     for (const { subject, message } of outcome.messages) log(`MESSAGE ${subject}\n${message}`);
     faults.push(...outcome.faults);
     assert.deepEqual([...station.aws.court.refused], [], 'a policy has refused a call');

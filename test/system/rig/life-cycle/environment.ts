@@ -1,28 +1,14 @@
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { waitForSigners } from '../../../support/life-cycle/check.ts';
 import type { Environment, FleetStatus, MachineEvent } from '../../../support/life-cycle/life.ts';
 import type { Deployment } from './deployment.ts';
 import { deploy, handOver, prepare, watch } from './enter.ts';
+import { eventually } from './eventually.ts';
 import type { Machine } from './machine.ts';
 import { beRefused, finishProtecting, protectUntilHandedOver } from './protect.ts';
 import { matchClient } from './set-up.ts';
 
 /** The life cycle's machines and commands on the rig. */
-
-const limitMs = 600_000;
-
-const eventually: Environment['eventually'] = async (check, pauseMs = 500) => {
-  const endMs = Date.now() + limitMs;
-  for (;;) {
-    try {
-      return await check();
-    } catch (error) {
-      if (Date.now() > endMs) throw error;
-      await sleep(pauseMs);
-    }
-  }
-};
 
 const cause = async (
   { setUp }: Deployment,

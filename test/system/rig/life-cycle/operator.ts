@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { parse } from 'yaml';
+import { parse, parseDocument } from 'yaml';
 import { listRoleApprovers } from '../../../../core/config/roles.ts';
 import { answerPrompt, type Typing } from '../../../integration/accounts/terminal.ts';
 import { findMissingLines, type GuideStep } from '../../../support/guide.ts';
@@ -86,6 +86,13 @@ export class Operator {
     const file = join(this.#station.cwd, path);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text, { mode: 0o600 });
+  }
+
+  /** Sets a field of the first validator in validators.yaml, such as `chain.chainId`. */
+  edit(field: string, value: unknown): void {
+    const file = parseDocument(this.read('validators.yaml'));
+    file.setIn(['validators', 0, ...field.split('.')], value);
+    this.write('validators.yaml', String(file));
   }
 
   /** Has `baton init` write the files, for a guide that shows only a part of the validator. */

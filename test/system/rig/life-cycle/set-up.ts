@@ -1,3 +1,4 @@
+import type { ChangeName } from '../../../support/life-cycle/steps.ts';
 import type { NodeName } from '../net.ts';
 import type { Machine } from './machine.ts';
 import type { Operator } from './operator.ts';
@@ -20,6 +21,20 @@ export interface Witness {
   countConflicts(): Promise<number>;
 }
 
+export interface ChangeSite {
+  readonly machines: readonly Machine[];
+  readonly holder: Machine;
+  /** Types a command that requests a term in place, and has that approved. */
+  readonly typeAndApprove: (line: string) => Promise<unknown>;
+  /** Records a missed target, which does not keep the later steps from running. */
+  readonly addFault: (fault: string) => void;
+}
+
+export interface RoutineChange {
+  readonly name: ChangeName;
+  readonly make: (site: ChangeSite) => Promise<unknown>;
+}
+
 export interface SetUp extends Witness {
   readonly validator: string;
   readonly unit: string;
@@ -33,6 +48,8 @@ export interface SetUp extends Witness {
   readonly sealFlags?: string;
   /** Baton can neither compare the key, nor see on the chain that it has fallen silent. */
   readonly isDaemon?: boolean;
+  /** What the operator changes before the first fault. */
+  readonly changes?: readonly RoutineChange[];
   /** Writes validators.yaml and the guards' files, and any key that `sealFlags` names. */
   writeFiles(): void | Promise<void>;
   /** Installs the client as it runs before Baton. Only amber has the key. */

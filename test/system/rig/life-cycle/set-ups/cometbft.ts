@@ -11,6 +11,7 @@ import { chainAddress, nodeAddress } from '../../net.ts';
 import { machineIds, type Machine } from '../machine.ts';
 import type { Operator } from '../operator.ts';
 import type { SetUp, SetUpOptions, Witness } from '../set-up.ts';
+import { listCometbftChanges } from './cometbft-changes.ts';
 
 /** docs/guides/cosmos.md, with real CometBFT as one of four validators. */
 
@@ -39,7 +40,7 @@ const createWitness = (net: Testnet): Witness => ({
     const voted = await Promise.all(machines.map((machine) => hasVoted(machine, height)));
     return machines.filter((_, index) => voted[index]).map(({ name }) => name);
   },
-  countConflicts: async () => net.evidence(1, await net.head()),
+  countConflicts: async () => net.evidence(net.initialHeight, await net.head()),
 });
 
 const handBack = async (operator: Operator, holder: Machine, key: string): Promise<void> => {
@@ -93,7 +94,6 @@ export const startCometbft = async (
     ...(arrangement === 'active-active' && {
       'holder: amber': 'custody: gate\n    holder: amber',
       'onControlPlaneLoss: hold': 'onControlPlaneLoss: stop',
-      '"onControlPlaneLoss": "hold"': '"onControlPlaneLoss": "stop", "custody": "gate"',
     }),
   });
   return {
@@ -101,13 +101,13 @@ export const startCometbft = async (
     ...createWitness(net),
     binds: [[binary, names.program]],
     sealFlags: `--key-file ${keyFile}`,
+    changes:
+      arrangement === 'active-active' ? [] : listCometbftChanges({ ...names, net, operator, home }),
     writeFiles: () => {
       const file = parseDocument(guide.file('validators.yaml'));
       if (arrangement === 'one-node') file.deleteIn(['validators', 0, 'nodes', 1]);
       operator.write('validators.yaml', String(file));
-      for (const name of Object.keys(machineIds)) {
-        operator.write(`guards/${name}/hub-1.json`, guide.file('guards/birch/hub-1.json'));
-      }
+      operator.write('guards/hub-1.json', guide.file('guards/hub-1.json'));
       if (arrangement === 'active-active') operator.write(keyFile, net.key);
     },
     installClient: async (machine) => {

@@ -1,6 +1,6 @@
 import { installCompose } from '../../compose.ts';
 import { toMachineUrl } from '../../hand-over/site.ts';
-import { machineIds, type Machine } from '../machine.ts';
+import type { Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
 import { startEthereumNetwork, unpackKeystores } from './ethereum-network.ts';
 
@@ -54,9 +54,7 @@ const startInDocker = async ({ dir, operator }: SetUpOptions, service: string) =
       binds: [...shared.binds, plugin],
       writeFiles: () => {
         operator.write('validators.yaml', guide.file('validators.yaml'));
-        for (const name of Object.keys(machineIds)) {
-          operator.write(`guards/${name}/pool-1.json`, guide.file('guards/amber/pool-1.json'));
-        }
+        operator.write('guards/pool-1.json', guide.file('guards/pool-1.json'));
       },
     },
   };

@@ -13,7 +13,7 @@ import type { Witness } from '../set-up.ts';
 /** A chain of real Prysm and geth. Each machine reaches the beacon node through a recorder. */
 
 /** A busy machine needs longer slots. */
-const secondsPerSlot = Number(process.env['BATON_SLOT_SECONDS'] ?? 4);
+export const secondsPerSlot = Number(process.env['BATON_SLOT_SECONDS'] ?? 4);
 
 const isEveryKeyLive = async ({ url }: PrysmNet, epoch: number): Promise<boolean> => {
   const response = await fetch(`${url}/eth/v1/validator/liveness/${epoch}`, {
@@ -45,9 +45,16 @@ const createWitness = (net: PrysmNet, recorders: Record<NodeName, RecordingProxy
   },
 });
 
-export const startEthereumNetwork = async (dir: string) => {
+/** @param spareKeys how many active keys after the guide's have no client. */
+export const startEthereumNetwork = async (dir: string, spareKeys = 0) => {
   const programs = await installEthereum(() => undefined);
-  const options = { programs, clock, validators: 24, firstOwn: indices.length, secondsPerSlot };
+  const options = {
+    programs,
+    clock,
+    validators: 24,
+    firstOwn: indices.length + spareKeys,
+    secondsPerSlot,
+  };
   // Every key of so small a chain is in the sync committee, and its aggregates would cost a core.
   const settings = ['TARGET_AGGREGATORS_PER_SYNC_SUBCOMMITTEE: 1'];
   const net = new PrysmNet({ ...options, fork: 'electra', settings });
@@ -61,12 +68,12 @@ export const startEthereumNetwork = async (dir: string) => {
   guide.substitute({
     [mainnetRoot]: net.genesisValidatorsRoot,
     'slotsPerEpoch: 32': `slotsPerEpoch: ${net.slotsPerEpoch}`,
-    '"slotsPerEpoch": 32': `"slotsPerEpoch": ${net.slotsPerEpoch}`,
     'validator --mainnet': 'validator --chain-config-file=/opt/site/config.yml',
     'https://beacon.east.example.com': net.url,
     'https://beacon.west.example.com': await createProxy('west').start(),
   });
   return {
+    net,
     guide,
     recorders,
     beaconUrls,

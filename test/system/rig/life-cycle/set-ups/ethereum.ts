@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import type { Guide } from '../../../../support/guide.ts';
 import { importWallet } from '../../ethereum-files.ts';
-import { machineIds, type Machine } from '../machine.ts';
+import type { Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
+import { feeRecipients, listEthereumChanges } from './ethereum-changes.ts';
 import { startEthereumNetwork, unpackKeystores } from './ethereum-network.ts';
 
 /** docs/guides/ethereum.md, with Prysm's validator client under its own unit. */
 
 const unitFile = '/etc/systemd/system/prysm-validator.service';
-const feeRecipient = '0x00000000000000000000000000000000000000a1';
 const headings = {
   plain: 'Set up the machines',
   signer: "Set up the standby's client",
@@ -18,7 +18,7 @@ const headings = {
 
 const readFiles = (guide: Guide, mode: 'signer' | 'keymanager') => {
   const validators = guide.file('validators.yaml');
-  const guard = guide.file('guards/amber/pool-1.json');
+  const guard = guide.file('guards/pool-1.json');
   if (mode === 'signer') return { validators, guard };
   const file = JSON.parse(guard) as { chain: object };
   const replaced = ['signerPort', 'feeRecipients', 'declareSource'];
@@ -29,8 +29,7 @@ const readFiles = (guide: Guide, mode: 'signer' | 'keymanager') => {
     validators: `${validators.replace('mode: signer', `mode: ${mode}`)}    timing: ${timing}`,
     guard: JSON.stringify({
       ...file,
-      chain: { ...Object.fromEntries(kept), mode, keymanager },
-      timing: JSON.parse(timing) as unknown,
+      chain: { ...Object.fromEntries(kept), keymanager },
     }),
   };
 };
@@ -39,18 +38,18 @@ export const startEthereum = async (
   { dir, operator }: SetUpOptions,
   mode: 'signer' | 'keymanager',
 ): Promise<SetUp> => {
-  const { guide, shared, recorders, beaconUrls } = await startEthereumNetwork(dir);
+  const network = await startEthereumNetwork(dir, mode === 'signer' ? 1 : 0);
+  const { guide, shared, recorders, beaconUrls } = network;
   const installUnit = (machine: Machine, heading: string): void =>
     machine.write(unitFile, guide.file(unitFile, heading));
   return {
     ...shared,
     program: '/usr/local/bin/validator',
+    changes: mode === 'signer' ? listEthereumChanges({ ...network, operator }) : [],
     writeFiles: () => {
       const { validators, guard } = readFiles(guide, mode);
       operator.write('validators.yaml', validators);
-      for (const name of Object.keys(machineIds)) {
-        operator.write(`guards/${name}/pool-1.json`, guard);
-      }
+      operator.write('guards/pool-1.json', guard);
     },
     installClient: async (machine) => {
       machine.forward(beaconUrls[machine.name], '3500');
@@ -65,7 +64,10 @@ export const startEthereum = async (
     },
     beforeHandOver: async (amber) => installUnit(amber, headings[mode]),
     goBack: async (holder, recovered) => {
-      assert.deepEqual([...recorders.birch.registered], [feeRecipient]);
+      assert.deepEqual(
+        [...recorders.birch.registered],
+        feeRecipients.slice(0, mode === 'signer' ? 2 : 1),
+      );
       await operator.follow(guide.step(headings.wayBack));
       unpackKeystores(holder, '/var/lib/prysm/restore', recovered);
       holder.write('/var/lib/prysm/restore/state.json', operator.read('state.json'));
