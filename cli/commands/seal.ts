@@ -1,4 +1,4 @@
-import type { Program, Run } from '../operations/action.ts';
+import { collect, type Program, type Run } from '../operations/action.ts';
 
 export const registerSeal = (program: Program, run: Run): void => {
   program
@@ -6,8 +6,10 @@ export const registerSeal = (program: Program, run: Run): void => {
     .description('encrypt a validator’s key and store it')
     .requiredOption(
       '--key-file <file>',
-      'the key file; with --password-file, a keystore or a folder of keystores',
+      'the key file or a recovery copy (repeat it to merge copies); with --password-file, a keystore or a folder of keystores',
+      collect,
     )
+    .option('--identity <file>', 'the age identity that opens a recovery copy, or a folder of them')
     .option(
       '--password-file <file>',
       'the password of all EIP-2335 keystores, or a folder of passwords named after each key or keystore',
@@ -24,12 +26,16 @@ export const registerSeal = (program: Program, run: Run): void => {
       '--recovery <recipients>',
       'also write a recovery copy for these age public keys, comma-separated',
     )
-    .option('--recovery-out <file>', 'the file for that copy (default: VALIDATOR.key.age)')
+    .option(
+      '--recovery-out <file>',
+      'the file for that copy (default: VALIDATOR.key.age; with --add, a new name)',
+    )
     .option(
       '--file <file>',
       'compare the key with this validators.yaml instead of the stored configuration',
     )
     .option('--raw', 'for kind systemd: seal the file without parsing it')
+    .option('--add', 'Ethereum: add these keys to the sealed ones; they are staged until apply')
     .option(
       '--replace',
       'replace the sealed key; one that still needs checks is staged until apply',
@@ -37,7 +43,8 @@ export const registerSeal = (program: Program, run: Run): void => {
     .action(
       run(async (context, validator, { keyFile, ...options }) => {
         const { seal } = await import('../operations/seal/seal.ts');
-        return seal(context, validator, keyFile, options);
+        const [file = '', ...moreCopies] = keyFile;
+        return seal(context, validator, file, { ...options, moreCopies });
       }),
     );
 };

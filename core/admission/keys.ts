@@ -69,3 +69,7 @@ export const narrowToKeys = (
   hasKeySet(config)
     ? { ...config, chain: { ...config.chain, publicKeys: keys.map(({ publicKey }) => publicKey) } }
     : config;
+
+/** Seals a set of keys again from its recovery copies, in one box and without removed keys. */
+export const formatMergeCommand = (validator: string): string =>
+  `baton seal ${validator} --key-file FOLDER_OF_RECOVERY_COPIES --identity FILE --replace`;

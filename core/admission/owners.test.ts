@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { counter, expectRefusal, key, keySet, oneKey } from '../../test/support/admission.ts';
-import { amber, fencing, makeLease, makeReport, t, v } from '../../test/support/core.ts';
+import { fencing, makeLease, makeReport, t, v } from '../../test/support/core.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { endClaim } from '../safety/lease.ts';
 import {
@@ -91,22 +91,17 @@ test.each([
 ])(
   'the sealed key %s, where %s is configured, is the new one: %s',
   (publicKey, expected, isNew) => {
-    expect(isExpectedKey({ box: 'new', publicKey }, expected)).toBe(isNew);
+    expect(isExpectedKey({ publicKey }, expected)).toBe(isNew);
   },
 );
 
 test.each([
-  ['new', 2, true],
-  ['new', 1, false],
-  ['new', null, false],
-  ['old', 2, false],
-  [null, 2, false],
-])('a holder with the box %s, armed in term %s, has the new key: %s', (box, armed, expected) => {
-  const sealed = box ? { box, node: amber, term: t(2), dataKey: '', grantToken: '' } : undefined;
+  [2, true],
+  [1, false],
+  [null, false],
+])('a holder that is armed in term %s has opened the key of term 2: %s', (armed, expected) => {
   const report = armed ? makeReport({ armedTerm: t(armed) }) : undefined;
-  expect(hasOpened(makeLease({ sealed, releasedTerm: t(2) }), { box: 'new' }, report)).toBe(
-    expected,
-  );
+  expect(hasOpened(makeLease({ releasedTerm: t(2) }), report)).toBe(expected);
 });
 
 const retired = { by: 'kim' };

@@ -3,7 +3,13 @@ import { BatonError } from '../errors.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { isEnded, type Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { describeKeys, hasKeySet, withoutPublicKeys, type ChainKey } from './keys.ts';
+import {
+  describeKeys,
+  formatMergeCommand,
+  hasKeySet,
+  withoutPublicKeys,
+  type ChainKey,
+} from './keys.ts';
 
 /**
  * Which other validators of this stack have a key, and whether they can still sign with it. Silence
@@ -66,11 +72,26 @@ export const claimUnfinished = (conflict: Conflict): BatonError =>
     `Finish that apply first. To free the key afterwards: baton retire ${conflict.id} --stop`,
   );
 
-/** Whether the owner's configuration lists one of the keys, is about to, or no longer does. */
-export type Hold = 'listed' | 'claimed' | 'dropped';
+const stillBoxed = (conflict: Conflict, renewal: string): BatonError =>
+  keyInUse(
+    conflict,
+    `was removed from ${conflict.id}, but is sealed together with keys that its nodes still receive`,
+    `Seal the remaining keys without it: ${formatMergeCommand(conflict.id)}${renewal}`,
+  );
 
-export const getHold = ({ id, keys }: Conflict, listed: readonly ChainKey[]): Hold | 'none' => {
+/**
+ * Whether the owner's configuration lists one of the keys, is about to, or no longer does. `boxed`:
+ * it no longer does, but the key is still in one of its boxes.
+ */
+export type Hold = 'listed' | 'claimed' | 'boxed' | 'dropped';
+
+export const getHold = (
+  { id, keys }: Conflict,
+  listed: readonly ChainKey[],
+  boxed: readonly ChainKey[] = [],
+): Hold | 'none' => {
   if (withoutPublicKeys(keys, listed).length < keys.length) return 'listed';
+  if (withoutPublicKeys(keys, boxed).length < keys.length) return 'boxed';
   if (keys.some(({ claim }) => claim?.validator === id && !claim.dropped)) return 'claimed';
   // A daemon that is now watched through another counter has no hold on its old one.
   return keys.every(({ publicKey }) => publicKey === null) ? 'none' : 'dropped';
@@ -82,7 +103,8 @@ export const requireReclaimed = (conflict: Conflict, hold: Hold, to: string | un
   const isReclaimed =
     query.reclaim.includes(id) ||
     keys.every(({ claim }) => ![undefined, null, id].includes(claim?.validator));
-  if (hold !== 'listed' || query.isInService || isReclaimed) return;
+  const wasExported = hold === 'listed' || hold === 'boxed';
+  if (!wasExported || query.isInService || isReclaimed) return;
   throw keyInUse(
     conflict,
     `was exported as ${id} to ${to}, and that stack can still use it`,
@@ -97,6 +119,7 @@ export const requireClosableLanes = (
   owner: ValidatorConfig,
 ): void => {
   if (hold === 'dropped' && hasKeySet(owner)) return;
+  if (hold === 'boxed') throw stillBoxed(conflict, '');
   throw keyInUse(
     conflict,
     `belongs to ${conflict.id}, whose arbiter is open`,
@@ -104,14 +127,14 @@ export const requireClosableLanes = (
   );
 };
 
-type SealedKey = { readonly box: string; readonly publicKey?: string | undefined };
+type SealedKey = { readonly publicKey?: string | undefined };
 
 export const isExpectedKey = ({ publicKey }: SealedKey, expected: string | null): boolean =>
   publicKey !== undefined && (expected === null || publicKey === expected);
 
 /** A guard reports a term as armed only after it has closed the gate for the previous term. */
-export const hasOpened = (lease: Lease, { box }: SealedKey, holder?: NodeReport): boolean =>
-  lease.sealed?.box === box && holder?.armedTerm === lease.releasedTerm;
+export const hasOpened = (lease: Lease, holder?: NodeReport): boolean =>
+  holder?.armedTerm === lease.releasedTerm;
 
 /** For an owner whose holder may have the keys. @returns its retirement. */
 export const requireEnded = <Retirement extends object>(
@@ -129,11 +152,12 @@ export const requireEnded = <Retirement extends object>(
       `Fence it and end its lease: baton retire ${id} --stop`,
     );
   }
+  if (hold === 'boxed') throw stillBoxed(conflict, `, then: baton switchover ${id} --in-place`);
   if (hold === 'dropped') {
     throw keyInUse(
       conflict,
       `was removed from ${id}, but its holder may still have it`,
-      `Begin a term with the new sealed key: baton switchover ${id}`,
+      `Begin a term with the new sealed key: baton switchover ${id} --in-place`,
     );
   }
   if (hold === 'claimed') throw claimUnfinished(conflict);

@@ -86,3 +86,10 @@ export const planAllKeys = (
     mustBeSilent: maySignHere === true && !isStaged ? null : config,
   };
 };
+
+/** Nodes can open the removed keys that are still in a box, so nobody else may own those. */
+export const withBoxedKeys = (plan: KeyPlan, boxed: readonly ChainKey[]): KeyPlan => ({
+  ...plan,
+  query: { ...plan.query, keys: [...plan.query.keys, ...boxed] },
+  removed: [...withoutKeys(plan.removed, boxed), ...boxed],
+});

@@ -2,7 +2,15 @@ import * as z from 'zod';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { watermark } from '../../../core/safety/watermark.ts';
-import { absent, itemKeys, putItem, readParsed, type Condition, type Table } from './items.ts';
+import {
+  absent,
+  itemKeys,
+  putIf,
+  putItem,
+  readParsed,
+  type Condition,
+  type Table,
+} from './items.ts';
 
 /**
  * A validator's sealed key, and the replacement that waits for admission.
@@ -10,14 +18,30 @@ import { absent, itemKeys, putItem, readParsed, type Condition, type Table } fro
  *     baton seal ──▶ vault#ID#staged ── baton apply ──▶ vault#ID ── ReleaseKey ──▶ a node
  */
 
-/** The functions of the first release reject this item if it has any other field. */
-const keyItem = z.strictObject({
-  box: z.string(),
-  dataKey: z.string(),
-  /** Absent if the file was sealed unparsed. */
+const sealedBox = z.strictObject({ box: z.string(), dataKey: z.string() });
+
+/** `publicKeys` lists all that a box holds, including keys that the validator no longer has. */
+const batch = sealedBox.extend({ publicKeys: z.array(z.string()) });
+export type Batch = z.infer<typeof batch>;
+
+/** The functions of the first release reject this item if it has `batches`, or any new field. */
+const keyItem = sealedBox.extend({
+  /** Set exactly if the top-level box alone is not the current set of keys. */
+  batches: z
+    .strictObject({
+      /** The public keys in the top-level box. */
+      first: z.array(z.string()),
+      further: z.array(batch),
+      /** Still in a box, but not in the current set. */
+      removed: z.array(z.string()),
+    })
+    .optional(),
+  /** For a set of keys, the hash of the current set. Absent if the file was sealed unparsed. */
   publicKey: z.string().optional(),
   watermark: watermark.optional(),
 });
+
+const storedKeyItem = keyItem.extend({ revision: z.string().optional() });
 
 /** What `seal` records for admission, in an item of its own. Earlier releases recorded none of it. */
 const detailsItem = z.strictObject({
@@ -29,8 +53,16 @@ const detailsItem = z.strictObject({
   imported: z.strictObject({ network: z.string().optional() }).optional(),
 });
 
-export const vault = keyItem.extend(detailsItem.shape);
+export const vault = keyItem.extend({
+  ...detailsItem.shape,
+  /** Only while staged by `seal --add`: the hash of the sealed boxes that it builds on. */
+  addsTo: z.string().optional(),
+});
 export type Vault = z.infer<typeof vault>;
+
+/** The top-level box comes first. */
+export const listBoxes = (record: Vault): { box: string; dataKey: string }[] =>
+  [record, ...(record.batches?.further ?? [])].map(({ box, dataKey }) => ({ box, dataKey }));
 
 /** Empty when nothing is staged: a custodian may put items, but not delete them. */
 const stagedItem = z.strictObject({ vault: vault.optional(), hash: z.string().optional() });
@@ -41,11 +73,28 @@ const detailsKey = (validator: ValidatorId, key: Vault): string =>
 const isSame = (a: Vault | undefined, b: Vault): boolean =>
   a !== undefined && hashJson(a) === hashJson(b);
 
-/** KMS makes a new data key for every seal, so it identifies the write. */
-const unchanged = (current: Vault | undefined): Condition =>
-  current === undefined
-    ? absent
-    : { text: '#dataKey = :dataKey', values: { ':dataKey': current.dataKey } };
+/** A build that ignored `batches` would release the first box as the whole set. */
+const listNeeds = ({ batches }: Vault): string[] | undefined => batches && ['batches'];
+
+/** KMS makes a new data key for every seal, but the first one outlives a change of the batches. */
+const getRevision = ({ batches }: Vault): string | undefined => batches && hashJson(batches);
+
+const hasValue = (field: string, value: string | undefined): Condition =>
+  value === undefined
+    ? { text: `attribute_not_exists(#${field})`, values: {} }
+    : { text: `#${field} = :${field}`, values: { [`:${field}`]: value } };
+
+const unchanged = (current: Vault | undefined): Condition => {
+  if (current === undefined) return absent;
+  const { text, values } = hasValue('revision', getRevision(current));
+  return {
+    text: `#dataKey = :dataKey AND ${text}`,
+    values: { ':dataKey': current.dataKey, ...values },
+  };
+};
+
+const isStaged = (record: Vault | undefined): Condition =>
+  hasValue('hash', record && hashJson(record));
 
 export class Vaults {
   readonly #table: Table;
@@ -55,8 +104,11 @@ export class Vaults {
   }
 
   /** The key that nodes receive, without its details. Never a staged one. */
-  readKey(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {
-    return readParsed(this.#table, itemKeys.vault(validator), keyItem, signal);
+  async readKey(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {
+    const item = await readParsed(this.#table, itemKeys.vault(validator), storedKeyItem, signal);
+    if (item === undefined) return undefined;
+    const { revision: _, ...key } = item;
+    return key;
   }
 
   /** The same key, with the details that admission checks. */
@@ -83,9 +135,8 @@ export class Vaults {
       const pk = detailsKey(validator, key);
       await putItem(this.#table, pk, { raw, voter, imported }, null);
     }
-    return (
-      (await putItem(this.#table, itemKeys.vault(validator), key, condition)).outcome === 'done'
-    );
+    const item = { ...key, revision: getRevision(key), needs: listNeeds(key) };
+    return putIf(this.#table, itemKeys.vault(validator), item, condition);
   }
 
   async readStaged(validator: ValidatorId): Promise<Vault | undefined> {
@@ -94,14 +145,26 @@ export class Vaults {
 
   /** Replaces any key that was staged before. */
   async stage(validator: ValidatorId, record: Vault): Promise<void> {
-    const item = { vault: record, hash: hashJson(record) };
-    await putItem(this.#table, itemKeys.stagedVault(validator), item, null);
+    await this.#putStaged(validator, record, null);
+  }
+
+  /** @returns false if the staged key is no longer `current`. */
+  replaceStaged(
+    validator: ValidatorId,
+    record: Vault,
+    current: Vault | undefined,
+  ): Promise<boolean> {
+    return this.#putStaged(validator, record, isStaged(current));
+  }
+
+  #putStaged(validator: ValidatorId, record: Vault, condition: Condition | null): Promise<boolean> {
+    const item = { vault: record, hash: hashJson(record), needs: listNeeds(record) };
+    return putIf(this.#table, itemKeys.stagedVault(validator), item, condition);
   }
 
   /** Does nothing if another key has been staged since. */
   async discard(validator: ValidatorId, staged: Vault): Promise<void> {
-    const isStaged = { text: '#hash = :hash', values: { ':hash': hashJson(staged) } };
-    await putItem(this.#table, itemKeys.stagedVault(validator), {}, isStaged);
+    await putItem(this.#table, itemKeys.stagedVault(validator), {}, isStaged(staged));
   }
 
   /**

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
+import { tryParseJson } from '../../../core/parse.ts';
 import { covers } from '../../../core/safety/watermark.ts';
 import {
   getCoveringWatermark,
@@ -183,7 +184,16 @@ export const getInterchangeWatermark = (text: string): EthereumWatermark => {
   return watermark;
 };
 
-/** The network and keys of an export that `getInterchangeWatermark` has accepted. */
+/** True for a valid export that names keys, none of which has signed. */
+export const isUnusedInterchange = (text: string): boolean => {
+  const data = tryParseJson(interchange, text)?.data ?? [];
+  return (
+    data.length > 0 &&
+    data.every((entry) => entry.signed_blocks.length + entry.signed_attestations.length === 0)
+  );
+};
+
+/** The network and keys of a valid export. */
 export const describeInterchange = (text: string): { network: string; publicKeys: string[] } => {
   const { metadata, data } = interchange.parse(JSON.parse(text));
   return { network: metadata.genesis_validators_root, publicKeys: data.map((key) => key.pubkey) };

@@ -33,6 +33,8 @@ export interface KeystorePaths {
   readonly passwords: string | { readonly shared: string };
   /** The validator's public keys, if they are known. */
   readonly configured?: readonly string[] | undefined;
+  /** Keys to leave out. Their keystores are not opened, and need no password. */
+  readonly alreadySealed?: readonly string[] | undefined;
   readonly onOpened?: (opened: number, total: number) => void;
 }
 
@@ -48,7 +50,7 @@ export interface DecryptedKeys {
   readonly skipped: readonly string[];
 }
 
-interface Attempt extends KeystoreFile {
+export interface Attempt extends KeystoreFile {
   readonly password: string;
 }
 
@@ -150,14 +152,27 @@ export const hasPasswords = async (
   }
 };
 
-/**
- * Decrypts all keystores, and returns nothing unless every key opens.
- * @throws BatonError InputInvalid or KeyInvalid.
- */
-export const decryptKeystores = async (paths: KeystorePaths): Promise<DecryptedKeys> => {
-  const { source = localFiles, configured = [] } = paths;
-  const { found, skipped } = await findKeystores(source, paths.keystores, configured);
-  const attempts = await listAttempts(found, paths);
+type OpenOptions = Pick<KeystorePaths, 'keystores' | 'alreadySealed' | 'onOpened'>;
+
+/** @throws BatonError KeyInvalid if all of them are sealed. */
+const withoutSealed = <Key extends Pick<KeystoreFile, 'publicKey'>>(
+  keys: readonly Key[],
+  { keystores, alreadySealed }: OpenOptions,
+): Key[] => {
+  const sealed = new Set<string | null>(alreadySealed);
+  const rest = keys.filter(({ publicKey }) => !sealed.has(publicKey));
+  if (rest.length > 0 || keys.length === 0) return rest;
+  throw new BatonError('KeyInvalid', `${keystores} has no key to add: all are sealed already`, {
+    field: '--key-file',
+    fix: 'List the new keys in validators.yaml, and give their keystores.',
+  });
+};
+
+const openAll = async (
+  attempts: readonly Attempt[][],
+  paths: OpenOptions,
+  skipped: readonly string[],
+): Promise<DecryptedKeys> => {
   requireCount(paths.keystores, attempts.length);
   const opened: OpenedKey[][] = [];
   const failures: unknown[] = [];
@@ -174,7 +189,9 @@ export const decryptKeystores = async (paths: KeystorePaths): Promise<DecryptedK
   });
   try {
     if (failures.length > 0) throw failures[0];
-    const distinct = new Map(opened.flat().map((key) => [key.publicKey, key]));
+    const distinct = new Map(
+      withoutSealed(opened.flat(), paths).map((key) => [key.publicKey, key]),
+    );
     requireCount(paths.keystores, distinct.size);
     const keys = [...distinct.values()].sort((a, b) => (a.publicKey < b.publicKey ? -1 : 1));
     const plaintext = Buffer.alloc(keys.length * lineBytes, '\n');
@@ -190,4 +207,31 @@ export const decryptKeystores = async (paths: KeystorePaths): Promise<DecryptedK
   } finally {
     for (const { secret } of opened.flat()) secret.fill(0);
   }
+};
+
+/**
+ * Decrypts all keystores, and returns nothing unless every key opens.
+ * @throws BatonError InputInvalid or KeyInvalid.
+ */
+export const decryptKeystores = async (paths: KeystorePaths): Promise<DecryptedKeys> => {
+  const { source = localFiles, configured = [], keystores } = paths;
+  const { found, skipped } = await findKeystores(source, keystores, configured);
+  if (skipped.includes(keystores)) {
+    throw invalidKeystore(
+      `${keystores} is not a keystore; a recovery copy needs no --password-file`,
+    );
+  }
+  return openAll(await listAttempts(withoutSealed(found, paths), paths), paths, skipped);
+};
+
+/** As `decryptKeystores`, for keystores that come with their passwords. */
+export const decryptRecovered = (
+  recovered: readonly Attempt[],
+  options: OpenOptions,
+): Promise<DecryptedKeys> => {
+  const byKey = new Map<string | null, Attempt[]>();
+  for (const attempt of withoutSealed(recovered, options)) {
+    byKey.set(attempt.publicKey, [...(byKey.get(attempt.publicKey) ?? []), attempt]);
+  }
+  return openAll([...byKey.values()], options, []);
 };

@@ -1,4 +1,6 @@
 import type * as z from 'zod';
+import { maxKmsRequests } from '../../../adapters/aws/kms/keys.ts';
+import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { kmsKeyArn } from '../../../core/config/kms-key.ts';
@@ -143,6 +145,13 @@ export const exportKey = async (
   }
   // Re-encrypt before the validator stops, so that a refusal by KMS costs no signature.
   const box = await keys.reEncryptFor(keyArn, { vault: sealed, validator });
+  const batches = sealed.batches && {
+    ...sealed.batches,
+    further: await mapAll(sealed.batches.further, maxKmsRequests, async (batch) => ({
+      ...batch,
+      ...(await keys.reEncryptFor(keyArn, { vault: batch, validator })),
+    })),
+  };
   await requireYes(
     context,
     options.yes,
@@ -171,8 +180,9 @@ export const exportKey = async (
     format: 1,
     validator,
     keyArn,
-    // Only these fields, because `import-key` of earlier releases refuses any others.
-    vault: { ...box, ...(publicKey === undefined ? {} : { publicKey }), watermark },
+    // Only these fields, because `import-key` of earlier releases refuses any others. It must
+    // refuse `batches`.
+    vault: { ...box, batches, ...(publicKey === undefined ? {} : { publicKey }), watermark },
     ...(votes.length === 0 ? {} : { votes }),
   };
   await writeAtomically(`${JSON.stringify(content, null, 2)}\n`, file, 'anything');

@@ -1,3 +1,4 @@
+import { getVaultId } from '../../../adapters/aws/stores/term-keys.ts';
 import { unreservedValidatorId } from '../../../core/config/config.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';
 import { BatonError } from '../../../core/errors.ts';
@@ -48,7 +49,7 @@ export const importKey = async (
     });
   }
   const existing = await context.records.readVault(validator);
-  if (existing && existing.box !== sealed.box) {
+  if (existing && getVaultId(existing) !== getVaultId(sealed)) {
     throw new BatonError('AlreadyEnrolled', `another key of ${validator} is sealed here already`, {
       fix: `baton doctor ${validator} --vault`,
     });

@@ -1,28 +1,33 @@
+import { hasKeySet, withoutKeys } from '../../../core/admission/keys.ts';
 import type { KeyIndex } from '../../../core/admission/owners.ts';
 import {
   areSameKeys,
   classifyChange,
   planAllKeys,
   planChangedKeys,
+  withBoxedKeys,
   type AdmissionRequest,
   type KeyPlan,
 } from '../../../core/admission/plan.ts';
 import { requireSafeTable } from '../../../core/admission/table.ts';
+import { isReleaseOf } from '../../../adapters/aws/stores/term-keys.ts';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
-import { getChain } from '../../../chains/registries/chains.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { toRecordedVotes } from '../../../core/safety/recorded-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
+import { findAdmittedConfig } from '../../../functions/queries/admitted-config.ts';
 import type { Context } from '../context.ts';
 import { requireSilence } from './silence.ts';
 import { HeldClaims } from './claims.ts';
 import { requireNoKeyOnNodes, requireRemovable } from './handed-over.ts';
-import { listKeys } from './keys.ts';
+import { isRemovalUnfinished, requireBatchSupport } from './key-set.ts';
+import { listBoxedKeys, listKeys } from './keys.ts';
+import { explainsSignatures } from './own-signer.ts';
 import { indexKeys, readClaims, requireNoOtherOwner } from './owners.ts';
-import { isMatch, selectKey, warnUnused, type SelectedKey } from './select-key.ts';
+import { installKey, isMatch, selectKey, warnUnused, type SelectedKey } from './select-key.ts';
 
 /**
  * The admission check. Every command that can lead a key to a node, revive a lease or take a key out
@@ -40,22 +45,6 @@ const tableMs = durationMs(10_000);
 
 type AdmissionPlan = Omit<Admission, 'index'>;
 type ReadIndex = () => Promise<KeyIndex>;
-
-/**
- * The configuration that the sealed key was admitted for. After an interrupted change, that is the
- * previous configuration.
- */
-const findAdmittedConfig = async (
-  { records }: Context,
-  stored: ValidatorConfig,
-  sealed: Vault | undefined,
-): Promise<ValidatorConfig> => {
-  const matchesSealedKey = (config: ValidatorConfig): boolean =>
-    getChain(config).getPublicKey(config.chain) === sealed?.publicKey;
-  if (matchesSealedKey(stored)) return stored;
-  const before = await records.past.readPrevious(stored.id, hashJson(stored));
-  return before && matchesSealedKey(before) ? before : stored;
-};
 
 /**
  * On NEAR, Polkadot and Solana a validator can get another key without a change of configuration.
@@ -87,6 +76,13 @@ const warnIfInUse = async (
   }
 };
 
+/** A removal is undone before the holder's next term, so the holder never gave up those keys. */
+const isStillHeld = async (context: Context, { config, vault }: AdmissionPlan): Promise<boolean> =>
+  hasKeySet(config) &&
+  vault !== undefined &&
+  isReleaseOf((await context.lease.read(config.id))?.sealed, vault) &&
+  explainsSignatures(context, config);
+
 /** @returns null if the change concerns no key. */
 const planChange = async (
   context: Context,
@@ -99,13 +95,15 @@ const planChange = async (
     { config: stored, keys: listKeys(stored) },
     { config, keys: listKeys(config) },
   );
-  const hasStaged = (await vaults.readStaged(config.id)) !== undefined;
-  if (change === 'none' && !hasStaged) return null;
+  const isPending =
+    (await vaults.readStaged(config.id)) !== undefined ||
+    (await isRemovalUnfinished(context, stored));
+  if (change === 'none' && !isPending) return null;
   const sealed = await vaults.read(config.id);
   const selected =
-    change === 'rename' && !hasStaged
+    change === 'rename' && !isPending
       ? { vault: sealed, staged: undefined }
-      : await selectKey(context, config, { mayPromote: true });
+      : await selectKey(context, config, { mayPromote: true, stored });
   const { staged } = selected;
   if (change === 'none' && !staged) return null;
 
@@ -117,6 +115,7 @@ const planChange = async (
     areSameKeys(before, keys) &&
     (await isKeyRotated(context, config, sealed, staged));
   const plan = { ...selected, ...planChangedKeys(config, { before, keys, reclaim, isRotated }) };
+  if (plan.mustBeSilent && (await isStillHeld(context, plan))) plan.mustBeSilent = null;
   const isUnrelatedEdit = change === 'none' && hashJson(config) !== hashJson(stored);
   return isUnrelatedEdit && (await warnIfInUse(context, await readIndex(), plan)) ? null : plan;
 };
@@ -141,7 +140,8 @@ const planValidator = async (
   const keys = listKeys(config, selected.vault);
   const before = stored ? listKeys(stored) : [];
   const isStaged = selected.staged !== undefined;
-  return { ...selected, ...planAllKeys(request, { before, keys, reclaim, isStaged }) };
+  const plan = planAllKeys(request, { before, keys, reclaim, isStaged });
+  return { ...selected, ...withBoxedKeys(plan, listBoxedKeys(config, selected.vault)) };
 };
 
 /** A node with its own key would block every failover if it joined, and go unseen if it left. */
@@ -190,7 +190,10 @@ export const checkAdmission = async (
       purpose === 'change' && stored
         ? await planChange(context, config, stored, { reclaim, readIndex })
         : await planValidator(context, request, reclaim);
-    if (plan) plans.push(plan);
+    if (!plan) continue;
+    const isNewVault = plan.staged !== undefined || purpose === 'enrol';
+    if (plan.vault?.batches && isNewVault) await requireBatchSupport(context, config);
+    plans.push(plan);
   }
   if (plans.length === 0) return [];
   const index = await checkOwners(context, plans, readIndex);
@@ -203,6 +206,7 @@ export const checkExistingKeys = async (
   request: AdmissionRequest & { readonly purpose: 'restore' | 'export' | 'use' },
 ): Promise<Admission> => {
   const plan = await planValidator(context, request, []);
+  if (plan.staged?.batches) await requireBatchSupport(context, request.config);
   return { ...plan, index: await checkOwners(context, [plan], () => indexKeys(context)) };
 };
 
@@ -234,19 +238,24 @@ export interface ClaimedWrite<T> {
  */
 export const withClaims = async <T>(
   context: Context,
-  { config, query, index, removed, staged }: Admission,
+  admission: Admission,
   { prepare, commit }: ClaimedWrite<T>,
 ): Promise<T> => {
+  const { config, query, index, removed, derived } = admission;
   const { keys, takeovers } = await requireNoOtherOwner(context, index, query);
   // The holder keeps a removed key until its next term, so the key stays claimed.
-  const dropped = (await readClaims(context, removed)).filter(
+  const leaving = (await readClaims(context, withoutKeys(removed, keys))).filter(
     ({ claim }) => (claim?.validator ?? config.id) === config.id,
   );
+  const dropped = [
+    ...leaving,
+    ...keys.filter((key) => removed.some(({ name }) => name === key.name)),
+  ];
   const claims = new HeldClaims(context, config.id);
   let isCommitting = false;
   let result: T;
   try {
-    await claims.take([...keys, ...dropped]);
+    await claims.take([...keys, ...leaving]);
     const signedBefore: Watermark[] = [];
     for (const takeOver of takeovers) {
       signedBefore.push(...(await takeOver()).filter((watermark) => watermark !== undefined));
@@ -262,13 +271,15 @@ export const withClaims = async <T>(
     if (!isCommitting || isRefused) await claims.rollBack();
     throw error;
   }
-  if (staged && !(await context.records.vaults.promote(config.id, staged))) {
+  // Only a stale vault makes the next `apply` resume a removal. Until then it keeps the keys bound.
+  if (derived) await claims.markDropped(dropped);
+  if (!(await installKey(context, config, admission))) {
     throw new BatonError(
       'PlanChanged',
       `${config.id}: its configuration was written, but somebody sealed another key in the meantime`,
       { fix: 'Check and install that key: baton apply validators.yaml' },
     );
   }
-  await claims.markDropped(dropped);
+  if (!derived) await claims.markDropped(dropped);
   return result;
 };

@@ -1,4 +1,5 @@
 import {
+  hasKeySet,
   isDaemon,
   listDaemonKeys,
   toChainKeys,
@@ -12,3 +13,18 @@ export const listKeys = (config: ValidatorConfig, vault?: Vault): ChainKey[] =>
   isDaemon(config)
     ? listDaemonKeys(config, vault?.publicKey)
     : toChainKeys(config, getChain(config).listKeys(config.chain));
+
+export const listPublicKeys = (config: ValidatorConfig): string[] =>
+  listKeys(config).flatMap(({ publicKey }) => publicKey ?? []);
+
+/** The removed keys that are still in a box, which the validator's nodes could open. */
+export const listBoxedKeys = (config: ValidatorConfig, vault: Vault | undefined): ChainKey[] =>
+  (vault?.batches?.removed ?? []).flatMap((key) =>
+    listKeys({ ...config, chain: { ...config.chain, publicKeys: [key] } }),
+  );
+
+/** An `apply` has stored this configuration, but not yet its set of keys. */
+export const isKeySetStale = (config: ValidatorConfig, vault: Vault | undefined): boolean =>
+  hasKeySet(config) &&
+  vault?.publicKey !== undefined &&
+  vault.publicKey !== getChain(config).getPublicKey(config.chain);

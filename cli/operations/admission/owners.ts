@@ -15,6 +15,8 @@ import {
 } from '../../../core/admission/owners.ts';
 import { KeyClaims, type KeyClaim } from '../../../adapters/aws/stores/key-claims.ts';
 import { isExported, type Retirement } from '../../../adapters/aws/stores/past-configs.ts';
+import { isReleaseOf } from '../../../adapters/aws/stores/term-keys.ts';
+import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { getChain } from '../../../chains/registries/chains.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -30,7 +32,7 @@ import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import { findAwaitedVote } from './awaited-vote.ts';
 import { requireRemovable } from './handed-over.ts';
-import { listKeys } from './keys.ts';
+import { isKeySetStale, listBoxedKeys, listKeys } from './keys.ts';
 
 export type OwnerContext = Pick<
   Context,
@@ -102,11 +104,11 @@ const holderHasNewKey = async (
   { records }: OwnerContext,
   config: ValidatorConfig,
   lease: Lease,
+  vault: Vault | undefined,
 ): Promise<boolean> => {
-  const vault = await records.readVault(config.id);
   const expected = getChain(config).getPublicKey(config.chain);
-  if (!vault || !isExpectedKey(vault, expected)) return false;
-  return hasOpened(lease, vault, await records.readReport(config.id, lease.holder));
+  if (!vault || !isExpectedKey(vault, expected) || !isReleaseOf(lease.sealed, vault)) return false;
+  return hasOpened(lease, await records.readReport(config.id, lease.holder));
 };
 
 /** @throws BatonError KeyInUse unless the owner can never again sign with these keys. */
@@ -120,7 +122,8 @@ const requireFenced = async (
   const owner = await readOwner(context, id);
   if (!owner) throw claimUnfinished(conflict);
   const { config, retired } = owner;
-  const hold = getHold(conflict, owner.keys);
+  const vault = await context.records.readVault(id);
+  const hold = getHold(conflict, owner.keys, listBoxedKeys(config, vault));
   if (hold === 'none') return async () => [];
   if (isExported(retired)) requireReclaimed(conflict, hold, retired?.carriedTo);
 
@@ -130,6 +133,7 @@ const requireFenced = async (
     if (arbiter?.phase === 'closed') return async () => [arbiter.watermark];
     if (!arbiter) throw claimUnfinished(conflict);
     requireClosableLanes(conflict, hold, config);
+    if (isKeySetStale(config, vault)) throw claimUnfinished(conflict);
     await requireAdoptedTable(context, config);
     return async () => [(await closeLanes(context, narrowed)).watermark];
   }
@@ -139,7 +143,10 @@ const requireFenced = async (
   const readVotes = (): Promise<Watermark[]> =>
     readAllVotes(context, { config, lease }, context.clock.timeout(readMs));
   const readSigned: Takeover = async () => [lease.watermark, ...(await readVotes())];
-  if (hold === 'dropped' && (await holderHasNewKey(context, config, lease))) return readSigned;
+  if (hold === 'dropped' && (await holderHasNewKey(context, config, lease, vault)))
+    return readSigned;
+  if (hold === 'dropped' && !retired && isKeySetStale(config, vault))
+    throw claimUnfinished(conflict);
   const ended = requireEnded(conflict, hold, retired, lease);
   if (ended.carriedTo !== undefined) return readSigned;
   // A hand-back may have given the key to one of its nodes.

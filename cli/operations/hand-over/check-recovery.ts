@@ -1,16 +1,24 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { armor, Decrypter } from 'age-encryption';
-import * as z from 'zod';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
-import { decodeText, readBytes, readTextFile } from '../../../adapters/os/text-file.ts';
-import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
+import { decodeText, readBytes } from '../../../adapters/os/text-file.ts';
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import { listRecoveredKeys } from '../../../chains/ethereum/keys/recovered-keys.ts';
+import { hasKeySet } from '../../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { BatonError } from '../../../core/errors.ts';
-import { tryParseJson } from '../../../core/parse.ts';
+import { isKeySetStale, listPublicKeys } from '../admission/keys.ts';
 import { diagnose, fail, ok, type Diagnosis } from '../checks/finding.ts';
 import type { KeyIdentity } from '../seal/compare-key.ts';
-import { parseKeyBytes } from '../seal/read-key.ts';
+import {
+  createCopyOpener,
+  isAgeFile,
+  maxCopyBytes,
+  type OpenCopy,
+} from '../seal/open-recovery-copy.ts';
+import { formatFirstFew, parseKeyBytes } from '../seal/read-key.ts';
+import { listCopies } from '../seal/recovery-copy.ts';
+
+export { readIdentities } from '../seal/open-recovery-copy.ts';
 
 /** Checks that the operators can get the key back after the hand-over. */
 
@@ -20,7 +28,11 @@ export interface RecoveryOptions {
   readonly recoveryCopy?: string;
 }
 
-const maxBytes = 16_000_000;
+const copyKind = {
+  field: '--recovery-copy',
+  maxBytes: maxCopyBytes,
+  fix: 'Give the file that baton seal wrote.',
+};
 
 /** `seal` writes it to the current folder, which is usually that of validators.yaml. */
 export const findRecoveryCopy = (
@@ -30,32 +42,38 @@ export const findRecoveryCopy = (
 ): string | undefined =>
   recoveryCopy ?? [`${id}.key.age`, join(dirname(file), `${id}.key.age`)].find(existsSync);
 
-/** @throws BatonError InputInvalid unless the file has identities, and all are valid. */
-export const readIdentities = (file: string): string[] => {
-  const field = '--identity';
-  const fix = 'Give the file that age-keygen wrote. Decrypt it first if it has a passphrase.';
-  const identities = readTextFile(file, { field, maxBytes, fix }).match(/^AGE-SECRET-KEY-\S+/gm);
-  const decrypter = new Decrypter();
-  try {
-    for (const identity of identities ?? []) decrypter.addIdentity(identity);
-    if (identities) return identities;
-  } catch {
-    // The library's message may quote the secret.
+/** Each `seal --add` writes a copy of its own, so those beside `copy` count too. */
+const checkKeySet = async (
+  config: ValidatorConfig,
+  { copy, bytes, open }: { readonly copy: string; readonly bytes: Buffer; readonly open: OpenCopy },
+  sealAgain: string,
+): Promise<Diagnosis> => {
+  const missing = new Set(listPublicKeys(config));
+  const needed = new Set([copy]);
+  const count = async (file: string, opened: Buffer): Promise<void> => {
+    const text = decodeText(opened);
+    opened.fill(0);
+    for (const { publicKey } of await listRecoveredKeys(file, text)) {
+      if (missing.delete(publicKey ?? '')) needed.add(file);
+    }
+  };
+  await count(copy, bytes);
+  if (missing.size === 0) return ok(`${copy} opens, and holds the sealed key.`);
+  for (const file of listCopies(dirname(copy), config.id)) {
+    await open(file, readBytes(file, copyKind))
+      .then((opened) => count(file, opened))
+      .catch(logAndReturn(`Opening ${file}`, undefined));
   }
-  throw new BatonError('InputInvalid', `${file} holds no valid age identity`, { field, fix });
+  return missing.size === 0
+    ? ok(`Together, these copies hold the sealed keys: ${formatFirstFew([...needed])}.`)
+    : fail(
+        `${copy} lacks the keys ${formatFirstFew([...missing])}.`,
+        `Put the copies of added keys beside it, or: ${sealAgain}`,
+      );
 };
-
-const keystoreList = z.object({ keystores: z.array(z.string()) });
-const keystore = z.object({ pubkey: z.string().min(1) });
 
 /** Without `publicKey` if the copy does not show it. */
 const identifyCopy = async (config: ValidatorConfig, bytes: Buffer): Promise<KeyIdentity> => {
-  const keystores = tryParseJson(keystoreList, decodeText(bytes))?.keystores;
-  if (keystores) {
-    const keys = keystores.flatMap((text) => tryParseJson(keystore, text)?.pubkey ?? []);
-    const prefixed = keys.map((key) => `0x${key.replace(/^0x/, '').toLowerCase()}`);
-    return keys.length === keystores.length ? { publicKey: hashKeySet(prefixed) } : {};
-  }
   const options = { chain: config.chain, raw: false, warn: () => undefined };
   const key = await parseKeyBytes('the recovery copy', bytes, options);
   key.plaintext.fill(0);
@@ -77,26 +95,27 @@ export const checkRecoveryCopy = async (
       `Name it with --recovery-copy FILE, or make one: ${sealAgain}`,
     );
   }
-  const fix = 'Give the file that baton seal wrote.';
-  const encrypted = readBytes(copy, { field: '--recovery-copy', maxBytes, fix });
-  const text = decodeText(encrypted).trim();
-  if (!/^(-----BEGIN AGE ENCRYPTED FILE-----|age-encryption\.org\/)/.test(text)) {
+  const encrypted = readBytes(copy, copyKind);
+  if (!isAgeFile(encrypted)) {
     return fail(`${copy} is not an age file.`, sealAgain);
   }
   if (identity === undefined) {
     return diagnose('warn', `${copy} exists, but was not opened.`, 'Add --identity FILE.');
   }
-  const decrypter = new Decrypter();
-  for (const secret of readIdentities(identity)) decrypter.addIdentity(secret);
-  let opened: Uint8Array;
+  const open = createCopyOpener(identity);
+  let bytes: Buffer;
   try {
-    opened = await decrypter.decrypt(text.startsWith('-') ? armor.decode(text) : encrypted);
+    bytes = await open(copy, encrypted);
   } catch (error) {
-    const message = `${identity} does not open ${copy}: ${(error as Error).message}.`;
-    return fail(message, `Give the right identity, or: ${sealAgain}`);
+    return fail(`${(error as Error).message}.`, `Give the right identity, or: ${sealAgain}`);
   }
-  const bytes = Buffer.from(opened.buffer, opened.byteOffset, opened.byteLength);
   try {
+    if (isKeySetStale(config, vault)) {
+      return fail('The sealed keys are not those of chain.publicKeys.', sealAgain);
+    }
+    if (hasKeySet(config) && vault.publicKey !== undefined) {
+      return await checkKeySet(config, { copy, bytes, open }, sealAgain);
+    }
     const { publicKey, voter } =
       vault.publicKey === undefined ? {} : await identifyCopy(config, bytes);
     if (publicKey === undefined) {

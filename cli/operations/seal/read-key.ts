@@ -4,24 +4,34 @@ import { cometbftKey } from '../../../chains/cometbft/keys/key-format.ts';
 import { parseConfig as ethereumConfig } from '../../../chains/ethereum/config.ts';
 import {
   decryptKeystores,
+  decryptRecovered,
+  type Attempt,
+  type DecryptedKeys,
   type KeystorePaths,
 } from '../../../chains/ethereum/keys/keystore-files.ts';
+import { isKeystoreList, listRecoveredKeys } from '../../../chains/ethereum/keys/recovered-keys.ts';
 import { UnsupportedKey, type ParsedKey } from '../../../chains/interface/key-format.ts';
 import { findKeyFormat, keyFormats } from '../../../chains/registries/key-formats.ts';
 import type { ChainConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { tryParseAnyJson } from '../../../core/parse.ts';
-import { hasType, type FileSource, readSourceText } from '../../../adapters/os/file-source.ts';
+import { hasType, readSourceText } from '../../../adapters/os/file-source.ts';
 import { decodeText } from '../../../adapters/os/text-file.ts';
 import type { Context } from '../context.ts';
 import { openVantages } from './compare-key.ts';
+import {
+  adviseKeyFile,
+  isParsed,
+  maxFileBytes,
+  maxSealedBytes,
+  withKeyFiles,
+  type KeyFile,
+  type KeyFilesOptions,
+} from './key-files.ts';
 
 /** Reads and parses the file or folder that is given to `--key-file`. */
 
 const field = '--key-file';
-const maxSealedBytes = 65_536;
-/** UTF-16 and Windows' line ends more than double a file. */
-const maxFileBytes = 3 * maxSealedBytes;
 const seedBytes = 32;
 
 export interface KeyToSeal extends Pick<ParsedKey, 'publicKeys' | 'voter'> {
@@ -126,19 +136,13 @@ export const parseKeyBytes = async (
   };
 };
 
-/** @throws BatonError InputInvalid, KeyInvalid or KeyTooLarge. */
-const readKeyFile = async (
-  source: FileSource,
-  file: string,
+/** @throws BatonError KeyInvalid or KeyTooLarge. */
+const parseKeyFile = async (
+  { file, bytes: borrowed }: KeyFile,
   options: KeyFileOptions,
 ): Promise<KeyToSeal> => {
   const { chain, raw } = options;
-  const expected = chain && findKeyFormat(chain)?.description;
-  const fix = expected
-    ? `Give ${expected}.`
-    : 'Give the key file itself. A folder of keystores needs --password-file, and a Polkadot keystore needs --file validators.yaml.';
-  const bytes = source.read(file, { field, fix, maxBytes: maxFileBytes, tooLarge: 'KeyTooLarge' });
-  if (bytes.length === 0) throw new BatonError('KeyInvalid', `${file} is empty`, { field, fix });
+  const bytes = Buffer.from(borrowed);
   // A daemon gets the file unchanged. From a CometBFT key file it gets the seed, unless --raw is
   // given.
   const isDaemon = chain !== undefined && findKeyFormat(chain) === undefined;
@@ -147,7 +151,7 @@ const readKeyFile = async (
   try {
     if (size > maxSealedBytes) {
       const message = `${file} has ${size} bytes, expected 1 to ${maxSealedBytes}`;
-      throw new BatonError('KeyTooLarge', message, { field, fix });
+      throw new BatonError('KeyTooLarge', message, { field, fix: adviseKeyFile(chain) });
     }
     return isRaw ? toRawKey(bytes) : await parseKeyBytes(file, bytes, options);
   } catch (error) {
@@ -156,23 +160,8 @@ const readKeyFile = async (
   }
 };
 
-/** @throws BatonError InputInvalid or KeyInvalid. */
-const readKeystores = async (
-  paths: KeystorePaths,
-  progress: (line: string) => void,
-): Promise<KeyToSeal> => {
-  const onOpened = (opened: number, all: number): void => {
-    if (all > 1 && (opened === 1 || opened % 20 === 0 || opened === all)) {
-      progress(`Opened ${opened} of ${all} keystores.`);
-    }
-  };
-  const {
-    plaintext,
-    publicKeys,
-    set,
-    skipped: passedOver,
-    forImport,
-  } = await decryptKeystores({ ...paths, onOpened });
+const toKeySet = (keys: DecryptedKeys): KeyToSeal => {
+  const { plaintext, publicKeys, set, skipped: passedOver, forImport } = keys;
   const range = [publicKeys[0], publicKeys.at(-1)]
     .map((key) => `${key?.slice(0, 14)}…`)
     .join(' to ');
@@ -211,29 +200,86 @@ const listDifferences = (
   ];
 };
 
-interface KeyOptions extends Omit<KeyFileOptions, 'chain'> {
+interface KeyOptions extends Omit<KeyFileOptions & KeyFilesOptions, 'chain'> {
   readonly config: ValidatorConfig | undefined;
-  readonly source: FileSource;
   readonly moreFiles?: readonly string[] | undefined;
+  /** Further recovery copies of one set of keys. */
+  readonly moreCopies?: readonly string[] | undefined;
   readonly passwords: KeystorePaths['passwords'] | undefined;
+  /** Set if the keys are added to these. */
+  readonly alreadySealed?: readonly string[] | undefined;
 }
+
+/** A recovery copy may hold keys that were removed since, so only the configured ones count. */
+const listWantedKeys = async (
+  files: readonly KeyFile[],
+  configured: readonly string[] | undefined,
+  warn: KeyOptions['warn'],
+): Promise<Attempt[]> => {
+  const wanted: Attempt[] = [];
+  const isWanted = ({ publicKey }: Attempt): boolean =>
+    configured?.includes(publicKey ?? '') ?? true;
+  for (const { file, bytes } of files) {
+    const keys = await listRecoveredKeys(file, decodeText(bytes));
+    const others = keys.filter((key) => !isWanted(key)).flatMap(({ publicKey }) => publicKey ?? []);
+    if (others.length > 0) {
+      warn(`Left out of ${file}, because chain.publicKeys lacks them: ${formatFirstFew(others)}`);
+    }
+    wanted.push(...keys.filter(isWanted));
+  }
+  return wanted;
+};
+
+/** @throws BatonError InputInvalid or KeyInvalid. */
+const readKeySet = async (
+  { output }: Context,
+  file: string,
+  from: Pick<KeystorePaths, 'passwords'> | { readonly files: readonly KeyFile[] },
+  { config, source, alreadySealed, warn }: KeyOptions,
+): Promise<KeyToSeal> => {
+  const chain = config?.chain;
+  const configured = chain?.kind === 'ethereum' ? ethereumConfig(chain).publicKeys : undefined;
+  const onOpened = (opened: number, all: number): void => {
+    if (all > 1 && (opened === 1 || opened % 20 === 0 || opened === all)) {
+      output.progress(`Opened ${opened} of ${all} keystores.`);
+    }
+  };
+  const paths = { source, keystores: file, configured, alreadySealed, onOpened };
+  const keys = await ('files' in from
+    ? decryptRecovered(await listWantedKeys(from.files, configured, warn), paths)
+    : decryptKeystores({ ...paths, ...from }));
+  if (configured && !alreadySealed) {
+    for (const line of listDifferences(file, keys.publicKeys, configured)) warn(line);
+  }
+  return toKeySet(keys);
+};
+
+const readFiles = (context: Context, paths: string[], options: KeyOptions): Promise<KeyToSeal> => {
+  const chain = options.config?.chain;
+  const fileOptions = { ...options, chain };
+  return withKeyFiles(paths, fileOptions, (first, rest) => {
+    const isKeySet =
+      rest.length > 0 ||
+      options.alreadySealed !== undefined ||
+      (options.identity !== undefined && chain?.kind === 'ethereum') ||
+      (isParsed(fileOptions) && isKeystoreList(decodeText(first.bytes)));
+    return isKeySet
+      ? readKeySet(context, formatFirstFew(paths), { files: [first, ...rest] }, options)
+      : parseKeyFile(first, fileOptions);
+  });
+};
 
 /** @throws BatonError InputInvalid, KeyInvalid, KeyTooLarge or ProbeFailed. */
 export const readKey = async (
   context: Context,
   file: string,
-  { config, source, moreFiles = [], passwords, raw, warn }: KeyOptions,
+  options: KeyOptions,
 ): Promise<KeyToSeal> => {
+  const { config, source, moreFiles = [], moreCopies = [], passwords, raw, warn } = options;
   const chain = config?.chain;
-  if (passwords !== undefined) {
-    const configured = chain?.kind === 'ethereum' ? ethereumConfig(chain).publicKeys : undefined;
-    const key = await readKeystores({ source, keystores: file, passwords, configured }, (line) =>
-      context.output.progress(line),
-    );
-    if (configured) {
-      for (const line of listDifferences(file, key.publicKeys ?? [], configured)) warn(line);
-    }
-    return key;
+  if (passwords !== undefined) return readKeySet(context, file, { passwords }, options);
+  if (options.identity !== undefined || moreCopies.length > 0) {
+    return readFiles(context, [file, ...moreCopies], options);
   }
   const files = [file, ...moreFiles];
   await source.load(files, { depth: 0, maxBytes: { '*': maxFileBytes } });
@@ -247,5 +293,5 @@ export const readKey = async (
     const text = await readFolder({ source, path: file }, config, openVantages(context, config));
     return parseKeyBytes(file, Buffer.from(text), { chain, raw, warn });
   }
-  return readKeyFile(source, file, { chain, raw, warn });
+  return readFiles(context, [file], options);
 };

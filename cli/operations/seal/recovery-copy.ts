@@ -1,11 +1,27 @@
 import { armor, Encrypter } from 'age-encryption';
-import { writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { BatonError } from '../../../core/errors.ts';
 
 /**
  * Writes the operators' recovery copy of a key, encrypted with age. Baton holds no identity that
  * can decrypt it.
  */
+
+/** Named after its first key, so that it also differs from the copies in offline storage. */
+export const nameBatchCopy = (validator: string, publicKeys: readonly string[]): string => {
+  const stem = `${validator}.${publicKeys[0]?.slice(2, 14)}-${publicKeys.length}`;
+  let name = `${stem}.key.age`;
+  for (let number = 2; existsSync(name); number += 1) name = `${stem}.${number}.key.age`;
+  return name;
+};
+
+/** The validator's copies in a folder, by their default names. */
+export const listCopies = (folder: string, validator: string): string[] =>
+  readdirSync(folder)
+    .filter((name) => name.startsWith(`${validator}.`) && name.endsWith('.key.age'))
+    .sort()
+    .map((name) => join(folder, name));
 
 /**
  * Validates the recipients, and returns the function that writes the copy.

@@ -2,6 +2,7 @@ import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { localFiles, type FileSource } from '../../../adapters/os/file-source.ts';
 import { parseConfig as ethereumConfig } from '../../../chains/ethereum/config.ts';
+import { hasKeySet } from '../../../core/admission/keys.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
@@ -11,9 +12,10 @@ import type { CommandResult } from '../../io/output.ts';
 import { checkFarWatermark, requireAccepted } from '../plan/watermarks.ts';
 import type { SshHost } from '../ssh/host.ts';
 import { withRemoteFiles } from '../ssh/remote-files.ts';
+import { addBatch, checkListed, readAdditionBase } from './add-keys.ts';
 import type { KeyIdentity } from './compare-key.ts';
 import { formatFirstFew, readKey, type KeyToSeal } from './read-key.ts';
-import { createRecoveryWriter } from './recovery-copy.ts';
+import { createRecoveryWriter, nameBatchCopy } from './recovery-copy.ts';
 import {
   mergeStates,
   readState,
@@ -35,6 +37,12 @@ export interface SealOptions {
   readonly recovery?: string | undefined;
   readonly recoveryOut?: string | undefined;
   readonly replace?: boolean;
+  /** Adds the keys to the sealed set. */
+  readonly add?: boolean;
+  /** The age identity file that opens the key file, which is then a recovery copy. */
+  readonly identity?: string | undefined;
+  /** Further recovery copies of one set of keys. */
+  readonly moreCopies?: readonly string[] | undefined;
   /**
    * The password file of EIP-2335 keystores, or a folder of password files. The key file is then a
    * keystore, or a folder of keystores.
@@ -94,7 +102,7 @@ const resolveState = async (
       stored?.chain.kind === 'ethereum' ? ethereumConfig(stored.chain).publicKeys : [];
     requireStateCovers(state, key.publicKeys, enrolled);
   }
-  if (state && config) {
+  if (state?.watermark && config) {
     head = await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
     // Before the validator is stored, `apply` asks this question.
     const far = stored && head !== null && checkFarWatermark({ config }, state.watermark, head);
@@ -144,18 +152,26 @@ const describeStaged = ({ sealed }: Target, file = 'validators.yaml'): string =>
 const describeSkipped = (files: readonly string[]): string =>
   `  Skipped, because they are disabled or are not keystores: ${formatFirstFew(files)}`;
 
+interface LoadOptions extends SealOptions, Pick<Target, 'config'> {
+  readonly validator?: ValidatorId;
+  readonly alreadySealed?: readonly string[];
+}
+
 /** The caller must wipe the key. */
 export const loadKey = (
   context: Context,
   file: string,
-  options: SealOptions & Pick<Target, 'config'>,
+  options: LoadOptions,
 ): Promise<KeyToSeal> => {
-  const { config, host, moreFiles, password, passwordFile } = options;
+  const { config, host, moreFiles, password, passwordFile, identity, validator = '' } = options;
   const readFrom = (source: FileSource): Promise<KeyToSeal> =>
     readKey(context, file, {
       config,
       source,
       moreFiles,
+      moreCopies: options.moreCopies,
+      alreadySealed: options.alreadySealed,
+      identity: identity === undefined ? undefined : { file: identity, validator },
       passwords: password === undefined ? passwordFile : { shared: password },
       raw: options.raw === true,
       warn: (message) => context.output.progress(`! ${message}`),
@@ -163,35 +179,83 @@ export const loadKey = (
   return host ? withRemoteFiles(host, readFrom) : readFrom(localFiles);
 };
 
-/**
- * `baton seal`: encrypts the key with the context {validator} and stores it. The key file is left
- * alone, and the output says what to do with it.
- */
-export const seal = async (
+interface SealJob {
+  readonly validator: ValidatorId;
+  readonly file: string;
+  readonly options: SealOptions;
+  readonly target: Target;
+  readonly state: ImportedState | null;
+  readonly writeRecovery: ReturnType<typeof createRecoveryWriter> | null;
+  readonly warn: Warn;
+}
+
+const sealAddition = async (
   context: Context,
-  name: string,
-  file: string,
-  options: SealOptions,
+  { validator, file, options, target, state, writeRecovery, warn }: SealJob,
 ): Promise<CommandResult<typeof sealJson>> => {
-  const validator = parseValidator(name);
-  if (options.recoveryOut !== undefined && options.recovery === undefined) {
-    throw new BatonError('InputInvalid', '--recovery-out needs --recovery', {
-      field: '--recovery',
-      fix: 'Add --recovery age1…',
-    });
+  const base = await readAdditionBase(context, validator, target, warn);
+  const { config, stored, staged } = target;
+  const key = await loadKey(context, file, {
+    ...options,
+    config,
+    validator,
+    alreadySealed: base.current,
+  });
+  const publicKeys = [...(key.publicKeys ?? [])];
+  const recoveryFile = options.recoveryOut ?? nameBatchCopy(validator, publicKeys);
+  let record: Vault;
+  try {
+    checkListed(target, publicKeys, warn);
+    const known = { ...target, config: stored };
+    const sealedState = await resolveState(context, known, { key, state, warn }, options);
+    const box = await context.keys.seal({ validator, plaintext: key.plaintext });
+    record = { ...addBatch(base, { ...box, publicKeys }), ...sealedState };
+    await writeRecovery?.(key.original, recoveryFile);
+  } finally {
+    key.plaintext.fill(0);
+    key.original.fill(0);
   }
-  const warn: Warn = (message) => context.output.progress(`! ${message}`);
-  const writeRecovery =
-    options.recovery === undefined ? null : createRecoveryWriter(options.recovery);
-  const recoveryFile = options.recoveryOut ?? `${validator}.key.age`;
-  const state = options.state === undefined ? null : readState(options.state);
-  const target = await loadTarget(context, validator, { file: options.file, warn });
+  if (!(await context.records.vaults.replaceStaged(validator, record, staged))) {
+    const message = `somebody changed the staged keys of ${validator} in the meantime; nothing was sealed`;
+    throw new BatonError('PlanChanged', message, { fix: 'Run the same command again.' });
+  }
+  const recovery = writeRecovery ? recoveryFile : null;
+  if (recovery === null && options.identity === undefined) {
+    warn(
+      'The added keys have no recovery copy, and no command returns a sealed key. Before you apply, run this again with --recovery age1…',
+    );
+  }
+  const { publicKey = null, watermark = null } = record;
+  return {
+    lines: [
+      `${validator}: ${key.summary}.`,
+      ...(key.passedOver.length === 0 ? [] : [describeSkipped(key.passedOver)]),
+      ...(recovery === null
+        ? []
+        : [
+            `  ${recovery} holds only the added keys. Check that it opens (age -d -i IDENTITY ${recovery}), and store it offline with the earlier copies.`,
+          ]),
+      '  No node gets the added keys until you apply. Start no other signer with them.',
+    ],
+    next: `baton apply ${options.file ?? 'validators.yaml'}`,
+    json: { validator, sealed: true, staged: true, publicKey, watermark, recovery },
+  };
+};
+
+const sealWhole = async (
+  context: Context,
+  { validator, file, options, target, state, writeRecovery, warn }: SealJob,
+): Promise<CommandResult<typeof sealJson>> => {
   if (!options.replace && (target.sealed ?? target.staged)) {
     throw new BatonError('AlreadyEnrolled', `${validator} already has a sealed key`, {
-      fix: `To replace it: baton seal ${validator} --key-file ${file} --replace`,
+      fix:
+        target.stored && hasKeySet(target.stored)
+          ? 'Run this again with --add to add these keys to the sealed ones, or with --replace to replace them all.'
+          : `To replace it: baton seal ${validator} --key-file ${file} --replace`,
     });
   }
-  const key = await loadKey(context, file, { ...options, config: target.config });
+  const recoveryFile = options.recoveryOut ?? `${validator}.key.age`;
+  const key = await loadKey(context, file, { ...options, config: target.config, validator });
 
   let record: Vault;
   let isStaged: boolean;
@@ -240,4 +304,50 @@ export const seal = async (
     ],
     json: { validator, sealed: true, staged: isStaged, publicKey, watermark, recovery },
   };
+};
+
+/** @throws BatonError InputInvalid. */
+const checkOptions = (options: SealOptions): void => {
+  const { add, replace, raw, identity, passwordFile, moreCopies = [] } = options;
+  const refuse = (field: string, message: string, fix: string): never => {
+    throw new BatonError('InputInvalid', message, { field, fix });
+  };
+  if (options.recoveryOut !== undefined && options.recovery === undefined) {
+    refuse('--recovery', '--recovery-out needs --recovery', 'Add --recovery age1…');
+  }
+  if (add && (replace || raw)) {
+    refuse('--add', `--add conflicts with ${replace ? '--replace' : '--raw'}`, 'Give one of them.');
+  }
+  if (passwordFile !== undefined && (identity !== undefined || moreCopies.length > 0)) {
+    refuse(
+      '--password-file',
+      '--password-file takes one --key-file, and no --identity',
+      'Give keystores as one folder. A recovery copy holds its passwords, and needs no --password-file.',
+    );
+  }
+};
+
+/**
+ * `baton seal`: encrypts the key with the context {validator} and stores it. The key file is left
+ * alone, and the output says what to do with it.
+ */
+export const seal = async (
+  context: Context,
+  name: string,
+  file: string,
+  options: SealOptions,
+): Promise<CommandResult<typeof sealJson>> => {
+  const validator = parseValidator(name);
+  checkOptions(options);
+  const warn: Warn = (message) => context.output.progress(`! ${message}`);
+  const writeRecovery =
+    options.recovery === undefined ? null : createRecoveryWriter(options.recovery);
+  const state = options.state === undefined ? null : readState(options.state);
+  const target = await loadTarget(context, validator, {
+    file: options.file,
+    add: options.add,
+    warn,
+  });
+  const job = { validator, file, options, target, state, writeRecovery, warn };
+  return options.add ? sealAddition(context, job) : sealWhole(context, job);
 };

@@ -1,6 +1,9 @@
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { condenseInterchange } from '../../../chains/ethereum/keys/condense-interchange.ts';
-import { describeInterchange } from '../../../chains/ethereum/keys/interchange.ts';
+import {
+  describeInterchange,
+  isUnusedInterchange,
+} from '../../../chains/ethereum/keys/interchange.ts';
 import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 import { importState } from '../../../chains/registries/sign-states.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -22,7 +25,8 @@ const field = '--state';
 export type SealedState = Pick<Vault, 'watermark' | 'imported'>;
 
 export interface ImportedState {
-  readonly watermark: Watermark;
+  /** Absent if the keys have never signed. */
+  readonly watermark?: Watermark;
   /** Only an Ethereum export names its network and its keys. */
   readonly network?: string;
   readonly publicKeys?: readonly string[];
@@ -31,6 +35,7 @@ export interface ImportedState {
 export const readState = (file: string): ImportedState => {
   const fix = 'Give the state file of the signer that had the key.';
   const text = condenseInterchange(streamTextFile(file, { field, maxBytes: 8_000_000_000, fix }));
+  if (isUnusedInterchange(text)) return describeInterchange(text);
   const watermark = importState(text);
   return { watermark, ...(watermark.kind === 'eip3076' ? describeInterchange(text) : {}) };
 };
@@ -68,8 +73,7 @@ export const requireStateCovers = (
 
 const findMismatch = (config: ValidatorConfig, state: SealedState): string | null => {
   const { watermark, imported } = state;
-  if (watermark === undefined) return null;
-  if (watermark.kind !== getDutyNumbering(config).kind) {
+  if (watermark && watermark.kind !== getDutyNumbering(config).kind) {
     return `is for another kind of chain than ${config.chain.kind}`;
   }
   const expected = config.chain['genesisValidatorsRoot'];

@@ -62,21 +62,28 @@ const loadDefault = async (
   }
 };
 
+interface TargetOptions {
+  readonly file: string | undefined;
+  /** The stored configuration cannot list added keys, so only a file is compared. */
+  readonly add?: boolean | undefined;
+  readonly warn: Warn;
+}
+
 export const loadTarget = async (
   { records, lease }: Context,
   validator: ValidatorId,
-  { file, warn }: { readonly file: string | undefined; readonly warn: Warn },
+  { file, add, warn }: TargetOptions,
 ): Promise<Target> => {
   const stored = (
     (await records.readConfig(validator)) ?? (await records.past.retirement(validator))
   )?.config;
+  const loadConfig = async (): Promise<ValidatorConfig | undefined> => {
+    if (file !== undefined) return loadNamed(validator, file);
+    const known = add ? undefined : (stored ?? (await records.monitored.readPrepared(validator)));
+    return known ?? loadDefault(validator, warn);
+  };
   return {
-    config:
-      file === undefined
-        ? (stored ??
-          (await records.monitored.readPrepared(validator)) ??
-          (await loadDefault(validator, warn)))
-        : await loadNamed(validator, file),
+    config: await loadConfig(),
     isNamed: file !== undefined,
     stored,
     isLive: stored !== undefined || (await lease.read(validator)) !== undefined,

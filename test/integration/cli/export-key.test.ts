@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
+import { DeleteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { KMSClient } from '@aws-sdk/client-kms';
 import { expect, onTestFinished, test } from 'vitest';
 import { itemKeys } from '../../../adapters/aws/stores/items.ts';
@@ -33,10 +33,18 @@ import {
   statement,
   useCli,
 } from '../../support/cli/cli-harness.ts';
-import { amber, birch, hubKey } from '../../support/core.ts';
+import { amber, birch, hubKey, makeReport, t } from '../../support/core.ts';
+import {
+  fileForSet,
+  newBuild,
+  secretOf,
+  useBeacon,
+  writeKeystores,
+} from '../../support/cli/key-set-harness.ts';
 import { linesWith } from '../../support/cli/messages.ts';
 
 useCli({ inMemory: true });
+useBeacon();
 
 const keyArn = (digit: string) =>
   `arn:aws:kms:us-east-1:${digit.repeat(12)}:key/${digit.repeat(8)}-2222-3333-4444-555555555555`;
@@ -243,4 +251,43 @@ test('a key gets no other id while the chain waits for a vote that only the old 
   expect((await records().past.retirement(hub))?.carriedTo).toBeUndefined();
   await enrolWhileAwaiting(3);
   expect(await readLease('hub-2')).toMatchObject({ phase: 'HELD' });
+});
+
+test('every batch is carried, and a removed key in one is bound in both stacks', async () => {
+  const next = await stackWith(keyArn('2'));
+  const first = await stackWith(keyArn('1'), [next.kms]);
+  const attested = ['--yes', '--attest', statement];
+  const enrolRemoved = async () => {
+    await run('seal', 'other', ...(await writeKeystores([2])));
+    return run('apply', fileForSet([2], {}, 'other'), ...attested);
+  };
+  await first.type('seal', hub, ...(await writeKeystores([1, 2])));
+  await first.type('apply', fileForSet([1, 2]), ...attested);
+  await first.type('seal', hub, ...(await writeKeystores([3])), '--add');
+  await first.type('apply', fileForSet([1, 3]), ...attested);
+  await first.type('retire', hub, '--yes');
+  await runGuard();
+  const out = join(dir, 'batches.json');
+  expect(await first.type('export-key', hub, '--to', keyArn('2'), '--out', out, '--yes')).toContain(
+    'baton import-key',
+  );
+  expect(await enrolRemoved()).toBe('KeyInUse');
+
+  powerOff();
+  for (const { pk } of (await client.send(new ScanCommand({ TableName: 'baton' }))).Items ?? []) {
+    if (pk) await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk } }));
+  }
+  await records().writeReport(makeReport({ build: newBuild, signing: false }));
+  await next.type('import-key', out);
+  expect(await next.type('apply', fileForSet([1, 3]), ...attested)).toContain('enrolled');
+  const released = {
+    validator: hub,
+    node: amber,
+    term: t(1),
+    sealed: (await readLease())?.sealed as Sealed,
+  };
+  const termKeys = await records().readTermKeys(released, released);
+  const opened = termKeys && (await next.context.keys.openAll(released, termKeys));
+  expect(String(opened).trim().split(/\s+/).sort()).toEqual([1, 2, 3].map(secretOf));
+  expect(await enrolRemoved()).toBe('KeyInUse');
 });

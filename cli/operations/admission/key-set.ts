@@ -1,0 +1,137 @@
+import {
+  joinBatches,
+  listAddedBatches,
+  listBatches,
+  listHeldKeys,
+} from '../../../adapters/aws/stores/vault-batches.ts';
+import { listBoxes, type Batch, type Vault } from '../../../adapters/aws/stores/vault.ts';
+import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
+import { formatMergeCommand, hasKeySet } from '../../../core/admission/keys.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { followsIdentity } from '../../../core/guard/builds.ts';
+import { nameSealedKeys } from '../../../functions/queries/admitted-config.ts';
+import type { Context } from '../context.ts';
+import { isStackOlder } from '../plan/monitored-changes.ts';
+import { formatFirstFew } from '../seal/read-key.ts';
+import { isKeySetStale, listPublicKeys } from './keys.ts';
+
+/** Fits a sealed set of keys to an edited configuration, without opening a box. */
+
+/** @returns null if no stored configuration names the keys in the box. */
+export const readBatches = async (
+  context: Pick<Context, 'records'>,
+  stored: ValidatorConfig,
+  sealed: Vault,
+): Promise<Batch[] | null> => {
+  if (sealed.batches) return listBatches(sealed);
+  const { publicKeys } = await nameSealedKeys(context, stored, sealed);
+  return publicKeys ? listBatches(sealed, publicKeys) : null;
+};
+
+/** A removal stages nothing, so only the vault shows that its `apply` was interrupted. */
+export const isRemovalUnfinished = async (
+  context: Context,
+  stored: ValidatorConfig,
+): Promise<boolean> => {
+  const sealed = hasKeySet(stored) ? await context.records.readVault(stored.id) : undefined;
+  if (!sealed || !isKeySetStale(stored, sealed)) return false;
+  return (await readBatches(context, stored, sealed)) !== null;
+};
+
+export interface DerivedKey {
+  readonly vault: Vault;
+  /** It may replace only this vault. */
+  readonly base: Vault;
+  /** The staged addition that it makes obsolete. */
+  readonly consumed: Vault | undefined;
+}
+
+interface StoredKeys {
+  readonly stored: ValidatorConfig;
+  readonly sealed: Vault;
+  /** What `seal --add` has staged. */
+  readonly addition: Vault | undefined;
+}
+
+/** Nodes can open a whole box, so a new one must hold no key that admission does not see. */
+const selectListed = (
+  { output }: Context,
+  config: ValidatorConfig,
+  added: readonly Batch[],
+): Batch[] => {
+  const listed = new Set(listPublicKeys(config));
+  const unlisted = listHeldKeys(added).filter((key) => !listed.has(key));
+  if (unlisted.length > 0) {
+    output.progress(
+      `! ${config.id}: chain.publicKeys lacks the staged keys ${formatFirstFew(unlisted)}. They are left out, as are all keys that were sealed with them.`,
+    );
+  }
+  return added.filter(({ publicKeys }) => publicKeys.every((key) => listed.has(key)));
+};
+
+/**
+ * @returns null if the vault needs no change, or its keys are not known.
+ * @throws BatonError KeyInvalid if a configured key is in no box.
+ */
+export const deriveKeySet = async (
+  context: Context,
+  config: ValidatorConfig,
+  { stored, sealed, addition }: StoredKeys,
+): Promise<DerivedKey | null> => {
+  const { id } = config;
+  const existing = await readBatches(context, stored, sealed);
+  if (!existing) return null;
+  const staged = listAddedBatches(sealed, addition);
+  const added = selectListed(context, config, staged);
+  const isOutdated = addition !== undefined && staged.length === 0;
+  // An interrupted `apply` may have installed it already.
+  if (isOutdated && listBoxes(addition).at(-1)?.box !== existing.at(-1)?.box) {
+    context.output.progress(
+      `! ${id}: the staged keys are left out, because the sealed keys have changed since. Seal them again with --add.`,
+    );
+  }
+  const current = listPublicKeys(config);
+  const publicKey = hashKeySet(current);
+  const consumed = isOutdated || added.length > 0 ? addition : undefined;
+  if (publicKey === sealed.publicKey && !consumed) return null;
+
+  const batches = [...existing, ...added];
+  const held = new Set(listHeldKeys(batches));
+  const missing = current.filter((key) => !held.has(key));
+  if (missing.length > 0) {
+    throw new BatonError(
+      'KeyInvalid',
+      `${id}: chain.publicKeys lists keys that are not sealed: ${formatFirstFew(missing)}`,
+      {
+        field: 'chain',
+        fix: `Seal them, then run this again: baton seal ${id} --key-file KEYSTORES --password-file FILE --add --recovery age1… For a recovery copy, give --identity instead of --password-file.`,
+      },
+    );
+  }
+  const { watermark, imported } = addition && added.length > 0 ? addition : sealed;
+  const vault = { ...joinBatches(batches, current), publicKey, watermark, imported };
+  return { vault, base: sealed, consumed };
+};
+
+/** @throws BatonError ConfigInvalid if the stack or a guard could not open a vault with `batches`. */
+export const requireBatchSupport = async (
+  context: Context,
+  { id, nodes }: ValidatorConfig,
+): Promise<void> => {
+  const outdated = (await isStackOlder(context)) ? ['the stack'] : [];
+  for (const node of nodes) {
+    const report = await context.records.readReport(id, node.id);
+    if (report && !followsIdentity(report.build)) outdated.push(`the guard of ${node.name}`);
+  }
+  if (outdated.length === 0) return;
+  throw new BatonError(
+    'ConfigInvalid',
+    `${id}: adding or removing single keys needs an upgrade of ${outdated.join(', ')}; nothing was written`,
+    {
+      reason: 'UpgradeRequired',
+      field: `${id}.chain.publicKeys`,
+      fix: `Run baton upgrade, or seal the whole new set: ${formatMergeCommand(id)} --file validators.yaml`,
+    },
+  );
+};

@@ -1,0 +1,317 @@
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
+import { getVaultId } from '../../../adapters/aws/stores/term-keys.ts';
+import { listBoxes, Vaults, type Vault } from '../../../adapters/aws/stores/vault.ts';
+import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
+import { HeldClaims } from '../../../cli/operations/admission/claims.ts';
+import { checkRecoveryCopy } from '../../../cli/operations/hand-over/check-recovery.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { readLease, run, runGuard } from '../../support/cli/admission-harness.ts';
+import {
+  batonTable,
+  errorText,
+  expectError,
+  file,
+  hub,
+  printedJson,
+  records,
+  set,
+  statement,
+  text,
+  useCli,
+} from '../../support/cli/cli-harness.ts';
+import {
+  beacon,
+  chainOf,
+  newBuild,
+  createRecovery,
+  fileForSet,
+  publicKeyOf,
+  root,
+  useBeacon,
+  writeKeystores,
+} from '../../support/cli/key-set-harness.ts';
+import { makeConfig, makeReport } from '../../support/core.ts';
+
+useCli({ inMemory: true });
+useBeacon();
+
+const apply = (...args: Parameters<typeof fileForSet>) =>
+  run('apply', fileForSet(...args), '--yes', '--attest', statement);
+const seal = async (keys: number[], ...options: string[]) =>
+  run('seal', hub, ...(await writeKeystores(keys)), ...options);
+const add = (keys: number[], ...options: string[]) => seal(keys, '--add', ...options);
+const enrol = async (fields: object = {}, ...options: string[]) => {
+  await seal([1, 2], ...options);
+  expect(await apply([1, 2], fields), text).toBe('ok');
+};
+const enrolOther = async (key: number) => {
+  await run('seal', 'other', ...(await writeKeystores([key])), '--replace');
+  return apply([key], {}, 'other');
+};
+const readVault = async () => (await records().readVault(hub)) as Vault;
+
+/** The fake KMS encrypts nothing. */
+const expectVault = async (boxes: number[][], removed: number[] = []) => {
+  const vault = await readVault();
+  const open = ({ box }: { box: string }) =>
+    atob(box)
+      .trim()
+      .split('\n')
+      .map(Number)
+      .sort((a, b) => a - b);
+  expect(listBoxes(vault).map(open), text).toEqual(boxes);
+  const current = boxes.flat().filter((key) => !removed.includes(key));
+  expect(vault.publicKey).toBe(hashKeySet(current.map(publicKeyOf)));
+  expect(vault.batches?.removed).toEqual(
+    boxes.length + removed.length > 1 ? removed.map(publicKeyOf) : undefined,
+  );
+};
+
+/** Leaves the lease and the holder's report as a new term in place does. */
+const renewTerm = async () => {
+  const lease = await readLease();
+  const term = Number(lease?.term) + 1;
+  const sealed = { ...lease?.sealed, term, box: getVaultId(await readVault()) };
+  await putItem(
+    batonTable(),
+    itemKeys.lease(hub),
+    { ...lease, term, releasedTerm: term, sealed },
+    null,
+  );
+  await runGuard();
+};
+
+describe.each([{ custody: 'release' }, { custody: 'gate' }])('under custody $custody', (fields) => {
+  test('additions accumulate, open no old key, and can be undone', async () => {
+    await enrol(fields);
+    expect(await run('seal', hub, ...(await writeKeystores([3], [1, 2])), '--add')).toBe('ok');
+    await add([4]);
+    await add([4, 5]);
+    await expectVault([[1, 2]]);
+    expect(await apply([1, 2, 3, 4, 5], fields)).toBe('ok');
+    await expectVault([[1, 2], [3], [4, 5]]);
+    expect(await records().vaults.readStaged(hub)).toBeUndefined();
+    expect(await enrolOther(3)).toBe('KeyInUse');
+    expect(await run('undo', hub, '--yes')).toBe('ok');
+    await expectVault([[1, 2]]);
+  });
+
+  test('a removal drops only empty boxes, and a key that is still in one can return', async () => {
+    await enrol(fields);
+    await add([3]);
+    await apply([1, 3], fields);
+    await expectVault([[1, 2], [3]], [2]);
+    await apply([1, 2, 3], fields);
+    await expectVault([[1, 2], [3]]);
+    await apply([3], fields);
+    await expectVault([[3]]);
+    expect(await run('undo', hub, '--yes')).toBe('KeyInvalid');
+    expect(errorText()).toMatchSnapshot();
+  });
+
+  test('a removed key stays claimed until the recovery copies are merged', async () => {
+    const { folder, identity, to } = await createRecovery();
+    await enrol(fields, ...to('hub-1.key.age'));
+    await add([3], ...to('hub-1.more.key.age'));
+    await apply([1, 3], fields);
+    const hasLease = fields.custody === 'release';
+    if (hasLease) await renewTerm();
+    expect(await enrolOther(2)).toBe('KeyInUse');
+    expect(errorText()).toMatchSnapshot();
+    await run('seal', hub, '--key-file', folder, '--identity', identity, '--replace');
+    await expectVault([[1, 3]]);
+    if (hasLease) {
+      expect(await enrolOther(2)).toBe('KeyInUse');
+      await renewTerm();
+    }
+    expect(await enrolOther(2)).toBe('ok');
+  });
+});
+
+describe.each([
+  ['the claims', () => vi.spyOn(HeldClaims.prototype, 'markDropped')],
+  ['the vault', () => vi.spyOn(Vaults.prototype, 'replace')],
+  ['the staged keys', () => vi.spyOn(Vaults.prototype, 'discard')],
+])('an apply that fails to write %s', (_, spyOnWrite) => {
+  const interrupt = async (keys: number[]) => {
+    const spy = spyOnWrite().mockRejectedValue(
+      new BatonError('LeaseUnreachable', 'lost', { fix: 'again' }),
+    );
+    return apply(keys).finally(() => spy.mockRestore());
+  };
+
+  test('is finished by the next', async () => {
+    await enrol();
+    await add([3]);
+    expect(await interrupt([1, 2, 3])).toBe('LeaseUnreachable');
+    expect(await apply([1, 2, 3])).toBe('ok');
+    await expectVault([[1, 2], [3]]);
+    expect(await records().vaults.readStaged(hub)).toBeUndefined();
+    await interrupt([3]);
+    expect(await enrolOther(2)).toBe('KeyInUse');
+    expect(await apply([3])).toBe('ok');
+    await expectVault([[3]]);
+    await renewTerm();
+    expect(await enrolOther(2)).toBe('ok');
+  });
+
+  test('can be undone', async () => {
+    await enrol();
+    await add([3]);
+    await interrupt([1, 2, 3]);
+    expect(await run('undo', hub, '--yes')).toBe('ok');
+    await expectVault([[1, 2]]);
+  });
+});
+
+/** Validator n votes in slot n of each epoch. */
+const vote = (key: number) => beacon.voted.add(40 + key);
+
+test('a fresh deposit needs only the statement, while the other keys sign', async () => {
+  await enrol();
+  vote(1);
+  await add([3]);
+  await run('apply', fileForSet([1, 2, 3]), '--yes');
+  expectError({ field: '--attest' });
+  expect(await apply([1, 2, 3])).toBe('ok');
+});
+
+test('a removal is undone only if the key is silent', async () => {
+  await enrol();
+  await apply([1]);
+  vote(2);
+  expect(await run('undo', hub, '--yes')).toBe('HolderSigns');
+  beacon.voted.clear();
+  expect(await run('undo', hub, '--yes')).toBe('ok');
+  await expectVault([[1, 2]]);
+});
+
+test.each([
+  ['still has it', false, 'ok'],
+  ['has begun a term without it', true, 'HolderSigns'],
+])('undo for a removed key that signs, if the holder %s', async (_, isRenewed, expected) => {
+  await enrol();
+  await apply([1]);
+  if (isRenewed) await renewTerm();
+  vote(2);
+  let sequence = 100;
+  const onSleep = async () => {
+    sequence += 1;
+    const report = makeReport({ sequence, build: newBuild, signing: true });
+    await records().writeReport(report);
+    await records().writeLastDuty(report, { kind: 'eip3076', slot: 160, source: 19, target: 20 });
+  };
+  await onSleep();
+  set({ onSleep });
+  expect(await run('undo', hub, '--yes'), text).toBe(expected);
+});
+
+test('no node gets a batch with a key that is unlisted or belongs to another validator', async () => {
+  await enrol();
+  await enrolOther(4);
+  await add([3, 4]);
+  expect(await apply([1, 2, 3])).toBe('KeyInvalid');
+  expect(await apply([1, 2, 3, 4])).toBe('KeyInUse');
+  await add([3]);
+  await apply([1, 2, 3]);
+  await expectVault([[1, 2], [3]]);
+});
+
+test('an addition to boxes that have changed since is not installed', async () => {
+  await enrol();
+  await add([3]);
+  await apply([1, 2, 3]);
+  await add([4]);
+  await apply([1, 2]);
+  expect(await apply([1, 2, 3, 4])).toBe('KeyInvalid');
+  await add([4]);
+  await apply([1, 2, 4]);
+  await expectVault([[1, 2], [4]]);
+});
+
+test.each([
+  ['guard', () => records().writeReport(makeReport())],
+  [
+    'stack',
+    async () => {
+      await records().takeWatcher('home', { owner: 'old', plan: '' });
+      await records().keepWatcher('home', { owner: 'old', atMs: 1 });
+    },
+  ],
+])('an old %s gets no batches, but a whole set', async (_, prepare) => {
+  await enrol();
+  await prepare();
+  const stored = await records().readConfig(hub);
+  expect(await apply([1])).toBe('ConfigInvalid');
+  expect(errorText()).toMatchSnapshot();
+  expect(await records().readConfig(hub)).toEqual(stored);
+  await seal([1], '--replace');
+  await apply([1]);
+  await expectVault([[1]]);
+});
+
+const stateOf = (key: number, votes: object[] = [], network = root): string[] => [
+  '--state',
+  file(
+    'state.json',
+    JSON.stringify({
+      metadata: { interchange_format_version: '5', genesis_validators_root: network },
+      data: [{ pubkey: publicKeyOf(key), signed_blocks: [], signed_attestations: votes }],
+    }),
+  ),
+];
+
+test('the starting watermark covers every addition, and an export may be empty', async () => {
+  await enrol();
+  expect(await add([3], ...stateOf(3, [{ source_epoch: '28', target_epoch: '29' }]))).toBe('ok');
+  expect(await add([4], ...stateOf(4))).toBe('ok');
+  expect(await apply([1, 2, 3, 4])).toBe('ok');
+  expect((await readLease())?.watermark).toMatchObject({ source: 28, target: 29 });
+});
+
+test.each([
+  ['neither --add nor --replace', () => seal([3]), { code: 'AlreadyEnrolled' }],
+  ['both', () => add([3], '--replace'), { field: '--add' }],
+  ['no new key', () => add([1]), { code: 'KeyInvalid' }],
+  ['a key that --file lacks', () => add([3], '--file', fileForSet([1, 2])), { field: 'chain' }],
+  ['the export of another key', () => add([3], ...stateOf(4)), { field: '--state' }],
+  [
+    'an empty export of another network',
+    () => add([3], ...stateOf(3, [], `0x${'1'.repeat(64)}`)),
+    { field: '--state' },
+  ],
+  [
+    'a validator that is not enrolled',
+    () => run('seal', 'other', '--key-file', 'x', '--add'),
+    { field: '--add' },
+  ],
+])('seal refuses %s', async (_, type, error) => {
+  await enrol();
+  await type();
+  expectError(error);
+  expect(errorText().replace(/keystores-\w+/, 'keystores')).toMatchSnapshot();
+  expect(await records().vaults.readStaged(hub)).toBeUndefined();
+});
+
+test('each addition gets a recovery copy of its own, and the check needs them all', async () => {
+  const { folder, identity, recipient, to } = await createRecovery();
+  const before = process.cwd();
+  process.chdir(folder);
+  onTestFinished(() => process.chdir(before));
+  await enrol({}, ...to('hub-1.key.age'));
+  const copies = new Set<string>();
+  for (const key of [3, 3, 4]) {
+    await add([key], '--recovery', recipient);
+    copies.add(String(printedJson['recovery']));
+  }
+  expect([...copies].filter(existsSync)).toHaveLength(3);
+  await apply([1, 3, 4]);
+  const sealed = { config: makeConfig({ chain: chainOf([1, 3, 4]) }), vault: await readVault() };
+  const check = () => checkRecoveryCopy(sealed, join(folder, 'hub-1.key.age'), identity);
+  expect(await check()).toMatchObject({ state: 'ok' });
+  rmSync([...copies].at(-1) ?? '');
+  expect(await check()).toMatchObject({ state: 'fail' });
+});
