@@ -11,6 +11,8 @@ import type { NeededScope } from './needed.ts';
 import type { TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';
 import { wayBackModel, type WayBackScope } from './way-back.ts';
+import { inPlaceModel, type InPlaceBug } from './in-place.ts';
+import { keyChangeModel, type KeyChangeBug } from './key-change.ts';
 
 /** The default bounds of each model, and the builders that scopes and controls share. */
 
@@ -92,6 +94,20 @@ export const wayBack = (name: string, about: string, broken: WayBackScope['broke
   name,
   about,
   model: () => erase(wayBackModel(name, { terms: 4, broken })),
+  maxStates: defaultMaxStates,
+});
+
+export const keyChange = (name: string, about: string, broken: KeyChangeBug | null): Scope => ({
+  name,
+  about,
+  model: () => erase(keyChangeModel(name, broken)),
+  maxStates: defaultMaxStates,
+});
+
+export const inPlace = (name: string, about: string, broken: InPlaceBug | null): Scope => ({
+  name,
+  about,
+  model: () => erase(inPlaceModel(name, broken)),
   maxStates: defaultMaxStates,
 });
 

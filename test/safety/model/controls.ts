@@ -34,6 +34,8 @@ import {
   unarmedDaemon,
   watermark,
   wayBack,
+  keyChange,
+  inPlace,
 } from './base-scopes.ts';
 
 /** Shows that the explorer can find the violations that the scopes rule out. */
@@ -150,6 +152,19 @@ export const controls: readonly Control[] = [
   watermark('few-vantages-lag', 'the one vantage and the standby both lag beyond the wide margin', {
     few: { lag: 3, maxLag: 1 },
   }),
+  keyChange('keys-unnamed', 'a term does not name its keys', 'unnamed'),
+  keyChange(
+    'keys-of-failed-release',
+    "a guard takes any keys that bear its term's number",
+    'any-item',
+  ),
+  keyChange(
+    'identity-before-demotion',
+    'a guard stores its new identity before it demotes',
+    'early',
+  ),
+  inPlace('in-place-stale-disk', 'a restored disk continues its history', 'stale-disk'),
+  inPlace('in-place-any-record', 'the history of any earlier term is continued', 'any-record'),
   wayBack('way-back-stale', 'the record of an approval counts in a later term', 'stale'),
   wayBack('way-back-repeated', 'a way back has a way back of its own', 'repeated'),
   {

@@ -31,6 +31,8 @@ import {
   unarmedDaemon,
   watermark,
   wayBack,
+  keyChange,
+  inPlace,
   type Scope,
 } from './base-scopes.ts';
 
@@ -179,6 +181,12 @@ export const scopes: readonly Scope[] = [
   watermark('few-vantages', 'the same with an estimate from one vantage and the standby', {
     few: { lag: 2, maxLag: 1 },
   }),
+  keyChange(
+    'key-change',
+    'keys change during moves and crashes: old is never paired with new',
+    null,
+  ),
+  inPlace('in-place', 'a holder that continues its own history signs no duty twice', null),
   wayBack('way-back', 'an approval covers one return to the previous holder, and no more', null),
   {
     name: 'retire',
