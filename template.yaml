@@ -2521,6 +2521,11 @@ Resources:
                   ForAllValues:StringEquals:
                     dynamodb:Attributes: [ pk, validator, attempt, version, term, phase, claim, holder, releasedTerm, sealed, watermark ]
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: NameKeys
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ node##keys#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: OpenVault
                 Effect: Allow
                 Action: kms:ReEncryptFrom
@@ -2712,6 +2717,11 @@ Resources:
                       - sealed
                       - watermark
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: NameKeys
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ node##keys#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: OpenVault
                 Effect: Allow
                 Action: kms:ReEncryptFrom
@@ -6277,7 +6287,7 @@ Resources:
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ vault#*, config#*, signed#*, fleet, member#*, table ] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ vault#*, config#*, signed#*, fleet, member#*, node##*, table ] }
               'Null': { dynamodb:LeadingKeys: 'false' }
           - Sid: Enrol
             Effect: Allow

@@ -24,6 +24,7 @@ import { isDrill } from './machine/preflight.ts';
 import { createCommandRunner } from './machine/programs.ts';
 import { findSigningFault, withSigningFault } from './machine/signing-fault.ts';
 import type { ServiceNotify } from './machine/systemd-notify.ts';
+import { readIdentityFile } from './state/identity-file.ts';
 import { persistTerm } from './state/term-file.ts';
 import { stopUnguarded } from './unit/unit-host.ts';
 import { setStartLock } from '../adapters/os/start-lock.ts';
@@ -45,7 +46,7 @@ const createLeaseGuard = (
   { createDriver, ...lifecycle }: Lifecycle & { createDriver: (options: DriverOptions) => Driver },
 ): Runnable => {
   const parts = createSharedParts(config, notify, lifecycle);
-  const { lease, keys, state, watchdog, reporter, withClientWatch, unit, signingUnit } = parts;
+  const { lease, follower, state, watchdog, reporter, withClientWatch, unit, signingUnit } = parts;
   const { peers } = config;
   const guard = new Guard({
     config,
@@ -60,6 +61,7 @@ const createLeaseGuard = (
       }),
     clock: systemClock,
     reporter,
+    follower,
     wakeWatch: parts.wakeWatch,
     publishLastDuty: parts.publishLastDuty,
     log,
@@ -103,7 +105,7 @@ const createLeaseGuard = (
           },
         );
       }
-      return keys.open({ sealed: current.sealed, validator: config.validator }, signal);
+      return follower.open({ sealed: current.sealed, term: current.term }, signal);
     },
     onCycle: (loop) => {
       watchdog.beat(loop);
@@ -131,7 +133,7 @@ const createMemberGuard = (
     publicKey: string | null;
   },
 ): Runnable => {
-  const { caller, table, keys, state, watchdog, reporter, memberTable, withClientWatch, unit } =
+  const { caller, table, follower, state, watchdog, reporter, memberTable, withClientWatch, unit } =
     createSharedParts(config, notify, lifecycle);
   const arbiter = new ArbiterStore(table);
   const guard = new MemberGuard({
@@ -153,7 +155,8 @@ const createMemberGuard = (
         systemctl: unit,
       }),
     readMember: (signal) => memberTable.read(signal),
-    openKey: createMemberKeyOpener({ config, keys, publicKey, caller }),
+    follower,
+    openKey: createMemberKeyOpener({ config, keys: follower, publicKey, caller }),
     onCycle: (loop) => {
       watchdog.beat(loop);
     },
@@ -214,6 +217,7 @@ const inheritClient = async (
     folder,
     configFile,
     canAdopt,
+    pinnedProgram: canAdopt && readIdentityFile(config) ? process.argv[1] : undefined,
     runsOnlyWithKey:
       getChain({ id: config.validator, chain: config.chain }).runsOnlyWithKey === true,
     guardUnit: getGuardUnit(config),

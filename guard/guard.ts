@@ -201,6 +201,7 @@ export class Guard {
     else {
       await this.#gate.demote();
       await this.#recordClosed().catch(logAndReturn('Confirming the stop', undefined));
+      this.#options.follower?.onDemoted();
     }
     await running;
   }
@@ -297,6 +298,10 @@ export class Guard {
         if (lease?.term !== this.#pacer.lease?.term) this.#reconciler.onNewTerm();
         this.#options.reporter.lease = lease;
         this.#pacer.onLeaseRead(lease);
+        this.#options.follower?.onRead({
+          revision: `${lease?.holder} ${lease?.call}`,
+          isHolder: lease?.holder === config.node,
+        });
         this.#driver.expectKey?.(lease?.candidate === config.node ? lease.version : null);
         this.#outage.onRead(this.#hasDeadline(step.state.term) ? null : step.state.term);
       }

@@ -68,7 +68,9 @@ export class Opener {
       const key = keptKey ?? (await options.openKey(lease, signal));
       try {
         options.persistTerm?.(term);
-        driver.prepare(startingWatermark, term);
+        const stated = lease.sealed?.handover;
+        const handover = stated === undefined ? null : Buffer.from(stated, 'base64');
+        driver.prepare(startingWatermark, term, handover);
         // The table must have this guard's declaration for the term before the first signature. A
         // key is kept only after that.
         if (keptKey === null) await guard.report({ ...declaration, signing: false });
@@ -78,14 +80,13 @@ export class Opener {
         }
         // A guard that is the signer has the key anyway, whatever its node does.
         if (reporter.isUnarmed && options.unit) guard.keptKey.keep(term, key);
-        const handover = lease.sealed?.handover;
         await this.#activate(
           {
             key,
             floor: startingWatermark,
             term,
             isResumed: isReopening,
-            handover: handover === undefined ? null : Buffer.from(handover, 'base64'),
+            handover,
           },
           signal,
         );

@@ -7,6 +7,7 @@ import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { GuardConfig } from './config/config.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
+import type { IdentityFollower } from './identity-follower.ts';
 import type { Succession } from './machine/succession.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter, ReportFields } from './reporting/reporter.ts';
@@ -26,6 +27,8 @@ export interface GuardOptions {
    */
   readonly peekLease: (signal: AbortSignal) => Promise<Lease | undefined>;
   readonly openKey: (lease: Lease, signal: AbortSignal) => Promise<Buffer>;
+  /** Without it, the guard keeps the chain id and the keys of its file. */
+  readonly follower?: Pick<IdentityFollower, 'onRead' | 'onDemoted'> | undefined;
   readonly reporter: Reporter;
   /** Signals Watch to probe this validator now. */
   readonly wakeWatch?: (report: NodeReport) => Promise<void>;

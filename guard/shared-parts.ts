@@ -25,6 +25,7 @@ import { isGuardSigner, type GuardConfig } from './config/config.ts';
 import { logFailure } from '../adapters/os/failure-log.ts';
 import type { Guard } from './guard.ts';
 import type { OwnKeyFollower } from './hand-over/own-key.ts';
+import { IdentityFollower } from './identity-follower.ts';
 import { thisMachine } from './machine/machine-facts.ts';
 import { identifyBoot } from './machine/machine-identity.ts';
 import { MemberTable } from './member/member-table.ts';
@@ -123,8 +124,10 @@ export const createSharedParts = (
   };
   const unit = openUnit(config, ownKey.requireKeylessStart);
   const signingUnit = isGuardSigner(config) || ownKey.observes ? undefined : unit;
+  const follower = new IdentityFollower({ config, records, keys, timeout, log, restartGuard });
   const reporter = new Reporter({
     config,
+    follower,
     clock: systemClock,
     writer: randomHex(16),
     memory: new WriterFile({
@@ -207,7 +210,7 @@ export const createSharedParts = (
     publishLastDuty,
     table,
     lease,
-    keys,
+    follower,
     state,
     watchdog,
     reporter,

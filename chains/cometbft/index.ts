@@ -10,6 +10,7 @@ export const cometbft: Chain = {
   node,
   probe: cometbftProbe,
   getPublicKey: (chain) => publicKey.parse(chain['publicKey']),
+  nameKeys: (sealed) => ({ publicKey: sealed }),
   setup: {
     node: (chain, { socket }) => {
       const { kind, chainId, publicKey } = parseConfig(chain);

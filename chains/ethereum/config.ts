@@ -159,3 +159,18 @@ export const parseConfig = (chain: ChainConfig): EthereumConfig => {
   return result;
 };
 export const parseNode = (chain: ChainConfig): EthereumNode => node.parse(chain);
+
+/** The guard's file may still name a key that has exited and was removed. */
+export const dropUnusedSettings = (chain: ChainConfig): ChainConfig => {
+  const settings = z.strictObject(node.shape).safeParse(chain).data;
+  // The caller's validation names the field.
+  if (!settings) return chain;
+  const { exitKeys, keymanager } = settings;
+  const used = new Set(['default', ...settings.publicKeys]);
+  if (exitKeys) settings.exitKeys = exitKeys.filter((publicKey) => used.has(publicKey));
+  if (keymanager?.proposers) {
+    const entries = Object.entries(keymanager.proposers);
+    keymanager.proposers = Object.fromEntries(entries.filter(([name]) => used.has(name)));
+  }
+  return settings;
+};

@@ -1,5 +1,5 @@
 import type { Chain } from '../interface/chain.ts';
-import { parseConfig, node, parseNode } from './config.ts';
+import { dropUnusedSettings, parseConfig, node, parseNode } from './config.ts';
 import { toHistory } from './protocol/eip3076.ts';
 import { isInterchange, getInterchangeWatermark, writeInterchange } from './keys/interchange.ts';
 import { hashKeySet } from './keys/key-set.ts';
@@ -29,6 +29,11 @@ export const ethereum: Chain = {
     (parseNode(chain).keymanager?.keystoreDirs ?? []).map((folder) => `-${folder}`),
   lanes: (chain) => buildLanes(parseConfig(chain).publicKeys),
   getPublicKey: (chain) => hashKeySet(parseConfig(chain).publicKeys),
+  nameKeys: (hash, chain) => {
+    const { publicKeys } = parseConfig(chain);
+    return hashKeySet(publicKeys) === hash ? { publicKeys } : null;
+  },
+  dropUnusedSettings,
   setup: {
     node: (chain) => {
       const { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch } = parseConfig(chain);

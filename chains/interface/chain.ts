@@ -4,6 +4,7 @@ import type { ChainConfig } from '../../core/config/config.ts';
 import type { Lane } from '../../core/safety/arbiter.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { ChainProbe } from './probe.ts';
+import type { KeyFields } from '../../core/safety/term-keys.ts';
 
 /** Independent sequences of duties. The arbiter decides each lane separately. */
 export interface Lanes {
@@ -28,6 +29,13 @@ export interface Chain extends ChainRules {
    * configuration does not determine it. Accepts `chain` from either configuration file.
    */
   readonly getPublicKey: (chain: ChainConfig) => string | null;
+  /**
+   * The fields in which a guard's file names a sealed key with this public key; null if `chain`
+   * is for other keys. Without it, only the guard's file names them.
+   */
+  readonly nameKeys?: (publicKey: string, chain: ChainConfig) => KeyFields | null;
+  /** Removes a guard's settings for keys that it no longer has. */
+  readonly dropUnusedSettings?: (node: ChainConfig) => ChainConfig;
   /**
    * What `baton init` writes. Upper-case words are placeholders, which the answers to
    * cli/operations/init/guard-prompts.ts replace.

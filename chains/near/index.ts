@@ -16,6 +16,7 @@ export const near: Chain = {
   node,
   probe: nearProbe,
   getPublicKey: () => null,
+  nameKeys: (accountAndKey) => ({ publicKey: accountAndKey.split(' ').at(-1) }),
   setup: {
     node: (chain) => ({
       kind: 'near',

@@ -20,6 +20,7 @@ export const solana: Chain = {
   node,
   probe: solanaProbe,
   getPublicKey: () => null,
+  nameKeys: (identity) => ({ identity }),
   setup: {
     node: (chain) => ({
       kind: 'solana',

@@ -81,3 +81,7 @@ export const needsProof = (
 ): boolean =>
   (move.candidate !== move.holder || move.fencesHolder === true) &&
   !(move.resumes?.keepsTerm === true && move.phase === 'FENCED');
+
+/** A planned new term for the holder, which signs until then. */
+export const isInPlace = (move: Plan): boolean =>
+  move.kind === 'switchover' && move.phase === 'HELD' && !needsProof(move);

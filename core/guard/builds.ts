@@ -4,7 +4,9 @@
  * `oldest` stays at or below the previous release's `newest`, so consecutive releases always
  * overlap.
  */
-const protocols = { oldest: 1, newest: 4 } as const;
+const protocols = { oldest: 1, newest: 5 } as const;
+/** From this protocol on, a guard takes its chain id and its keys from the table. */
+const followingProtocol = 5;
 
 const rangePattern = / \(protocols (\d{1,3})-(\d{1,3})\)$/;
 const maxBuildLength = 80;
@@ -14,9 +16,11 @@ const digestPattern = / #([\w-]+)(?= \(protocols )/;
 /**
  * The range is part of the build's name, because the first release rejects a report with an unknown
  * field. So is the digest of the guard's settings (settings-digest.ts).
+ * @param options.follows the guard's role can read its identity in the table.
  */
-export const appendProtocols = (build: string, digest = ''): string => {
-  const range = ` (protocols ${protocols.oldest}-${protocols.newest})`;
+export const appendProtocols = (build: string, digest = '', { follows = false } = {}): string => {
+  const newest = follows ? protocols.newest : followingProtocol - 1;
+  const range = ` (protocols ${protocols.oldest}-${newest})`;
   const suffix = digest === '' ? range : ` #${digest}${range}`;
   return `${build.slice(0, maxBuildLength - suffix.length)}${suffix}`;
 };
@@ -41,3 +45,6 @@ export const checksAppliedBlock = (build: string): boolean => getNewestProtocol(
 
 /** From protocol 4 on, a guard compares its Polkadot node's keys with those on the chain. */
 export const checksSessionKeys = (build: string): boolean => getNewestProtocol(build) >= 4;
+
+export const followsIdentity = (build: string): boolean =>
+  getNewestProtocol(build) >= followingProtocol;

@@ -1,6 +1,7 @@
 import { hashJson } from '../canonical.ts';
 import type { ChainConfig, ValidatorConfig } from '../config/config.ts';
-import { findSettingsDigest } from './builds.ts';
+import type { Identity } from '../safety/term-keys.ts';
+import { findSettingsDigest, followsIdentity } from './builds.ts';
 
 /**
  * Lets the stack compare a guard's file with its own configuration, which a node may not read. The
@@ -29,6 +30,8 @@ const letters = {
 export type Setting = keyof typeof letters;
 type Settings = Partial<Record<Setting, unknown>>;
 
+const keySettings: readonly Setting[] = ['chain.publicKey', 'chain.publicKeys', 'chain.identity'];
+
 const allSettings = Object.keys(letters) as Setting[];
 /** 18 bits: one mistake in 262,144 goes unnoticed. */
 const hashLength = 3;
@@ -40,7 +43,7 @@ const hashValue = (value: unknown): string =>
     .toString('base64url')
     .slice(0, hashLength);
 
-const listChainSettings = (chain: ChainConfig): Settings =>
+const listChainSettings = (chain: ChainConfig | Identity): Settings =>
   Object.fromEntries(Object.entries(chain).map(([field, value]) => [`chain.${field}`, value]));
 
 /** The id in a key's ARN. An alias does not tell which key it is. */
@@ -89,6 +92,12 @@ export const reportsSetting = (build: string, setting: Setting, value: unknown):
 export const hasCompanions = (build: string): boolean =>
   findReportedHash(build, 'companions') !== null;
 
+const listDifferences = (expected: Settings, build: string): Setting[] =>
+  allSettings.filter(
+    (setting) =>
+      expected[setting] !== undefined && differsFromAll(build, setting, [expected[setting]]),
+  );
+
 /** The settings in which the file of the guard that reports this build differs from `config`. */
 export const listDifferentSettings = (config: ValidatorConfig, build: string): Setting[] => {
   const expected: Settings = {
@@ -96,10 +105,7 @@ export const listDifferentSettings = (config: ValidatorConfig, build: string): S
     custody: config.custody,
     onControlPlaneLoss: config.policy.onControlPlaneLoss,
   };
-  return allSettings.filter(
-    (setting) =>
-      expected[setting] !== undefined && differsFromAll(build, setting, [expected[setting]]),
-  );
+  return listDifferences(expected, build);
 };
 
 /**
@@ -124,8 +130,23 @@ export const listSettingsAgainstRelease = (
     .map(([setting]) => setting);
 };
 
+/** Whether the guard that reports this build takes the setting from its next term. */
+export const isNamedByTerm = (build: string, setting: Setting): boolean =>
+  followsIdentity(build) && keySettings.includes(setting);
+
+export const listDifferentIdentity = (identity: Identity, build: string): Setting[] =>
+  listDifferences(listChainSettings(identity), build);
+
+/** @param build the guard's, if its validator is enrolled. */
 export const describeDifferentSettings = (
   validator: string,
   settings: readonly Setting[],
-): string =>
-  `its guard's file differs from the stack in ${settings.join(', ')} (correct /etc/baton/${validator}.json on that node and restart its guard)`;
+  build = '',
+): string => {
+  const isIdentity = settings.every(
+    (name) => name === 'chain.chainId' || keySettings.includes(name),
+  );
+  return isIdentity && followsIdentity(build)
+    ? `its guard has not yet followed the change of ${settings.join(', ')} (if that lasts, run: baton apply validators.yaml)`
+    : `its guard's file differs from the stack in ${settings.join(', ')} (correct /etc/baton/${validator}.json on that node and restart its guard)`;
+};

@@ -59,7 +59,8 @@ const graceMs = 90_000;
 /**
  * The executions without a recorded end that Watch must wait for, unless they turn out to have
  * ended. An operator's move that has not taken a term and waits for no approver is not among them:
- * it may be waiting for a quiet time while the validator is down.
+ * it may be waiting for a quiet time while the validator is down. Nor is a new term in place, which
+ * cannot replace a holder that fails meanwhile.
  */
 export const listOpenExecutions = (facts: ExecutionFacts): ExecutionName[] => {
   const { lease, attempts, requested, nowMs } = facts;
@@ -69,6 +70,7 @@ export const listOpenExecutions = (facts: ExecutionFacts): ExecutionName[] => {
   const planned = listCurrentAttempts({ ...facts, outage: { beganMs: -Infinity } }).filter(
     (attempt) =>
       (isByWatch(attempt) || attempt.move?.answerByMs !== undefined) &&
+      !(attempt.planned && attempt.move?.to === lease.holder) &&
       isStartedInTerm(attempt.execution, lease.term) &&
       nowMs < (attempt.move?.answerByMs ?? attempt.startedMs) + graceMs,
   );

@@ -4,7 +4,11 @@ import type { Pause } from '../failover/limits/pause.ts';
 import { describeActiveStandby, reportsActiveKeys } from '../failover/readiness/distinct-keys.ts';
 import { lacksOnlyActiveKeys } from '../failover/readiness/standby.ts';
 import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
-import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
+import {
+  describeDifferentSettings,
+  isNamedByTerm,
+  listDifferentSettings,
+} from '../guard/settings-digest.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { parseCommand, parseEndCode, reportsDistress } from '../compat/legacy-text.ts';
@@ -52,6 +56,7 @@ export const runbookByConcern = {
   'reporting two open gates': 'TwoSignersSuspected',
   'missing a guard': 'GuardSilent',
   'barred from failing over': 'NeedsPerson',
+  'using its old keys': 'DutyHealthCritical',
   unarmed: 'GuardUnarmed',
   'short of a standby': 'StandbyNotReady',
   inactive: 'DutyHealthCritical',
@@ -255,7 +260,7 @@ const listStandbyFindings = (
   const differences = listDifferentSettings(config, current.build);
   const doctor = `baton doctor ${validator}`;
   if (differences.length > 0) {
-    const reason = describeDifferentSettings(validator, differences);
+    const reason = describeDifferentSettings(validator, differences, current.build);
     return [
       warn('short of a standby', `${name} is not ready for a switchover: ${reason}.`, doctor),
     ];
@@ -335,6 +340,11 @@ const listNodeFindings = (
   if (config?.custody === 'gate' && current.signing && !current.synced) {
     const text = `The node of the member ${name} does not respond or is behind the chain, so it misses duties. On ${name}:`;
     return [act('in distress', text, `sudo journalctl -u ${unit} -n 50`)];
+  }
+  const differences = config && lease ? listDifferentSettings(config, current.build) : [];
+  if (differences.some((setting) => isNamedByTerm(current.build, setting))) {
+    const text = `${name} still has the keys from before the last change, and gets the new ones with its next term.`;
+    return [warn('using its old keys', text, 'baton apply validators.yaml')];
   }
   const isArmed = current.armed && current.armedTerm === lease?.releasedTerm;
   if (!lease || isArmed || config?.policy.onControlPlaneLoss === 'hold') return [];

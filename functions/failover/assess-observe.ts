@@ -254,6 +254,7 @@ export const observe = async (
       kind: input.kind,
       to: input.to,
       lowerFloor: input.lowerFloor,
+      inPlace: input.inPlace,
       onward: input.onward,
       cause: input.cause,
     },

@@ -6,6 +6,7 @@ import {
 } from '../../core/guard/settings-digest.ts';
 import { nextTerm } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { nameTermKeys } from '../queries/seal-for-node.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { checkRelease as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
@@ -40,7 +41,10 @@ export const checkRelease: Task<
       fix: `baton seal ${config.id} --key-file FILE`,
     });
   }
-  const release = { keyId: deps.keys.keyId, publicKey: vault.publicKey };
+  const named = await nameTermKeys(deps, { config, vault, node: candidate, report });
+  // A key that the term names need not be in the guard's file.
+  const publicKey = named?.publicKey === undefined ? vault.publicKey : undefined;
+  const release = { keyId: deps.keys.keyId, publicKey };
   const differences = listSettingsAgainstRelease(config, report?.build ?? '', release);
   if (differences.length > 0) {
     const reason = describeDifferentSettings(config.id, differences);

@@ -2,6 +2,7 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { getChainFacts } from '../../chains/registries/chains.ts';
 import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { isContinued } from '../../core/failover/continuation.ts';
 import { hasSameHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import { reportsFailedTerm } from '../../core/failover/new-holder.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -41,7 +42,9 @@ export class HolderMonitor {
       return undefined;
     }
     this.#first ??= { report, atMs: clock.monotonicMs() };
-    const hasFailed = reportsFailedTerm(report, this.#lease, getChainFacts(this.#config));
+    // A continued term restarts the client if its keys have changed.
+    const startsWithTerm = getChainFacts(this.#config).startsWithTerm || isContinued(this.#lease);
+    const hasFailed = reportsFailedTerm(report, this.#lease, { startsWithTerm });
     // A holder that was reinstated without a proof may be signing without the table.
     const isSilent =
       this.#lease.evidence !== undefined && hasSameHeartbeat(report, this.#first.report);

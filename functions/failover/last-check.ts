@@ -3,7 +3,7 @@ import { isStopObstacle } from '../../core/compat/legacy-text.ts';
 import { isStandbySigning } from '../../core/failover/readiness/distinct-keys.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { hasOverride, type Plan } from '../../core/failover/plan.ts';
+import { hasOverride, isInPlace, type Plan } from '../../core/failover/plan.ts';
 import {
   checkProofPossible,
   checkReleaseFailure,
@@ -108,7 +108,7 @@ const requireReadyCandidate = async (
   const reason = explainNotReady(
     { ...state, lease, silent, head, obstacle },
     candidate,
-    plan.kind === 'switchover' ? moveKinds.planned : moveKinds.none,
+    plan.kind === 'switchover' ? { ...moveKinds.planned, mayRenewHolder: true } : moveKinds.none,
   );
   if (reason !== null) {
     const message = `${nodeName(config, candidate)} is not ready: ${reason}`;
@@ -257,7 +257,8 @@ export const runLastCheck = async (
     if (scope === 'none') return;
     const refusal = checkReleaseFailure(plan, scope, input.releaseFailure);
     if (refusal) throw refusal;
-    if (scope === 'planned') await checkPlannedMove(deps, input, signal);
+    if (isInPlace(plan)) await requireReadyCandidate(deps, input, signal);
+    else if (scope === 'planned') await checkPlannedMove(deps, input, signal);
     else if (input.hasWaited) await checkApprovedFailover(deps, input, signal);
   } catch (error) {
     if (!(error instanceof BatonError) || error.code === 'LeaseUnreachable') throw error;

@@ -1,18 +1,23 @@
 import type { z } from 'zod';
-import { getDutyNumbering } from '../../chains/registries/chains.ts';
+import { getChain, getDutyNumbering } from '../../chains/registries/chains.ts';
+import { hasKeySet } from '../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { encodeContinuation } from '../../core/failover/continuation.ts';
 import { isNearHead } from '../../core/failover/far-watermark.ts';
+import { isInPlace, type Plan } from '../../core/failover/plan.ts';
 import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
-import { reinstate as reinstateWrite, type Lease } from '../../core/safety/lease.ts';
+import { reinstate as reinstateWrite, type Lease, type Sealed } from '../../core/safety/lease.ts';
 import { findOwnWatermark } from '../../core/safety/resumption.ts';
+import { findContinuedTerm } from '../../core/safety/term-keys.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { getLastCoveredHeight, type Watermark } from '../../core/safety/watermark.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { requireNoPendingOrder } from '../queries/power-orders.ts';
 import { logVotes, readValidReport } from '../queries/recorded-votes.ts';
 import { getWakeTimeoutMs, readReports, waitForNewReports } from '../queries/reports.ts';
+import { sealForNode, type NodeRelease } from '../queries/seal-for-node.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { reinstate as contract } from '../contract.ts';
@@ -110,6 +115,18 @@ const requireHolderWatermark = async (
   });
 };
 
+/** After a planned term in place, a signer with a history for each key loses no duty. */
+const stateContinuation = (
+  { config, vault }: NodeRelease,
+  lease: Lease,
+  plan: Plan | undefined,
+): Pick<Sealed, 'handover'> => {
+  const keepsHistories = hasKeySet(config) && getChain(config).guardSigns(config.chain);
+  const from = findContinuedTerm(lease);
+  if (!plan || !isInPlace(plan) || !keepsHistories || from === null) return {};
+  return { handover: encodeContinuation({ from, imported: vault.watermark }) };
+};
+
 /**
  * Gives the current holder a new term. This is safe without proof, because the key was never
  * released to another node, either in this table or in one that it was restored from.
@@ -164,16 +181,12 @@ export const reinstate: Task<
 
   // A reinstatement takes a term and releases a key, so the breaker applies.
   await requireClosedBreaker(deps, {}, signal);
-  const sealed = await deps.keys.releaseTo(
-    {
-      vault,
-      validator: input.validator,
-      node: node.id,
-      term: nextTerm(input.term),
-      principal: node.principal,
-    },
-    signal,
-  );
+  const report = reports.find((found) => found?.node === node.id);
+  const release = { config, vault, node, report, term: nextTerm(input.term) };
+  const sealed = {
+    ...(await sealForNode(deps, release, signal)),
+    ...stateContinuation(release, lease, input.plan),
+  };
   const sealedWithHandover = lower
     ? withLowering(sealed, lease, lower)
     : await withHandover(deps, lease, sealed, signal);

@@ -11,6 +11,7 @@ import { formatDuty } from '../../core/safety/watermark.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { requireNoPendingOrder } from '../queries/power-orders.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
+import { sealForNode } from '../queries/seal-for-node.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { type releaseKey as contract, releaseKeyFunction } from '../contract.ts';
@@ -110,10 +111,7 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   );
   const { kind, term } = evidence;
   const [sealed] = await Promise.all([
-    deps.keys.releaseTo(
-      { vault, validator: config.id, node: candidate.id, term, principal: candidate.principal },
-      signal,
-    ),
+    sealForNode(deps, { config, vault, node: candidate, report, term }, signal),
     deps.records.writeQuarantine(
       config.id,
       lease.holder,

@@ -2,6 +2,7 @@ import type * as z from 'zod';
 import type { SignatureSearch } from '../../chains/interface/probe.ts';
 import { getChain, getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { isContinued } from '../../core/failover/continuation.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { getHeight, getLastCoveredHeight } from '../../core/safety/watermark.ts';
 import type { verifyMemory } from '../contract.ts';
@@ -14,6 +15,14 @@ const minCountIntervalMs = 600;
 /** Counters are read again after this share of the wait so far, which is 18 times in two minutes. */
 const countIntervalShare = 1 / 3;
 
+/** In a continued term, the rest of the epoch's votes are the holder's too. */
+const getWatermarkHeight = (config: ValidatorConfig, lease: Lease): number => {
+  const { watermark } = lease;
+  if (!watermark) return 0;
+  if (isContinued(lease)) return getHeight(watermark);
+  return Math.max(getHeight(watermark), getLastCoveredHeight(watermark, getDutyNumbering(config)));
+};
+
 /** Searches all vantages for the new holder's signature, over the passes of Verify. */
 export class SignatureSearcher {
   readonly memory: VerifyMemory;
@@ -23,15 +32,13 @@ export class SignatureSearcher {
 
   constructor(
     deps: Pick<Deps, 'chains'>,
-    { config, lease: { watermark } }: { readonly config: ValidatorConfig; readonly lease: Lease },
+    { config, lease }: { readonly config: ValidatorConfig; readonly lease: Lease },
     memory: VerifyMemory,
   ) {
     this.#deps = deps;
     this.#config = config;
     this.memory = { ...memory };
-    this.#watermarkHeight = watermark
-      ? Math.max(getHeight(watermark), getLastCoveredHeight(watermark, getDutyNumbering(config)))
-      : 0;
+    this.#watermarkHeight = getWatermarkHeight(config, lease);
   }
 
   /** Signatures up to this height may be the previous holder's. Null until a vantage has responded. */

@@ -42,7 +42,7 @@ export interface Deps {
   readonly approvals: Approvals;
   readonly fenceCommand: Pick<Command, 'sendOnce' | 'result'>;
   readonly rejoinCommand: Pick<Command, 'sendOnce' | 'result'>;
-  readonly keys: Pick<Keys, 'keyId' | 'releaseTo' | 'checkRelease'>;
+  readonly keys: Pick<Keys, 'keyId' | 'releaseTo' | 'releaseFurther' | 'checkRelease'>;
   readonly power: Pick<Power, 'off' | 'on' | 'describe' | 'state' | 'test'>;
   /** Power switches for machines outside EC2. */
   readonly remotePower: RemoteSwitches;

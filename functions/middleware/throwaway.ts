@@ -43,6 +43,7 @@ const requireFixedConfig = (records: Deps['records']): Deps['records'] => ({
 const withRetirableGrants = (keys: Deps['keys']): Deps['keys'] => ({
   keyId: keys.keyId,
   checkRelease: (request, signal) => keys.checkRelease({ ...request, isRetirable: true }, signal),
+  releaseFurther: (...args) => keys.releaseFurther(...args),
   releaseTo: (request, signal) => keys.releaseTo({ ...request, isRetirable: true }, signal),
 });
 

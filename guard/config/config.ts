@@ -15,6 +15,7 @@ import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import { launches } from '../../adapters/os/workload.ts';
+import { withFollowedIdentity } from '../state/identity-file.ts';
 import { checkPeers, peers } from './peers.ts';
 
 /**
@@ -167,10 +168,19 @@ export const validateGuardConfig = (value: unknown, file: string): GuardConfig =
   });
 
 /** @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe. */
-export const parseGuardConfig = (text: string, file: string): GuardConfig =>
-  readJson({ file, text, code: 'GuardRefused' }, (value) => validateGuardConfig(value, file));
+export const parseGuardConfig = (
+  text: string,
+  file: string,
+  complete = (value: unknown): unknown => value,
+): GuardConfig =>
+  readJson({ file, text, code: 'GuardRefused' }, (value) =>
+    validateGuardConfig(complete(value), file),
+  );
 
-/** @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe: the guard does not start. */
+/**
+ * The file, with the identity that its guard has followed since.
+ * @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe: the guard does not start.
+ */
 export const loadGuardConfig = (file: string): GuardConfig => {
   let text: string;
   try {
@@ -181,7 +191,7 @@ export const loadGuardConfig = (file: string): GuardConfig => {
   } catch (cause) {
     throw cause instanceof BatonError ? cause : refuse(file, `${file} cannot be read`, cause);
   }
-  return parseGuardConfig(text, file);
+  return parseGuardConfig(text, file, withFollowedIdentity);
 };
 
 export const getGuardUnit = ({ validator }: GuardConfig): string =>

@@ -1,4 +1,4 @@
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { t } from '../../test/support/core.ts';
@@ -59,4 +59,15 @@ test.each([
   const { hasSuccessor } = await openSuccession(host);
   configure(file);
   expect(await hasSuccessor()).toBe(expected);
+});
+
+test('a guard that has followed other keys leaves its client only to its own release', async () => {
+  const { host } = createHost();
+  const pinnedProgram = join(tempDirForTest('opt-'), 'current');
+  symlinkSync(tempDirForTest('release-'), pinnedProgram);
+  const { hasSuccessor } = await openSuccession({ ...host, pinnedProgram });
+  expect(await hasSuccessor()).toBe(true);
+  rmSync(pinnedProgram);
+  symlinkSync(tempDirForTest('earlier-'), pinnedProgram);
+  expect(await hasSuccessor()).toBe(false);
 });

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { runCommand } from '../../adapters/os/commands.ts';
@@ -48,6 +48,11 @@ export interface SuccessionHost {
   readonly guardUnit: string;
   /** False for a guard that gives its client no key. */
   readonly canAdopt: boolean;
+  /**
+   * This guard's program, through the link that the installer switches. Set if the keys may not be
+   * those of the file: an earlier release would not look for them, so no other release may adopt.
+   */
+  readonly pinnedProgram?: string | undefined;
   /** Such a client is never recorded as keyless, so one that was started by hand is stopped too. */
   readonly runsOnlyWithKey?: boolean;
   readonly isClientActive: () => Promise<boolean>;
@@ -84,6 +89,9 @@ const readInherited = async (
 export const openSuccession = async (host: SuccessionHost): Promise<Succession> => {
   const { folder, configFile, guardUnit, run = runCommand } = host;
   const settings = hashKeySettings(configFile);
+  const findRelease = (): string | undefined =>
+    host.pinnedProgram && realpathSync(host.pinnedProgram);
+  const release = findRelease();
   const record: Succession['record'] = (client) => {
     for (const kind of kinds) rmSync(join(folder, kind), { force: true });
     if (client === null || (client.kind === 'keyless' && host.runsOnlyWithKey === true)) return;
@@ -102,7 +110,11 @@ export const openSuccession = async (host: SuccessionHost): Promise<Succession> 
     hasSuccessor: async () => {
       const argv = ['systemctl', 'list-jobs', '--no-legend', '--full', guardUnit];
       const { stdout } = await run(argv, { timeoutMs: listJobsMs });
-      return /\srestart\s/.test(stdout) && hashKeySettings(configFile) === settings;
+      return (
+        /\srestart\s/.test(stdout) &&
+        hashKeySettings(configFile) === settings &&
+        findRelease() === release
+      );
     },
   };
 };

@@ -17,6 +17,7 @@ import type { GateState } from '../companions/supervisor.ts';
 import type { GuardStatus } from '../reporting/metrics.ts';
 import { isAcknowledged, type Reporter } from '../reporting/reporter.ts';
 import type { Loop } from '../machine/watchdog.ts';
+import type { GuardOptions } from '../options.ts';
 
 /**
  * The guard for active-active signing (`custody: gate`). It holds the key while its node is a
@@ -41,6 +42,7 @@ export interface MemberGuardOptions {
    * Returns the member's key, which is wiped once the driver has it, or a handle to the key in KMS.
    */
   readonly openKey: (member: Member, signal: AbortSignal) => Promise<MemberKey>;
+  readonly follower?: GuardOptions['follower'];
   readonly reporter: Pick<Reporter, 'start' | 'write' | 'health' | 'distress'>;
   /** `maySign` is true while this node is a member. It applies in addition to the arbiter. */
   readonly driver: (maySign: () => boolean) => MemberDriver;
@@ -125,6 +127,7 @@ export class MemberGuard {
     await this.#actions.drain();
     await this.#driver.demote(clock.timeout(durationMs(config.timing.stopMs * 2)));
     this.#loadedVersion = null;
+    this.#options.follower?.onDemoted();
     await running;
   }
 
@@ -165,6 +168,10 @@ export class MemberGuard {
     if (reporter.distress === this.#refusal) reporter.distress = null;
     const member = stored && hasSigningKey(stored) ? stored : null;
     this.#memberVersion = member?.version ?? null;
+    this.#options.follower?.onRead({
+      revision: `${stored?.version}`,
+      isHolder: Boolean(member?.sealed),
+    });
     if (this.#loadedVersion !== null && this.#loadedVersion !== this.#memberVersion) {
       this.#log(
         member === null

@@ -1,11 +1,11 @@
 import { signingKms, type ClientOptions } from '../../adapters/aws/clients.ts';
-import type { Keys } from '../../adapters/aws/kms/keys.ts';
 import { KmsKey } from '../../adapters/aws/kms/kms-key.ts';
 import type { MemberKey } from '../../chains/interface/node/member-driver.ts';
 import { getKeyRegion } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Member } from '../../core/guard/member.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
+import type { IdentityFollower } from '../identity-follower.ts';
 
 /**
  * The key that an active-active member signs with: the one sealed for it, or the KMS key that its
@@ -14,7 +14,7 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 
 export interface MemberKeyOptions {
   readonly config: { readonly validator: ValidatorId };
-  readonly keys: Pick<Keys, 'open'>;
+  readonly keys: Pick<IdentityFollower, 'open'>;
   /**
    * The validator's public key, from the guard's configuration. Null if KMS does not support the
    * chain's keys.
@@ -30,9 +30,9 @@ export interface MemberKeyOptions {
  */
 export const createMemberKeyOpener =
   ({ config, keys, publicKey, caller, clientFor = signingKms }: MemberKeyOptions) =>
-  async ({ sealed, kmsKey }: Member, signal: AbortSignal): Promise<MemberKey> => {
+  async ({ sealed, kmsKey, version }: Member, signal: AbortSignal): Promise<MemberKey> => {
     const { validator } = config;
-    if (sealed !== null) return keys.open({ sealed, validator }, signal);
+    if (sealed !== null) return keys.open({ sealed, term: version }, signal);
     if (kmsKey === undefined || publicKey === null) {
       throw new BatonError(
         'KeyMissing',

@@ -67,6 +67,7 @@ export interface ReporterOptions {
   ) => Promise<WriteReply>;
   /** Adds `rival` to this report. Resolves with false if the report has changed. */
   readonly markRival: (report: NodeReport, rival: string, signal?: AbortSignal) => Promise<boolean>;
+  readonly follower?: { readonly follows: boolean } | undefined;
   readonly memory: WriterStore;
   /** Deletes a watermark that is older than the node's last report. */
   readonly deleteWatermark: () => void;
@@ -113,7 +114,7 @@ const rivalShownMs = 120_000;
 
 export class Reporter {
   readonly #options: ReporterOptions;
-  readonly #build: string;
+  readonly #digest: string;
   #state: WriterState;
   #writeQueue: Promise<void> = Promise.resolve();
   #promises: Promises | null = null;
@@ -131,7 +132,7 @@ export class Reporter {
 
   constructor(options: ReporterOptions) {
     this.#options = options;
-    this.#build = appendProtocols(options.config.build, digestSettings(options.config));
+    this.#digest = digestSettings(options.config);
     this.#state = createWriterState(options.writer);
   }
 
@@ -413,7 +414,7 @@ export class Reporter {
       ...termFields,
       synced: this.health.synced,
       height: this.health.height,
-      build: this.#build,
+      build: appendProtocols(config.build, this.#digest, this.#options.follower),
       ...toDistressFields(this.#distress()),
       diskFreeBytes: diskFreeBytes(),
     };

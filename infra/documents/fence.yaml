@@ -581,6 +581,7 @@ mainSteps:
           # Beside a guard that signs itself: a signer that was there before it.
           second_signer() {
             chain=$(field "$guard_file" chainId)
+            followed=$(field "$(cat "$state/identity.json" 2>/dev/null || true)" chainId)
             find "$proc"/[0-9]*/exe -maxdepth 0 -lname '*/tmkms*' 2>/dev/null | sed 's|.*/\([0-9]*\)/exe$|\1|' | while read -r process; do
               texts=$(tr '\0' '\n' <"$proc/$process/cmdline" | while read -r word; do
                 case "$word" in /*) cat "$proc/$process/root$word" ;; *.toml) cat "$proc/$process/cwd/$word" ;; esac
@@ -588,6 +589,7 @@ mainSteps:
               case "$texts" in
                 '') printf '%s is a signer whose chain cannot be told\n' "$process" ;;
                 *"\"$chain\""*) printf '%s signs for %s too\n' "$process" "$chain" ;;
+                *"\"${followed:-$chain}\""*) printf '%s signs for %s too\n' "$process" "$followed" ;;
               esac
             done
           }

@@ -12,7 +12,9 @@ import { hashJson } from '../../../core/canonical.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../../../core/safety/ids.ts';
 import type { Sealed } from '../../../core/safety/lease.ts';
+import { parseLeaseBox, type TermKeys } from '../../../core/safety/term-keys.ts';
 import { randomHex } from '../../os/clock.ts';
+import { mapAll } from '../../os/map-concurrently.ts';
 import { withSignal } from '../signal.ts';
 
 /**
@@ -54,6 +56,9 @@ const kmsRefusals: readonly string[] = [
   'NotFoundException',
   'ValidationException',
 ];
+
+/** At once, for keys that were sealed in batches. */
+export const maxKmsRequests = 25;
 
 const nonceBytes = 12;
 const tagBytes = 16;
@@ -107,6 +112,29 @@ const encrypt = (
       cipher.final(),
       cipher.getAuthTag(),
     ]);
+  } finally {
+    dataKey.fill(0);
+  }
+};
+
+/** Wipes the data key. @throws BatonError KeyInvalid. */
+const decrypt = (validator: ValidatorId, box: string, dataKey: Uint8Array): Buffer => {
+  try {
+    const bytes = Buffer.from(box, 'base64');
+    const decipher = createDecipheriv('aes-256-gcm', dataKey, bytes.subarray(0, nonceBytes)).setAAD(
+      Buffer.from(validator),
+    );
+    decipher.setAuthTag(bytes.subarray(-tagBytes));
+    // `update` returns the whole key and `final` only verifies the tag, so there is a single copy
+    // for the caller to wipe.
+    const key = decipher.update(bytes.subarray(nonceBytes, -tagBytes));
+    decipher.final();
+    return key;
+  } catch (cause) {
+    throw new BatonError('KeyInvalid', `the sealed key of ${validator} cannot be decrypted`, {
+      cause,
+      fix: `Seal it again: baton seal ${validator} --key-file FILE --replace`,
+    });
   } finally {
     dataKey.fill(0);
   }
@@ -236,6 +264,27 @@ export class Keys {
   }
 
   /**
+   * Seals a further box under the grant that `releaseTo` has created.
+   * @param secret 64 hex digits, without which the node cannot use the result.
+   */
+  async releaseFurther(
+    request: ReleaseRequest,
+    secret: string,
+    signal?: AbortSignal,
+  ): Promise<Box> {
+    const { validator, vault } = request;
+    const command = new ReEncryptCommand(this.#buildRelease(request).reEncrypt);
+    try {
+      const { CiphertextBlob: blob } = await this.#client.send(command, withSignal(signal));
+      const plaintext = Buffer.from(requireField(blob, 'encrypted data key'));
+      const dataKey = encrypt({ validator, plaintext }, Buffer.from(secret, 'hex'));
+      return { box: vault.box, dataKey: dataKey.toString('base64') };
+    } catch (cause) {
+      throw kmsError('seal the key for the node', cause);
+    }
+  }
+
+  /**
    * Re-encrypts the key for another stack's vault. KMS re-encrypts the data key internally, so
    * neither key is ever exposed.
    */
@@ -303,30 +352,28 @@ export class Keys {
     } catch (cause) {
       throw kmsError('open the sealed key', cause);
     }
+    return decrypt(request.validator, request.sealed.box, dataKey);
+  }
+
+  /** As `open`, for all boxes of a term. Their contents are joined as lines. */
+  async openAll(
+    { sealed, validator }: { sealed: Sealed; validator: ValidatorId },
+    { box, further }: TermKeys,
+    signal?: AbortSignal,
+  ): Promise<Buffer> {
+    const first = await this.open({ sealed: { ...sealed, box }, validator }, signal);
+    if (further.length === 0) return first;
+    const { secret } = parseLeaseBox(sealed);
+    const parts = [first];
     try {
-      const bytes = Buffer.from(request.sealed.box, 'base64');
-      const decipher = createDecipheriv(
-        'aes-256-gcm',
-        dataKey,
-        bytes.subarray(0, nonceBytes),
-      ).setAAD(Buffer.from(request.validator));
-      decipher.setAuthTag(bytes.subarray(-tagBytes));
-      // `update` returns the whole key and `final` only verifies the tag, so there is a single copy
-      // for the caller to wipe.
-      const key = decipher.update(bytes.subarray(nonceBytes, -tagBytes));
-      decipher.final();
-      return key;
-    } catch (cause) {
-      throw new BatonError(
-        'KeyInvalid',
-        `the sealed key of ${request.validator} cannot be decrypted`,
-        {
-          cause,
-          fix: `Seal it again: baton seal ${request.validator} --key-file FILE --replace`,
-        },
-      );
+      await mapAll(further, maxKmsRequests, async (next) => {
+        const dataKey = decrypt(validator, next.dataKey, Buffer.from(secret, 'hex'));
+        const opened = { ...sealed, box: next.box, dataKey: dataKey.toString('base64') };
+        parts.push(Buffer.from('\n'), await this.open({ sealed: opened, validator }, signal));
+      });
+      return Buffer.concat(parts);
     } finally {
-      dataKey.fill(0);
+      for (const part of parts) part.fill(0);
     }
   }
 }

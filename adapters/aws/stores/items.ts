@@ -43,6 +43,10 @@ export const itemKeys = {
   rest: (validator: string, node: string) => `node#${validator}#${node}#table`,
   client: (validator: string, node: string) => `node#${validator}#${node}#client`,
   keyFiles: (validator: string, node: string) => `node#${validator}#${node}#keys`,
+  /** These two match `node#*#NODE`, which a node may read, and none of the keys that it may write. */
+  identity: (validator: string, node: string) => `node##identity#${validator}#${node}`,
+  termKeys: (validator: string, node: string, term: number) =>
+    `node##keys#${validator}#${term % 2}#${node}`,
   config: (validator: string) => `config#${validator}`,
   configBefore: (validator: string) => `config#${validator}#before`,
   /** Under `config#`, where custodians of every release may write. */

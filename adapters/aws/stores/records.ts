@@ -15,6 +15,7 @@ import { nodeRecords } from './node-records.ts';
 import { OrderRecords } from './order-records.ts';
 import { PastConfigs } from './past-configs.ts';
 import { Reservations } from './reservations.ts';
+import { termKeyRecords } from './term-keys.ts';
 import { Vaults, type Vault } from './vault.ts';
 import { VoteLog } from './vote-log.ts';
 import { watchRecords } from './watch-records.ts';
@@ -25,6 +26,7 @@ export const createRecords = (table: Table) => {
   return {
     ...configRecords(table),
     ...nodeRecords(table),
+    ...termKeyRecords(table),
     ...controlRecords(table),
     ...failoverRecords(table),
     ...watchRecords(table),

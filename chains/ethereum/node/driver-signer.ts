@@ -1,7 +1,16 @@
+import { parseContinuation } from '../../../core/failover/continuation.ts';
+import { mayContinue } from '../../../core/safety/term-keys.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import type { Declaration, Driver, DriverOptions, Health } from '../../interface/node/driver.ts';
+import type {
+  Activation,
+  Declaration,
+  Driver,
+  DriverOptions,
+  Health,
+} from '../../interface/node/driver.ts';
+import { TermRecordFile } from '../../shared/node/term-record.ts';
 import type { UnitMonitor } from '../../shared/node/unit-monitor.ts';
 import type { ClientKeeper } from './client-keeper.ts';
 import type { EthereumNode } from '../config.ts';
@@ -11,6 +20,7 @@ import { SourceCeiling } from './signer/ceiling.ts';
 import { signRequest } from './signer/duties.ts';
 import { SignerHost } from './signer/host.ts';
 import { getSlashablePosition, type BlsOutcome } from './signer/signer.ts';
+import type { ContinuedKeys } from './signer/store.ts';
 
 /**
  * The guard is the signer. Validator clients run on both holder and standby, and only the gate
@@ -35,11 +45,14 @@ export class SignerDriver implements Driver {
   readonly #options: SignerDriverOptions;
   readonly #host: SignerHost;
   readonly #ceiling = new SourceCeiling(() => this.#host.signer.watermark());
+  readonly #record: TermRecordFile;
+  #continued: ContinuedKeys | undefined;
   #isGateOpen = false;
 
   constructor(options: SignerDriverOptions) {
     this.#options = options;
     const { chain, paths } = options.config;
+    this.#record = new TermRecordFile(paths.stateDir);
     this.#host = new SignerHost({
       chain,
       stateDir: paths.stateDir,
@@ -54,7 +67,7 @@ export class SignerDriver implements Driver {
   async run(signal: AbortSignal): Promise<void> {
     await Promise.all([
       this.#host.run((publicKey, body) => this.#sign(publicKey, body), signal),
-      this.#options.keeper?.run(signal),
+      this.#options.keeper?.run(signal, this.#host),
     ]);
   }
 
@@ -79,8 +92,19 @@ export class SignerDriver implements Driver {
     return this.#host.signer.sign(publicKey, body);
   }
 
-  prepare(floor: Watermark, term?: Term): void {
-    this.#host.signer.raise(toEthereumWatermark(floor));
+  /** Call it before the watermark is raised, which would hide that it was lost. */
+  #findContinued(term?: Term, handover?: Buffer | null): ContinuedKeys | undefined {
+    const stated = handover && parseContinuation(handover);
+    if (!stated || term === undefined || this.lostWatermark()) return undefined;
+    const record = this.#record.load();
+    if (!mayContinue(stated, term, record?.term ?? null)) return undefined;
+    const floor = stated.imported && toEthereumWatermark(stated.imported);
+    return { keys: new Set(record?.keys), floor };
+  }
+
+  prepare(floor: Watermark, term?: Term, handover?: Buffer | null): void {
+    this.#continued = this.#findContinued(term, handover);
+    this.#host.signer.raise(toEthereumWatermark(floor), this.#continued);
     if (this.#options.config.chain.declareSource) this.#ceiling.begin(term);
   }
 
@@ -88,10 +112,12 @@ export class SignerDriver implements Driver {
     return this.#ceiling.declare(releasedTerm);
   }
 
-  async activate({ key, floor }: { key: Buffer; floor: Watermark }): Promise<void> {
+  async activate({ key, floor, term }: Activation): Promise<void> {
     await this.#host.shrinker.wait();
     const bls = await loadBls();
-    this.#host.signer.load(key, toEthereumWatermark(floor), bls);
+    this.#host.signer.load(key, toEthereumWatermark(floor), bls, this.#continued);
+    const keys = this.#options.config.chain.publicKeys;
+    if (term !== undefined) this.#record.save({ term, exact: true, keys });
     this.#isGateOpen = true;
   }
 

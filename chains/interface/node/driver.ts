@@ -99,7 +99,7 @@ export interface Driver extends Partial<ClientTraits> {
    */
   expectKey?(version: number | null): void;
   /** Persists the starting watermark before the term is declared. */
-  prepare(floor: Watermark, term?: Term): void;
+  prepare(floor: Watermark, term?: Term, handover?: Buffer | null): void;
   /** Enables signing. A demotion follows any failure but a NotReadyError. */
   activate(activation: Activation, signal: AbortSignal): Promise<void>;
   /** Takes effect synchronously: from now on, this process releases no signature. */

@@ -2,11 +2,11 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { logUnlessMissing } from '../../../adapters/os/failure-log.ts';
-import { term, type Term } from '../../../core/safety/ids.ts';
+import { term } from '../../../core/safety/ids.ts';
 import { replaceDurably } from '../../../adapters/os/durable.ts';
 
 /**
- * For daemons that keep their own signing history: which term that history belongs to, and whether
+ * For signers and daemons that keep their own signing history: which term that history belongs to, and whether
  * it is complete. Written to disk before the first duty.
  */
 
@@ -15,6 +15,8 @@ const termRecord = z.strictObject({
   term,
   /** True if the daemon's history holds every duty of the term. */
   exact: z.boolean(),
+  /** Ethereum's signer: the keys of that term. */
+  keys: z.array(z.string()).optional(),
 });
 export type TermRecord = z.infer<typeof termRecord>;
 
@@ -39,8 +41,8 @@ export class TermRecordFile {
   }
 
   /** Durable on return. @throws if the write fails, in which case nothing may be signed. */
-  save(record: { term: Term; exact: boolean }): void {
-    const text = `${JSON.stringify({ term: record.term, exact: record.exact })}\n`;
+  save(record: TermRecord): void {
+    const text = `${JSON.stringify({ term: record.term, exact: record.exact, keys: record.keys })}\n`;
     replaceDurably({
       file: join(this.#folder, fileName),
       temporary: join(this.#folder, `.${fileName}.tmp`),

@@ -39,6 +39,7 @@ export interface AssessInput extends ValidatorState {
      * for.
      */
     readonly lowerFloor?: boolean | undefined;
+    readonly inPlace?: boolean | undefined;
     readonly cause: Cause;
     /** Set if this execution released the key to the holder, which then did not sign in time. */
     readonly onward?: OnwardMove | undefined;

@@ -7,7 +7,7 @@ import type { Lease } from '../../safety/lease.ts';
 import { isAlreadyApproved, isMidMove } from '../../safety/resumption.ts';
 import { formatDuty } from '../../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
-import { needsOwnFence, needsTermToHold } from './holder-term.ts';
+import { isTermRequested, needsOwnFence } from './holder-term.ts';
 import { findRestriction, isInterrupted } from './interrupted.ts';
 import {
   adviseFailBack,
@@ -121,7 +121,7 @@ const chooseAvailable = (input: AssessInput, lease: Lease): Choice => {
   const holderNeedsNewTerm =
     mayGoBack ||
     isHolderUnproven ||
-    needsTermToHold(input, lease) ||
+    isTermRequested(input, lease) ||
     (input.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
   if (to === lease.holder && !holderNeedsNewTerm) {
     return noCandidate(
@@ -130,6 +130,10 @@ const chooseAvailable = (input: AssessInput, lease: Lease): Choice => {
       'not the holder',
       refuse('CandidateIsHolder', `${nodeName(config, to)} is already the holder.`, statusCommand),
     );
+  }
+  if (request.inPlace && to !== lease.holder && !onward) {
+    const refusal = refuse('NoCandidate', 'The key has moved since the request.', statusCommand);
+    return noCandidate('candidate', String(to), 'the holder', refusal);
   }
   const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
   const isHolderEligible = holderNeedsNewTerm && (input.frozen === null || standbyIds.length === 0);

@@ -15,9 +15,16 @@ export const needsOwnFence = ({ config, reports, frozen }: AssessInput, lease: L
   frozen === null &&
   acceptsEvidence(config.policy, 'stopped');
 
-/** A change to the policy `hold` needs a new term, and a single node has no other way to get one. */
-export const needsTermToHold = ({ config, reports, request }: AssessInput, lease: Lease): boolean =>
-  request.cause.kind === 'operator' &&
-  config.nodes.length === 1 &&
-  config.policy.onControlPlaneLoss === 'hold' &&
-  reports[lease.holder]?.armed === true;
+/** `--in-place` requests one. So does any move of a single node that is changing to policy `hold`. */
+export const isTermRequested = (
+  { config, reports, request }: AssessInput,
+  lease: Lease,
+): boolean => {
+  if (request.cause.kind !== 'operator') return false;
+  if (request.inPlace) return request.to === lease.holder;
+  return (
+    config.nodes.length === 1 &&
+    config.policy.onControlPlaneLoss === 'hold' &&
+    reports[lease.holder]?.armed === true
+  );
+};

@@ -4,7 +4,7 @@ import type { NodeReport } from '../../safety/report.ts';
 import { isHolderDown, type WaitsFor } from '../../watch/halted-chain.ts';
 import type { VerdictState } from '../../watch/verdict.ts';
 import { parseFailureMessage } from '../failure-cause.ts';
-import type { Plan } from '../plan.ts';
+import { isInPlace, type Plan } from '../plan.ts';
 import { explainNoDuties } from './preconditions.ts';
 import {
   type OutlookInput,
@@ -34,7 +34,7 @@ export const wouldStopHolder = (plan: Plan, lease: Lease | undefined): lease is 
 
 export const getLastCheckScope = (plan: Plan, lease: Lease | undefined): LastCheckScope => {
   if (!wouldStopHolder(plan, lease)) return 'none';
-  if (plan.candidate === plan.holder) return 'none';
+  if (plan.candidate === plan.holder && !isInPlace(plan)) return 'none';
   if (plan.kind === 'switchover') return 'planned';
   // Baton itself decides to leave a new holder, even in an execution that an operator started.
   const isOnward = plan.phase === 'RELEASED' && lease.claim === plan.execution;

@@ -1,5 +1,10 @@
 import { areBuildsCompatible, formatBuild } from '../../guard/builds.ts';
-import { describeDifferentSettings, listDifferentSettings } from '../../guard/settings-digest.ts';
+import {
+  describeDifferentSettings,
+  isNamedByTerm,
+  listDifferentSettings,
+  type Setting,
+} from '../../guard/settings-digest.ts';
 import { reportsDistress, reportsNodeFault } from '../../compat/legacy-text.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
@@ -73,6 +78,8 @@ const checkMachine = ({ code, reason }: Unavailability): StandbyPrecondition => 
   why: reason,
 });
 
+const termRefusals = ['OpenFailed', 'GuardRefused', 'KeyInvalid'] as const;
+
 const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPrecondition[] => {
   const { config, lease, reports, head, obstacle } = facts;
   const report = reports[node];
@@ -93,15 +100,23 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
   const isRenewal = move.mayRenewHolder && node === lease?.holder;
   // ReleaseKey quarantines the holder before the release, which may then fail.
   const quarantined = !isRenewal && facts.quarantined.includes(node);
-  // A new term is exactly what a holder with a lost record needs.
-  const isCured = isRenewal && reportsDistress(report, 'RecordLost');
+  // A new term is exactly what a holder needs whose record is lost, or whose file has changed.
+  const refusesTerm = termRefusals.some((code) => reportsDistress(report, code));
+  const isCured =
+    isRenewal && (reportsDistress(report, 'RecordLost') || (move.isPlanned && refusesTerm));
   const distress = reportsNodeFault(report) && !isCured ? report.distress : null;
-  // A node with another outage policy can still sign, which is all that an emergency needs.
+  // Until the enrolment, a guard has only its file.
+  const enrolledBuild = lease ? report.build : '';
+  // An emergency needs only a node that can sign.
+  const canSignDespite = (setting: Setting): boolean =>
+    setting === 'onControlPlaneLoss' || isNamedByTerm(enrolledBuild, setting);
   const differences = listDifferentSettings(config, report.build).filter(
-    (setting) => (move.isPlanned && !isRenewal) || setting !== 'onControlPlaneLoss',
+    (setting) => (move.isPlanned && !isRenewal) || !canSignDespite(setting),
   );
   const misconfigured =
-    differences.length === 0 ? null : describeDifferentSettings(config.id, differences);
+    differences.length === 0
+      ? null
+      : describeDifferentSettings(config.id, differences, enrolledBuild);
   const behind = height === null ? null : (head ?? height) - height;
   const unsynced =
     height === null

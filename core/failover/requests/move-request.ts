@@ -17,6 +17,8 @@ export const moveRequest = z.strictObject({
   to: nodeId.optional(),
   /** Lowers the holder's starting watermark instead of moving the key. */
   lowerFloor: z.literal(true).optional(),
+  /** With `to` naming the holder: gives it a new term. */
+  inPlace: z.literal(true).optional(),
   /** The list of moves that this one belongs to. Only Baton's functions set it. */
   batch: batchId.optional(),
   // Sanitized here and not in the plan, whose hash must stay as it was stored.

@@ -18,7 +18,10 @@ export const yieldsToPending = (
     return pending.state === 'pending' && (pending.term ?? 0) >= plan.term;
   }
   if (move?.basis !== hashPlanBasis(plan)) return false;
-  if (plan.cause.kind !== 'operator') return true;
+  // An operator's new term for the holder would not replace it.
+  const keepsHolder =
+    move.to === plan.holder && !move.lowersFloor && pending.requester !== watchPrincipal;
+  if (plan.cause.kind !== 'operator') return !keepsHolder || plan.candidate === plan.holder;
   // No other request approves this plan's list of moves.
   if (plan.batch) return false;
   // Watch withdraws its request if the validator recovers, but a switchover is wanted even then.

@@ -60,7 +60,15 @@ export const custodian = {
         StringEquals: { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' },
         Null: present('dynamodb:Attributes'),
       }),
-      putItems('Store', ['vault#*', 'config#*', 'signed#*', 'fleet', 'member#*', 'table']),
+      putItems('Store', [
+        'vault#*',
+        'config#*',
+        'signed#*',
+        'fleet',
+        'member#*',
+        'node##*',
+        'table',
+      ]),
       allowItems(
         'Enrol',
         'dynamodb:UpdateItem',

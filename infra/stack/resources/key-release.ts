@@ -122,6 +122,7 @@ export const keyRelease = {
       ]),
       putItems('Quarantine', ['quarantine#*']),
       writeLease(['holder', 'releasedTerm', 'sealed', 'watermark']),
+      putItems('NameKeys', ['node##keys#*']),
       ...releaseToNode,
       describeTable,
     ],
@@ -150,6 +151,7 @@ export const keyRelease = {
       logVotes,
       // Takes a new term and releases the key in a single write.
       writeLease(['holder', 'candidate', 'releasedTerm', 'evidence', 'sealed', 'watermark']),
+      putItems('NameKeys', ['node##keys#*']),
       ...releaseToNode,
       describeTable,
     ],

@@ -104,7 +104,8 @@ export const nodes = {
         withOtherAttributes(reportAttributes),
       ),
       describeTable,
-      // A second list of the reports would not fit. The wildcard adds only what this node wrote itself.
+      // A second list of the reports would not fit. The wildcard adds what this node wrote itself,
+      // and its identity and keys (adapters/aws/stores/term-keys.ts).
       allow('Read', 'dynamodb:GetItem', leaseTable, onlyItems([...leaseKeys, `node#*#${node}`])),
       // `bell` is the wake-up signal that all nodes share. Writing it only makes Watch probe sooner.
       allow(

@@ -293,6 +293,11 @@ describe('if the guard is the signer', () => {
     writeFileSync(config, 'chain_ids = ["osmosis-1"]\n');
     node.inProc('4711', { exe: '/usr/local/bin/tmkms', cmdline: `tmkms\0start\0-c\0${config}\0` });
     expect(node.run('fence')).toMatchObject(proven);
+    const followed = JSON.stringify({ keyId: 'k', chain: { chainId: 'osmosis-1' } });
+    writeFileSync(join(node.root, 'var/lib/baton/hub-1/identity.json'), followed);
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (tmkms) signs for osmosis-1 too: kill 4711'),
+    );
     writeFileSync(config, 'chain_ids = ["hub-9"]\n');
     expect(node.run('fence')).toMatchObject(
       refused('process 4711 (tmkms) signs for hub-9 too: kill 4711'),

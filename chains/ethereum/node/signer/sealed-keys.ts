@@ -8,10 +8,9 @@ export interface SealedKey extends BlsKey {
 }
 
 /**
- * Parses the keys of an unsealed file, in order.
+ * Takes `publicKeys` from an unsealed file, which may also hold keys that were removed.
  * @param file the caller wipes it.
- * @throws BatonError KeyInvalid unless they are exactly `publicKeys`, each once. The secrets are
- * wiped in that case.
+ * @throws BatonError KeyInvalid if one is missing. All secrets that it does not return are wiped.
  */
 export const parseSealedKeys = (
   file: Buffer,
@@ -20,22 +19,19 @@ export const parseSealedKeys = (
 ): SealedKey[] => {
   const secrets = parseSecrets(file);
   try {
-    const keys = secrets.map((secret) => ({ ...bls(secret), secret }));
-    const derived = new Set(keys.map(({ publicKey }) => publicKey));
-    const missing = publicKeys.find((publicKey) => !derived.has(publicKey));
-    if (
-      missing === undefined &&
-      derived.size === publicKeys.length &&
-      keys.length === derived.size
-    ) {
-      return keys;
+    const missing = new Set(publicKeys);
+    const keys: SealedKey[] = [];
+    for (const secret of secrets) {
+      const key = bls(secret);
+      if (missing.delete(key.publicKey)) keys.push({ ...key, secret });
+      else secret.fill(0);
     }
+    const [firstMissing] = missing;
+    if (firstMissing === undefined) return keys;
     throw new BatonError(
       'KeyInvalid',
-      `the sealed keys are not those of this validator${missing === undefined ? '' : `: ${missing} is missing`}`,
-      {
-        fix: 'Seal the keys again: exactly the publicKeys of the configuration, each once.',
-      },
+      `the sealed keys are not those of this validator: ${firstMissing} is missing`,
+      { fix: 'Seal the keys again: exactly the publicKeys of the configuration, each once.' },
     );
   } catch (error) {
     for (const secret of secrets) secret.fill(0);

@@ -205,8 +205,7 @@ describe('the signer', () => {
 describe('the keys', () => {
   test.each([
     ['one of two', secrets[0]],
-    ['one too many', `${secrets.join('\n')}\n${'01'.repeat(32)}`],
-    ['one twice', `${secrets.join('\n')}\n${secrets[0]}`],
+    ['one twice', `${secrets[0]}\n${secrets[0]}`],
     ['none', '\n'],
     ['no hex', `${secrets[0]}\nzz`],
   ])('%s: nothing is loaded', async (_, text) => {
@@ -216,6 +215,17 @@ describe('the keys', () => {
       signer.load(Buffer.from(text), startingWatermark, bls);
     }).toThrow(wording());
     expect(signer.loaded).toBe(false);
+  });
+  test('a removed key that is still in the box does not sign', async () => {
+    const [signer, bls] = [createSigner(), await loadBls()];
+    const removed = Buffer.alloc(32, 1);
+    signer.load(
+      Buffer.from([...secrets, removed.toString('hex')].join('\n')),
+      startingWatermark,
+      bls,
+    );
+    expect(trySign(signer, makeVoteRequest(2, 6), second)).toBe(200);
+    expect(trySign(signer, makeVoteRequest(2, 6), bls(removed).publicKey)).toBe(404);
   });
   test('may be written with 0x and blank lines', async () => {
     const signer = createSigner();

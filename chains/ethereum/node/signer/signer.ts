@@ -21,7 +21,7 @@ import {
 } from './duties.ts';
 import { parseSealedKeys } from './sealed-keys.ts';
 import { toHex } from './ssz.ts';
-import type { HistoryStore } from './store.ts';
+import type { ContinuedKeys, HistoryStore } from './store.ts';
 
 /**
  * Signs the duties of a set of keys. Blocks and votes are signed once each, while the gate is open.
@@ -113,11 +113,11 @@ export class EthereumSigner {
    * Raises the state on disk to at least the starting watermark.
    * @throws if the disk cannot be read or written.
    */
-  raise(startingWatermark: EthereumWatermark): void {
+  raise(startingWatermark: EthereumWatermark, continued?: ContinuedKeys): void {
     const { store, publicKeys: keys } = this.#options;
     const watermarks = this.#raiseWatermark(startingWatermark);
     // An oversized history is raised by `load`, and so still before the first signature.
-    if (!store.isOversized) store.open({ keys, ...watermarks });
+    if (!store.isOversized) store.open({ keys, continued, ...watermarks });
   }
 
   #raiseWatermark(startingWatermark: EthereumWatermark): {
@@ -136,10 +136,19 @@ export class EthereumSigner {
 
   /**
    * Loads the keys. The caller wipes `file`.
-   * @throws BatonError KeyInvalid unless they are exactly this validator's keys, or a disk error.
+   * @throws BatonError KeyInvalid if one of this validator's keys is missing, or a disk error.
    */
-  load(file: Buffer, floor: EthereumWatermark, bls: (secret: Buffer) => BlsKey): void {
-    this.#options.store.open({ keys: this.#options.publicKeys, ...this.#raiseWatermark(floor) });
+  load(
+    file: Buffer,
+    floor: EthereumWatermark,
+    bls: (secret: Buffer) => BlsKey,
+    continued?: ContinuedKeys,
+  ): void {
+    this.#options.store.open({
+      keys: this.#options.publicKeys,
+      continued,
+      ...this.#raiseWatermark(floor),
+    });
     const keys = parseSealedKeys(file, this.#options.publicKeys, bls);
     this.#keys = new Map(
       keys.map((key) => [key.publicKey, { publicKey: key.publicKey, sign: key.sign }]),

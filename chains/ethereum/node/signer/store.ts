@@ -77,6 +77,12 @@ const unreadableError = (file: string, cause: unknown): BatonError =>
 const isUnchanged = (before: FileStats, now: FileStats | undefined): boolean =>
   before.ino === now?.ino && before.size === now.size && before.ctimeMs === now.ctimeMs;
 
+/** Keys that no other node has had since this history was last opened. */
+export interface ContinuedKeys {
+  readonly keys: ReadonlySet<string>;
+  readonly floor: EthereumWatermark | undefined;
+}
+
 export class HistoryStore {
   readonly #file: string;
   readonly #chain: string;
@@ -191,12 +197,14 @@ export class HistoryStore {
   /**
    * Opens the store for these keys, and durably raises each to at least `floor`.
    * @param options.unknown the watermark for a key whose history is missing or may be stale.
+   * @param options.continued these keys are raised only to its watermark instead of `floor`.
    * @throws if the disk cannot be read or written, in which case nothing may be signed.
    */
   open(options: {
     keys: readonly string[];
     floor: EthereumWatermark;
     unknown: EthereumWatermark;
+    continued?: ContinuedKeys | undefined;
   }): void {
     this.close();
     const parsed = this.#read();
@@ -207,7 +215,9 @@ export class HistoryStore {
       for (const [key, history] of histories) histories.set(key, mergeHistories(history, unknown));
     }
     for (const key of options.keys) {
-      histories.set(key, raiseHistory(histories.get(key) ?? unknown, options.floor));
+      const history = histories.get(key) ?? unknown;
+      const floor = options.continued?.keys.has(key) ? options.continued.floor : options.floor;
+      histories.set(key, floor ? raiseHistory(history, floor) : history);
     }
     this.#histories = histories;
     this.#compact();
