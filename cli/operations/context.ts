@@ -65,6 +65,8 @@ import { readStackVariables } from './stack/settings.ts';
 import { createStackNetwork } from './stack/stack-network.ts';
 import { promptAtTerminal, confirmAtTerminal } from '../io/terminal.ts';
 import type { StackNetwork } from './stack/vantage-reach.ts';
+import type { Sealed } from '../../core/safety/lease.ts';
+import { sealForNode, type NodeRelease } from '../../functions/queries/seal-for-node.ts';
 
 /** The dependencies of every command. Tests build their own. */
 export interface Context {
@@ -351,10 +353,10 @@ export const contextFromEnvironment = (
 /** An administrator may write configurations, but only a custodian may release a key to a node. */
 export const releaseKey = async (
   context: Context,
-  request: Parameters<Keys['releaseTo']>[0],
-): ReturnType<Keys['releaseTo']> => {
-  const { keys } = (await context.asReleaser?.()) ?? context;
-  return keys.releaseTo(request);
+  release: Omit<NodeRelease, 'report'>,
+): Promise<Sealed> => {
+  const report = await context.records.readReport(release.config.id, release.node.id);
+  return sealForNode((await context.asReleaser?.()) ?? context, { ...release, report });
 };
 
 export const parseValidator = (text: string): ValidatorId =>

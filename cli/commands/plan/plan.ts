@@ -8,6 +8,7 @@ import {
   diffFile,
   formatKept,
   shortId,
+  withRollouts,
   type Change,
   type ChangeKind,
   type DiffOptions,
@@ -24,6 +25,7 @@ import {
 import { reviewStack } from '../../operations/apply/stack-warning.ts';
 import { findFarWatermark, withWatermarkWarning } from '../../operations/plan/watermarks.ts';
 import type { planJson } from './json.ts';
+import { reviewGuardFiles } from '../../operations/nodes/review-files.ts';
 
 export interface PlanOptions extends DiffOptions {
   /** Exit with a distinct code if anything would change. */
@@ -61,7 +63,7 @@ export const plan = async (
   const { changes: stored, monitored, kept, id } = diff;
   await reviewVantages(context, [...stored, ...monitored]);
   const changes: Change[] = [];
-  for (const change of stored)
+  for (const change of await withRollouts(context, stored, { readsVault: false }))
     changes.push(withWatermarkWarning(change, await findFarWatermark(context, change)));
   const count = (kind: ChangeKind): number =>
     changes.filter((change) => change.kind === kind).length;
@@ -91,6 +93,10 @@ export const plan = async (
       ),
       ...(options.prepare ? [] : formatLeftPrepared(monitored)),
       ...(warning === null ? [] : [`! ${warning}`]),
+      ...reviewGuardFiles(
+        file,
+        changes.map(({ config }) => config),
+      ),
       ...placement.flatMap(formatPlacementWarning),
       ...(risky === 0
         ? []

@@ -19,6 +19,12 @@ export const registerSwitchover = (program: Program, run: Run): void => {
     .command('switchover [validator...]')
     .description('move the right to sign from a healthy node to another')
     .option('--to <node>', 'the node that takes over')
+    .addOption(
+      new Option(
+        '--in-place',
+        'give the holder a new term instead, with the current keys and settings',
+      ).conflicts(['to', 'at', 'window', 'preferred']),
+    )
     .option('--reason <text>', 'the reason to record', 'switchover by hand')
     .option('--no-wait', 'do not wait for the result')
     .option('--at <time>', 'start at HH:MM (UTC) or RFC 3339, at most 24 hours ahead')

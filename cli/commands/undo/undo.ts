@@ -20,10 +20,11 @@ import { explainsSignatures } from '../../operations/admission/own-signer.ts';
 import { adviseUnconfirmed, type ChainNotSeenOption } from '../../operations/admission/silence.ts';
 import { type Context, parseValidator, requireYes } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { formatChange, diffValidator } from '../../operations/plan/changes.ts';
+import { formatChange, withRollouts, diffValidator } from '../../operations/plan/changes.ts';
 import { checkImportedState } from '../../operations/plan/watermarks.ts';
 import { readStartingWatermark, writeChange } from '../../operations/apply/write.ts';
 import type { undoJson } from './json.ts';
+import { finishChanges } from '../../operations/apply/finish.ts';
 
 export interface UndoOptions extends ChainNotSeenOption {
   readonly yes?: boolean;
@@ -152,8 +153,10 @@ export const undo = async (
   ]);
   const [admission] = admissions;
   await requireNearState(context, admission);
-  for (const line of formatChange({ ...change, staged: admission?.staged }))
-    context.output.progress(line);
+  const changes = await withRollouts(context, [{ ...change, staged: admission?.staged }], {
+    readsVault: true,
+  });
+  for (const line of changes.flatMap(formatChange)) context.output.progress(line);
   await requireYes(context, options.yes, 'Write this?');
   if (!(await requireSilentKeys(context, admissions))) {
     throw new BatonError(
@@ -166,10 +169,13 @@ export const undo = async (
     ? (await readStartingWatermark(context, admission)).floor
     : undefined;
   await writeChange(context, { ...change, storedHash: hash }, admission, { floor, isSilent: true });
+  const { executions: _, ...finished } = await finishChanges(context, changes, options);
   return {
+    ...finished,
     lines: [
       `${validator} has its earlier configuration again.`,
       '  Change validators.yaml back too, or the next apply repeats the change.',
+      ...finished.lines,
     ],
     json: { validator, undone: 'apply' },
   };

@@ -11,6 +11,7 @@ import {
   diffFile,
   formatKept,
   requirePlan,
+  withRollouts,
   type Change,
   type Changes,
   type DiffOptions,
@@ -32,6 +33,8 @@ import {
 } from '../plan/watermarks.ts';
 import { readStartingWatermarks, writePlan } from './write-plan.ts';
 import type { applyJson } from './json.ts';
+import { finishChanges } from './finish.ts';
+import { reviewGuardFiles } from '../nodes/review-files.ts';
 
 const minStatementLength = 20;
 
@@ -202,9 +205,13 @@ export const apply = async (
   for (const { warning } of (await readStartingWatermarks(context, newKeys)).values()) {
     if (warning !== null) context.output.progress(`! ${warning}`);
   }
-  const planned = stored.changes.map((change) =>
-    withStagedKey(change, admitted.get(change.config.id)),
+  const planned = await withRollouts(
+    context,
+    stored.changes.map((change) => withStagedKey(change, admitted.get(change.config.id))),
+    { readsVault: true },
   );
+  const enrolled = planned.filter(({ kind }) => kind !== 'enrol').map(({ config }) => config);
+  for (const line of reviewGuardFiles(file, enrolled)) context.output.progress(line);
   const far = await findFarWatermarks(context, planned);
   const changes = planned.map((change) =>
     withWatermarkWarning(change, far.get(change.config.id) ?? null),
@@ -224,6 +231,8 @@ export const apply = async (
     ...(warning !== null && { warning }),
   };
   if (pending.length === 0 && !monitored.some(isPending)) {
+    // An interrupted command may not have woken the guards.
+    await finishChanges(context, changes, options);
     return {
       lines: [
         ...changes.flatMap(formatChange),
@@ -274,5 +283,12 @@ export const apply = async (
   }
   if (!handOver) requirePlan((await diffFile(context, file, options)).id, id, file);
   const written = await writePlan(context, { ...stored, changes }, admissions, job);
-  return { lines: [...written, ...warnings], json: { ...json, applied: true } };
+  // A hand-over must go on to verify its validator, so it waits for nobody.
+  const yes = options.yes === true || handOver !== undefined;
+  const { executions, ...finished } = await finishChanges(context, changes, { yes });
+  return {
+    ...finished,
+    lines: [...written, ...finished.lines, ...warnings],
+    json: { ...json, applied: true, ...(executions.length > 0 && { executions }) },
+  };
 };

@@ -10,6 +10,8 @@ export const applyJson = z.object({
   /** Set if the stack is too old to monitor them. */
   warning: text.optional(),
   applied: z.boolean(),
+  /** The executions that give holders their new keys, if there are any. */
+  executions: z.array(text).optional(),
   /** With `--wait`: what was checked before the hand-over. */
   checks: z.array(findingJson).optional(),
   /** With `--wait`: how long the chain showed no signature, if it showed one before. */

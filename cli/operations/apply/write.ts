@@ -143,13 +143,7 @@ const prepareLease = async (
     'MachineUnavailable',
   );
   const by = await context.whoAmI();
-  const sealed = await releaseKey(context, {
-    vault,
-    validator: config.id,
-    node: holder.id,
-    term: firstTerm,
-    principal: holder.principal,
-  });
+  const sealed = await releaseKey(context, { config, vault, node: holder, term: firstTerm });
   return async (watermark) => {
     const outcome = await context.lease.write(
       enrol({
@@ -251,7 +245,7 @@ export const writeChange = async (
   admission: Admission | undefined,
   { floor, isSilent, written }: WriteOptions & { readonly isSilent: boolean },
 ): Promise<string> => {
-  const { id, custody } = change.config;
+  const { id } = change.config;
   const commit = (): Promise<void> => replaceConfig(context, change, written);
   if (!admission) {
     await commit();
@@ -262,10 +256,5 @@ export const writeChange = async (
       raiseStartingWatermark(context, admission, { signedBefore, floor, isSilent }),
     commit,
   });
-  if (!admission.staged) return `${id}: configuration changed`;
-  const next =
-    custody === 'gate'
-      ? `Members keep the old key until you remove and add them: baton gate remove ${id} NODE`
-      : `The holder keeps the old key until the next term: baton switchover ${id}`;
-  return `${id}: the sealed key is replaced. ${next}`;
+  return `${id}: ${admission.staged ? 'the sealed key is replaced' : 'configuration changed'}`;
 };

@@ -120,7 +120,7 @@ const show = async (
 };
 
 /** Replaces only the version that was read. @throws BatonError StaleTerm. */
-const writeMember = async (
+export const writeMember = async (
   context: Context,
   next: Member,
   before: Member | undefined,
@@ -138,8 +138,9 @@ const prepareMemberKey = async (
   context: Context,
   config: ValidatorConfig,
   node: ValidatorConfig['nodes'][number],
+  version: number,
 ): Promise<Pick<Member, 'sealed' | 'kmsKey'>> => {
-  const { id, kmsKey } = config;
+  const { kmsKey } = config;
   await requireNoKeyOnNodes(context, config, { holder: node.id });
   await requireNoPendingOrder(
     context,
@@ -151,21 +152,15 @@ const prepareMemberKey = async (
   await requireSilentKeys(context, [admission]);
   const { vault } = admission;
   if (kmsKey !== undefined || !vault) return { sealed: null, kmsKey };
-  return {
-    sealed: await releaseKey(context, {
-      vault,
-      validator: id,
-      node: node.id,
-      term: memberTerm,
-      principal: node.principal,
-    }),
-  };
+  return { sealed: await releaseKey(context, { config, vault, node, term: memberTerm, version }) };
 };
 
-const add = async (
+/** @param options.renews also gives an existing member the current keys. */
+export const addMember = async (
   context: Context,
   config: ValidatorConfig,
   name: string | undefined,
+  { renews = false } = {},
 ): Promise<CommandResult<typeof gateJson>> => {
   const node = requireNode(config, name);
   const { phase } = await requireArbiter(context, config);
@@ -185,13 +180,13 @@ const add = async (
     hasSigningKey(before) && admitted && !reportsDistress(reports[node.id], 'TableReplaced');
   // A membership is written again if its key has changed from a sealed one to one in KMS, or to
   // another KMS key.
-  if (isValid && before?.kmsKey === config.kmsKey) {
+  if (isValid && !renews && before?.kmsKey === config.kmsKey) {
     return {
       lines: [`${node.name} is a member of ${config.id} already.`],
       json: { validator: config.id, node: node.id, member: true },
     };
   }
-  const key = await prepareMemberKey(context, config, node);
+  const key = await prepareMemberKey(context, config, node, nextVersion(before));
   const by = await context.whoAmI();
   await writeMember(
     context,
@@ -309,6 +304,6 @@ export const gate = async (
   if (subcommand === 'show') return show(context, config);
   if (subcommand === 'close') return close(context, config, options);
   return subcommand === 'add'
-    ? add(context, config, args.node)
+    ? addMember(context, config, args.node)
     : remove(context, config, args.node);
 };

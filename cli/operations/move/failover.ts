@@ -38,6 +38,8 @@ import type { moveJson } from './json.ts';
 export interface FailoverOptions {
   readonly kind: 'failover' | 'switchover';
   readonly to?: string;
+  /** Gives the holder a new term instead of moving the key. */
+  readonly inPlace?: boolean;
   readonly reason: string;
   readonly wait: boolean;
   /** When a switchover may begin, as typed. Only one of `at` and `window` may be given. */
@@ -102,7 +104,7 @@ const findSamePendingMove = async (
   const isSame =
     move?.basis === hashPlanBasis({ ...lease, config: hash }) &&
     !move.lowersFloor &&
-    (to ?? move.to) === move.to;
+    (to === undefined ? move.to !== lease.holder : move.to === to);
   return isSame && (await workflow.isRunning(open.execution)) ? open.execution : undefined;
 };
 
@@ -265,13 +267,14 @@ export const failover = async (
   requireReleaseCustody(config);
   const reason = parseFreeText(options.reason, '--reason');
   const window = parseMoveWindow(options, context.clock.epochMs());
-  const to = options.to === undefined ? undefined : requireNodeId(config.nodes, options.to);
+  const named = options.to === undefined ? undefined : requireNodeId(config.nodes, options.to);
   const lease = await context.lease.read(config.id);
   if (!lease) {
     throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
       fix: 'baton apply validators.yaml',
     });
   }
+  const to = options.inPlace ? lease.holder : named;
 
   const execution = failoverName({
     validator: config.id,
@@ -295,7 +298,12 @@ export const failover = async (
 
   if (pending) return joinExecution(context, config.id, pending, options.wait);
 
-  const move = { validator: config.id, kind: options.kind, ...(to === undefined ? {} : { to }) };
+  const move = {
+    validator: config.id,
+    kind: options.kind,
+    ...(to === undefined ? {} : { to }),
+    ...(options.inPlace && { inPlace: true as const }),
+  };
   await context.requests.request({ want: 'move', execution, reason, move });
   if (!options.wait) {
     return {

@@ -13,11 +13,14 @@ import {
   formatFieldChange,
   diffFromDefaults,
   requireNoUnknownFields,
+  withoutShiftedKeys,
   type FieldChange,
 } from './fields.ts';
 import { diffAllMonitored, isStackOlder, type MonitoredChange } from './monitored-changes.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import { parseValidatorsText } from '../../io/validators-text.ts';
+import { mapAll } from '../../../adapters/os/map-concurrently.ts';
+import { formatRollout, isUnfinished, readRollout, type Rollout } from './rollout.ts';
 
 /**
  * Compares validators.yaml with what is stored, for `baton plan` and `baton apply`. Writes nothing.
@@ -36,6 +39,8 @@ export interface Change {
   readonly staged?: Vault | undefined;
   /** It is enrolled, but missing from the list that Watch reads. */
   readonly isUnwatched?: boolean;
+  /** What it takes until the guards follow. Set by `withRollouts`. */
+  readonly rollout?: Rollout;
   /** The timing arithmetic, as text. */
   readonly timing: string;
 }
@@ -262,6 +267,27 @@ export const diffText = async (
   };
 };
 
+const maxConcurrentValidators = 10;
+
+/** A change that the guards have not yet received counts as one, even if it is stored. */
+export const withRollouts = (
+  context: Context,
+  changes: readonly Change[],
+  { readsVault }: { readonly readsVault: boolean },
+): Promise<Change[]> =>
+  mapAll(changes, maxConcurrentValidators, async (change) => {
+    const { config, kind, staged } = change;
+    if (kind === 'enrol') return change;
+    const vault = staged ?? (readsVault ? await context.records.readVault(config.id) : undefined);
+    const rollout = await readRollout(context, config, {
+      vault,
+      isReplacement: staged !== undefined,
+    });
+    return { ...change, rollout, kind: isUnfinished(rollout) ? 'change' : kind };
+  });
+
+const identityPath = /^chain\.(chainId|publicKeys?|identity)\b/;
+
 const headings: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>> = {
   enrol: ({ id, holder, custody }) =>
     custody === 'gate'
@@ -279,18 +305,25 @@ export const formatChange = ({
   timing,
   staged,
   isUnwatched,
+  rollout,
 }: Change): string[] => [
   headings[kind](config),
   ...(isUnwatched
     ? ['  ~ Baton does not watch it yet, because its enrolment was interrupted']
     : []),
   ...(staged && kind === 'change' ? ['  ~ the sealed key is replaced'] : []),
-  ...fields.flatMap((field) => [
+  ...withoutShiftedKeys(fields).flatMap((field) => [
     `  ${formatFieldChange(field)}`,
     ...(field.consequence === null
       ? []
       : [`      ${field.consequence.risky ? '! ' : ''}${field.consequence.message}`]),
   ]),
+  ...(rollout
+    ? formatRollout(
+        rollout,
+        fields.some(({ path }) => identityPath.test(path)),
+      )
+    : []),
   ...(kind === 'unchanged' ? [] : [`  timing: ${timing}`]),
 ];
 

@@ -61,6 +61,21 @@ const toOperation = (before: string | null, after: string | null): FieldChange['
   return after === null ? '-' : '~';
 };
 
+/** For display: removing one key shifts all later ones, which is no change to them. */
+export const withoutShiftedKeys = <Field extends FieldChange>(
+  fields: readonly Field[],
+): Field[] => {
+  const isKey = ({ path }: Field): boolean => path.startsWith('chain.publicKeys.');
+  const old = new Set(fields.filter(isKey).map(({ before }) => before));
+  const next = new Set(fields.filter(isKey).map(({ after }) => after));
+  return fields.flatMap((field) => {
+    if (!isKey(field)) return field;
+    const before = next.has(field.before) ? null : field.before;
+    const after = old.has(field.after) ? null : field.after;
+    return before === after ? [] : { ...field, before, after, op: toOperation(before, after) };
+  });
+};
+
 /** An endpoint's URL may hold a credential, and plans end up in the logs of pipelines. */
 const redact = (path: string, value: string | null): string | null =>
   value !== null && /^(vantages|nodes)\.[^.]+\.url$/.test(path)

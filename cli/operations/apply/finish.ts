@@ -1,0 +1,150 @@
+import { randomHex } from '../../../adapters/os/clock.ts';
+import { hasKeySet } from '../../../core/admission/keys.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { nextVersion } from '../../../core/guard/member.ts';
+import { listDifferentIdentity } from '../../../core/guard/settings-digest.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { isMidMove } from '../../../core/safety/resumption.ts';
+import { formatNext } from '../../../core/format.ts';
+import { exitCodes } from '../../io/exit-codes.ts';
+import type { CommandResult } from '../../io/output.ts';
+import type { Context } from '../context.ts';
+import { addMember, writeMember } from '../gate/gate.ts';
+import { formatRenewCommand, renewTerm, type Renewal } from '../move/renew.ts';
+import { pollUntil } from '../nodes/step.ts';
+import type { Change } from '../plan/changes.ts';
+import { readRollout, type NodeRollout, type Rollout } from '../plan/rollout.ts';
+
+/** Carries a written change to the guards. See docs/contributing/design.md#routine-changes. */
+
+const memberRestartMs = 120_000;
+const applyAgain = 'baton apply validators.yaml';
+const nothingLeft: Renewal = { lines: [], hasFailed: false };
+
+const publish = async (context: Context, { config, identity, nodes }: Rollout): Promise<void> => {
+  for (const { node } of nodes.filter(({ isUnpublished }) => isUnpublished)) {
+    await context.records.writeIdentity({ validator: config.id, node: node.id }, identity);
+  }
+};
+
+/** A guard reads its identity when its lease or its membership changes. */
+const wakeGuards = async (context: Context, { config, nodes }: Rollout): Promise<void> => {
+  const behind = nodes.filter(
+    ({ follows, differences, isUnpublished }) =>
+      follows && (isUnpublished || differences.length > 0),
+  );
+  if (behind.length === 0) return;
+  if (config.custody === 'release') {
+    await context.lease.sendWakeSignal(config.id, randomHex(8));
+    return;
+  }
+  for (const { node } of behind.filter(({ differences }) =>
+    differences.includes('chain.chainId'),
+  )) {
+    const member = await context.members.read(config.id, node.id);
+    if (member) await writeMember(context, { ...member, version: nextVersion(member) }, member);
+  }
+};
+
+/** Stops at a member that does not sign again, so that the others keep signing. */
+const renewMembers = async (
+  context: Context,
+  { config, identity }: Rollout,
+  members: readonly NodeRollout[],
+): Promise<Renewal> => {
+  const signs = (report: NodeReport | undefined): boolean =>
+    report?.signing === true &&
+    report.distress === null &&
+    listDifferentIdentity(identity, report.build).length === 0;
+  const lines: string[] = [];
+  for (const { node } of members) {
+    context.output.progress(`${config.id}: giving ${node.name} the new keys.`);
+    await addMember(context, config, node.name, { renews: true });
+    const readReport = () => context.records.readReport(config.id, node.id);
+    if (!signs(await pollUntil(context, memberRestartMs, readReport, signs))) {
+      lines.push(`! ${config.id}: ${node.name} does not sign with the new keys yet.`);
+      return {
+        lines,
+        next: `baton gate show ${config.id}, and then: ${applyAgain}`,
+        hasFailed: true,
+      };
+    }
+    lines.push(`${config.id}: ${node.name} signs with the new keys.`);
+  }
+  return { lines, hasFailed: false };
+};
+
+const leaveToOperator = ({ id, custody }: ValidatorConfig, condition: string): Renewal => ({
+  lines: [`${id}: the old key stays in use. ${condition}, run the next command.`],
+  next:
+    custody === 'gate'
+      ? `baton gate remove ${id} NODE, and baton gate add ${id} NODE, for each member`
+      : formatRenewCommand(id),
+  hasFailed: false,
+});
+
+const deliverKeys = async (context: Context, rollout: Rollout, yes: boolean): Promise<Renewal> => {
+  const { config } = rollout;
+  const outdated = rollout.nodes.filter(({ hasOldKeys }) => hasOldKeys);
+  if (outdated.length === 0) return nothingLeft;
+  if (outdated.some(({ follows }) => !follows)) {
+    return leaveToOperator(config, "Once the guards' files name the new key");
+  }
+  // A single key is replaced at a time that the chain sets, and until then only the old one counts.
+  const question = `Does the chain expect the new key of ${config.id} now?`;
+  if (!hasKeySet(config) && (yes || !(await context.confirm(question)))) {
+    return leaveToOperator(config, 'When the chain expects the new key');
+  }
+  if (config.custody === 'gate') return renewMembers(context, rollout, outdated);
+  return renewTerm(context, config.id, { reason: 'The keys have changed.', wait: !yes });
+};
+
+/** That move may have read the vault before the change. */
+const describeRunningMove = async (
+  { lease }: Context,
+  { config, staged }: Change,
+): Promise<string[]> => {
+  const current = staged && (await lease.read(config.id));
+  if (!current || !isMidMove(current)) return [];
+  return [
+    `! ${config.id} is being moved. Afterwards, check that it has the new keys: ${applyAgain}`,
+  ];
+};
+
+/** @param options.yes a script never waits for an approver. */
+export const finishChanges = async (
+  context: Context,
+  changes: readonly Change[],
+  { yes = false }: { readonly yes?: boolean | undefined },
+): Promise<Pick<CommandResult, 'lines' | 'exitCode'> & { executions: string[] }> => {
+  const lines: string[] = [];
+  const rollouts: Rollout[] = [];
+  // No validator's chain id waits for the approval of another's term.
+  for (const change of changes.filter(({ kind }) => kind !== 'enrol')) {
+    const { config, staged, kind, rollout: planned } = change;
+    if (kind === 'unchanged') {
+      if (planned) await wakeGuards(context, planned);
+      continue;
+    }
+    const vault = await context.records.readVault(config.id);
+    const rollout = await readRollout(context, config, {
+      vault,
+      isReplacement: staged !== undefined,
+    });
+    await publish(context, rollout);
+    await wakeGuards(context, rollout);
+    rollouts.push(rollout);
+    lines.push(...(await describeRunningMove(context, change)));
+  }
+  const renewals: Renewal[] = [];
+  for (const rollout of rollouts) {
+    const renewal = await deliverKeys(context, rollout, yes);
+    lines.push(...renewal.lines, ...(renewal.next ? [formatNext(renewal.next)] : []));
+    renewals.push(renewal);
+  }
+  return {
+    lines,
+    executions: renewals.flatMap(({ execution }) => execution ?? []),
+    ...(renewals.some(({ hasFailed }) => hasFailed) && { exitCode: exitCodes.notReached }),
+  };
+};
