@@ -113,10 +113,10 @@ export const defaultParts: readonly CiPart[] = [
   {
     name: 'sim',
     description:
-      '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver; the life cycle of each set-up',
+      '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver; routine changes; the life cycle of each set-up',
     needs: [],
     jobs: [
-      { command: 'vitest run --project long life-cycle', vitest: true },
+      { command: 'vitest run --project long life-cycle drivers/changes', vitest: true },
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
       sim('--machines'),
       sim('--driver all --seeds 2'),

@@ -59,7 +59,7 @@ export class SimEnvironment implements Environment {
     return this.#deployment.machines.find(({ name }) => name === node) ?? assert.fail(node);
   }
 
-  async #type<T>(by: string, command: (context: Context) => Promise<T>): Promise<T> {
+  async type<T>(by: string, command: (context: Context) => Promise<T>): Promise<T> {
     const { world } = this.#deployment;
     let isDone = false;
     const result = command(world.operators.createContext(by));
@@ -69,7 +69,7 @@ export class SimEnvironment implements Environment {
     return result;
   }
 
-  #write(name: string, content: string | Buffer): string {
+  write(name: string, content: string | Buffer): string {
     const file = join(this.#deployment.folder, name);
     writeFileSync(file, content);
     return file;
@@ -125,22 +125,22 @@ export class SimEnvironment implements Environment {
     await waitForSigners(this, [this.nodes[0]]);
     for (const { process } of machines) process.pace = plan.pace;
     const validators = file.validators.map(({ id, chain, vantages }) => ({ id, chain, vantages }));
-    const watched = this.#write('watched.yaml', JSON.stringify({ ...file, validators }));
-    await this.#type(jo, (context) => apply(context, watched, yes));
+    const watched = this.write('watched.yaml', JSON.stringify({ ...file, validators }));
+    await this.type(jo, (context) => apply(context, watched, yes));
   }
 
   async handOver(): Promise<void> {
     const { network, model, world } = this.#deployment;
     const holder = this.#getMachine(this.nodes[0]);
-    const file = this.#write('validators.yaml', JSON.stringify(this.#deployment.file));
-    const keyFile = this.#write('key', network.keyFile ?? network.key);
+    const file = this.write('validators.yaml', JSON.stringify(this.#deployment.file));
+    const keyFile = this.write('key', network.keyFile ?? network.key);
     const raw = model.kind === 'systemd' || model.hasDistinctKeys === true;
-    await this.#type(jo, (context) => apply(context, file, { ...yes, prepare: true }));
-    await this.#type(jo, (context) => seal(context, validator, keyFile, { raw }));
+    await this.type(jo, (context) => apply(context, file, { ...yes, prepare: true }));
+    await this.type(jo, (context) => seal(context, validator, keyFile, { raw }));
     await this.#stopClient(holder);
     holder.reinstall({ hasOwnKey: false });
     const attest = 'The key was only ever on amber.';
-    const enrol = () => this.#type(jo, (context) => apply(context, file, { ...yes, attest }));
+    const enrol = () => this.type(jo, (context) => apply(context, file, { ...yes, attest }));
     await this.eventually(enrol, 5_000);
     this.#deployment.hasLease = world.config.custody === 'release';
   }
@@ -149,7 +149,7 @@ export class SimEnvironment implements Environment {
     const { world, model, machines, hasLease } = this.#deployment;
     const holder = this.#getMachine(node);
     const close = { subcommand: 'close', validator, node: undefined };
-    if (!hasLease) await this.#type(jo, (context) => gate(context, close, yes));
+    if (!hasLease) await this.type(jo, (context) => gate(context, close, yes));
     const { ssm } = createClients(
       world.wire,
       world.services,
@@ -157,7 +157,7 @@ export class SimEnvironment implements Environment {
     );
     const fence = new Command({ client: ssm, document: 'baton-fence', deliverySeconds: 30 });
     const options = { ...yes, stop: hasLease, openFence: async () => fence };
-    await this.#type(jo, (context) => retire(context, validator, options));
+    await this.type(jo, (context) => retire(context, validator, options));
     await waitForSigners(this, []);
     this.#deployment.hasLease = false;
     world.checker.onHandBack();
@@ -173,7 +173,7 @@ export class SimEnvironment implements Environment {
   }
 
   async readStatus(): Promise<FleetStatus> {
-    return (await this.#type(robin, (context) => status(context, undefined))).json as FleetStatus;
+    return (await this.type(robin, (context) => status(context, undefined))).json as FleetStatus;
   }
 
   async requestMove(
@@ -181,23 +181,23 @@ export class SimEnvironment implements Environment {
     meanwhile: () => Promise<void>,
   ): Promise<void> {
     const options = { kind, reason: 'A test.', wait: false };
-    await this.#type(robin, (context) => failover(context, validator, options));
+    await this.type(robin, (context) => failover(context, validator, options));
     await meanwhile();
   }
 
   async approve(plan: string): Promise<void> {
     await advance(this.#deployment.world, approveAfterMs);
     const options = { answer: 'approve', purpose: 'approval', plan } as const;
-    await this.#type(approverArns.honest, (context) => submitDecision(context, validator, options));
+    await this.type(approverArns.honest, (context) => submitDecision(context, validator, options));
   }
 
   readmit(node: string): Promise<unknown> {
-    return this.#type(robin, (context) =>
+    return this.type(robin, (context) =>
       readmit(context, validator, node, { reason: 'Repaired.' }),
     );
   }
 
   setMember(subcommand: string, node: string): Promise<unknown> {
-    return this.#type(jo, (context) => gate(context, { subcommand, validator, node }, yes));
+    return this.type(jo, (context) => gate(context, { subcommand, validator, node }, yes));
   }
 }

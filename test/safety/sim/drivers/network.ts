@@ -56,6 +56,10 @@ export interface Network extends Enrolment {
   planRestart?(node: string): void;
   /** Signatures that this chain would punish. */
   countConflicts(): number;
+  /** Ethereum: every vote so far. */
+  readonly votes?: readonly { readonly key: string; readonly slot: number }[];
+  /** CometBFT: null halts the chain, and an id continues it under that id. */
+  setChainId?(id: string | null): void;
   stallFinality?(isStalled: boolean): void;
   /** What the stash does before a planned move. @returns how long it takes to have effect. */
   setKeys?(node: string): number;

@@ -44,6 +44,8 @@ import type { Scheduler } from '../scheduler.ts';
 import { respondAtUpgrade, type NodeAtUpgrade } from './node-at-upgrade.ts';
 import { withSession, type CredentialSource } from '../cloud/sts.ts';
 import type { SimDisk } from './disk.ts';
+import { IdentityFollower } from '../../../../guard/identity-follower.ts';
+import { withFollowedIdentity } from '../../../../guard/state/identity-file.ts';
 
 /**
  * One process of the real guard, with the real driver, signer, reporter and state file, on a
@@ -121,6 +123,7 @@ interface GuardHost {
   readonly place: string;
   readonly identity: string | null;
   readonly line: typeof connected;
+  readonly hasOldGuard: boolean;
   readonly stalePublicKey: string | null;
   readonly credentials: CredentialSource | null;
   readonly nodeUp: boolean;
@@ -135,7 +138,8 @@ const getChainId = ({ options: { config } }: GuardHost): string =>
 
 const getGuardConfig = (machine: GuardHost): GuardConfig => {
   const { config, node, keyId } = machine.options;
-  const known = configs.get(node);
+  const file = machine.daemon?.guardFile ?? node;
+  const known = configs.get(file);
   if (known && machine.stalePublicKey === null) return known;
   const parsed = guardConfig.parse({
     validator: config.id,
@@ -158,7 +162,7 @@ const getGuardConfig = (machine: GuardHost): GuardConfig => {
       },
     }),
   });
-  if (machine.stalePublicKey === null) configs.set(node, parsed);
+  if (machine.stalePublicKey === null) configs.set(file, parsed);
   return parsed;
 };
 
@@ -263,7 +267,8 @@ export class GuardRun {
   }
 
   #build(): Pick<Guard, 'run'> {
-    const config = getGuardConfig(this.#machine);
+    const disk = this.#machine.disk.asDisk();
+    const config = withFollowedIdentity(getGuardConfig(this.#machine), disk) as GuardConfig;
     const { clock } = this.proc;
     const clients = this.#clients(config);
     const table = { client: clients.dynamo, table: tableName };
@@ -280,8 +285,20 @@ export class GuardRun {
       config.custody === 'gate'
         ? createMemberTable(parts, this.#machine.disk.asDisk(), restart)
         : null;
+    const follower = this.#machine.hasOldGuard
+      ? undefined
+      : new IdentityFollower({
+          config,
+          records,
+          keys,
+          disk,
+          timeout: () => clock.timeout(config.timing.readTimeoutMs),
+          log: (message) => log(message),
+          restartGuard: restart,
+        });
     const { place, identity } = this.#machine;
     const reporter = new Reporter({
+      follower,
       confirmStop: unit && (() => unit.confirmStop()),
       config,
       clock,
@@ -326,7 +343,7 @@ export class GuardRun {
       onTableRolledBack: restart,
     });
     const openKey = async (
-      { sealed }: Pick<Member, 'sealed'>,
+      { sealed, version }: Pick<Member, 'sealed' | 'version'>,
       signal: AbortSignal,
     ): Promise<Buffer> => {
       if (sealed?.node !== config.node) {
@@ -334,7 +351,8 @@ export class GuardRun {
           fix: 'baton failover',
         });
       }
-      const key = await keys.open({ sealed, validator: config.validator }, signal);
+      const key = await (follower?.open({ sealed, term: version }, signal) ??
+        keys.open({ sealed, validator: config.validator }, signal));
       if (!clientUnit) this.publicKey = derivePublicKey(key);
       return key;
     };
@@ -356,12 +374,21 @@ export class GuardRun {
       const { folder } = this.#machine.options;
       if (folder === undefined) throw new TypeError('a member needs a real folder');
       const node = { ...this.#connectNode(), ...this.#machine.daemon?.driverOptions };
-      return createMemberGuard(parts, { reporter, log, openKey, memberTable, folder, node });
+      return createMemberGuard(parts, {
+        reporter,
+        follower,
+        log,
+        openKey,
+        memberTable,
+        folder,
+        node,
+      });
     }
     return new Guard({
       config,
       clock,
       reporter,
+      follower,
       wakeWatch: (report) =>
         records.journal.sendWakeUp(report, clock.timeout(config.timing.readTimeoutMs)),
       publishLastDuty:
@@ -383,7 +410,7 @@ export class GuardRun {
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
       openKey: ({ sealed, term }, signal) =>
-        openKey({ sealed: sealed?.term === term ? sealed : null }, signal),
+        openKey({ sealed: sealed?.term === term ? sealed : null, version: term }, signal),
     });
   }
 

@@ -61,6 +61,8 @@ export class Machine {
   identity: string | null;
   /** The public key in its guard's file, if that is not the validator's. */
   stalePublicKey: string | null = null;
+  /** Like a guard before protocol 5, it takes the chain id and the keys only from its file. */
+  hasOldGuard = false;
   chainCut = false;
   #afterThaw: (() => void)[] = [];
 

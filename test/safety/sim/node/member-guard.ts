@@ -41,7 +41,7 @@ export const createMemberTable = (
 
 export const createMemberGuard = (
   { config, clock, table }: MemberParts,
-  options: Pick<MemberGuardOptions, 'reporter' | 'log' | 'openKey'> & {
+  options: Pick<MemberGuardOptions, 'reporter' | 'follower' | 'log' | 'openKey'> & {
     readonly memberTable: MemberTable;
     /** A real folder: the driver keeps the arbiter's write count there. */
     readonly folder: string;

@@ -34,7 +34,7 @@ interface Disruption {
   readonly nth: number;
 }
 
-const delayWrite = ({ table }: Context, nth: number, delay: () => Promise<void>): void => {
+export const delayWrite = ({ table }: Context, nth: number, delay: () => Promise<void>): void => {
   const send = table.client.send.bind(table.client) as (...args: object[]) => Promise<unknown>;
   let writes = 0;
   Object.assign(table.client, {

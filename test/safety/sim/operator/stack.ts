@@ -283,6 +283,7 @@ export class Stack {
         },
       });
     }
+    machine.hasOldGuard = (this.#shared.seed + this.machines.size) % 5 === 0;
     this.machines.set(node.id, machine);
     this.#shared.machines.push(machine);
     machine.destroyed = this.#destroyed.has(files.config.id);

@@ -26,6 +26,7 @@ const address = toAddress(publicKey);
 interface Duty {
   readonly height: number;
   readonly fill: number;
+  readonly chainId: string;
 }
 
 const toVote = ({ height, fill }: Duty): Vote => ({
@@ -48,7 +49,7 @@ const servePrivval =
     const duty = JSON.parse(body) as Duty;
     await beforeDuty?.(duty.height);
     if ((await horizon.check(duty.height)) !== null) return null;
-    return (await signer.sign(toVote(duty), chainId)).ok ? json(duty) : null;
+    return (await signer.sign(toVote(duty), duty.chainId)).ok ? json(duty) : null;
   };
 
 const ask = async (site: Site, url: string, duty?: Duty): Promise<boolean> => {
@@ -66,6 +67,8 @@ class Hub implements Network {
   readonly #committed = new Set<number>();
   #ticks = firstHeight * ticksPerBlock;
   #requests = 0;
+  #chainId = chainId;
+  #isHalted = false;
   readonly #isAgreed: (height: number) => boolean;
 
   /** @param isAgreed whether all nodes ask for the same block at this height. */
@@ -103,7 +106,13 @@ class Hub implements Network {
     };
   }
 
+  setChainId(id: string | null): void {
+    this.#isHalted = id === null;
+    this.#chainId = id ?? this.#chainId;
+  }
+
   tick(): void {
+    if (this.#isHalted) return;
     this.#ticks += 1;
     const height = this.#head + 1;
     for (const node of this.#nodes) {
@@ -121,6 +130,7 @@ class Hub implements Network {
       ? this.#signed.at(-1) !== height
       : await ask(site, '/vote', {
           height,
+          chainId: this.#chainId,
           fill: this.#isAgreed(height) ? 0 : this.#requests % 256,
         });
     if (!isSigned) return;
@@ -136,7 +146,7 @@ class Hub implements Network {
     if (height > head) return { status: 500, text: '' };
     switch (pathname) {
       case '/status':
-        return json({ result: makeStatus({ head }) });
+        return json({ result: { ...makeStatus({ head }), node_info: { network: this.#chainId } } });
       case '/commit': {
         const isSigned = height <= firstHeight || this.#committed.has(height);
         return json({ result: makeCommit({ height, signer: isSigned ? address : null }) });

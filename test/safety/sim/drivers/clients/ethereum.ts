@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EthereumNode } from '../../../../../chains/ethereum/config.ts';
 import { loadBls } from '../../../../../chains/ethereum/keys/bls.ts';
+import { hashKeySet } from '../../../../../chains/ethereum/keys/key-set.ts';
 import { systemClock } from '../../../../../adapters/os/clock.ts';
 import { buildReply, makeBeaconState } from '../../../../support/chains/beacon.ts';
 import {
@@ -27,6 +28,11 @@ const ticksPerSlot = 3;
 const secrets = Array.from({ length: slotsPerEpoch }, (_, index) => Buffer.alloc(32, index + 1));
 const bls = await loadBls();
 const publicKeys = secrets.map((secret) => bls(secret).publicKey);
+/** Fresh deposits, which an operator may add. The vantages do not know them yet. */
+export const spareKeys = [40, 41, 42].map((fill) => {
+  const secret = Buffer.alloc(32, fill);
+  return { secret: secret.toString('hex'), publicKey: bls(secret).publicKey };
+});
 
 type Duty = TestVote & { readonly slot: number };
 type Attester = Omit<Client, 'commandLine'> & { attest(duty: Duty): Promise<boolean> };
@@ -59,24 +65,31 @@ const createKeymanagerClient = ({ home, process, hasOwnKey }: Site): Attester =>
 };
 
 const createRemoteClient = ({ callGuard, process }: Site): Attester => {
-  const call = async (method: string, path: string, body = ''): Promise<boolean> => {
+  const call = async (method: string, path: string, body = ''): Promise<string | null> => {
     const headers = { host: '127.0.0.1' };
     const response = await callGuard({ method, url: `/api/v1/eth2/${path}`, headers, body });
-    return response?.status === 200;
+    return response?.status === 200 ? response.text : null;
   };
+  let listed = '';
   return {
     guardChain: { signerPort: 7_450, declareSource: true },
     hasKey: () => false,
     onStage: (stage) => {
       if (stage !== 'running') return;
       // A client that takes its list of keys from the signer cannot start without it.
-      void call('GET', 'publicKeys').then((isListed) => isListed || process.end('orderly', 1));
+      void call('GET', 'publicKeys').then((keys) => {
+        listed = keys ?? '';
+        if (keys === null) process.end('orderly', 1);
+      });
     },
     onExit: () => undefined,
-    attest: ({ key, source, target, fill, slot }) => {
+    attest: async ({ key, source, target, fill, slot }) => {
+      if (!listed.includes(key)) return false;
       const request = makeVoteRequest(source, target, fill);
       const attestation = { ...(request['attestation'] as object), slot: String(slot) };
-      return call('POST', `sign/${key}`, JSON.stringify({ ...request, attestation }));
+      return (
+        (await call('POST', `sign/${key}`, JSON.stringify({ ...request, attestation }))) !== null
+      );
     },
   };
 };
@@ -84,10 +97,11 @@ const createRemoteClient = ({ callGuard, process }: Site): Attester => {
 class BeaconChain implements Network {
   readonly chain;
   readonly key = Buffer.from(secrets.map((secret) => secret.toString('hex')).join('\n'));
+  readonly publicKey = hashKeySet(publicKeys);
   readonly watermark = { kind: 'eip3076', slot: 100, source: 2, target: 3 } as const;
   readonly #state = { ...makeBeaconState(), slotsPerEpoch, keys: new Map(publicKeys.entries()) };
   readonly #clients: { site: Site; attester: Attester; lastDone: string }[] = [];
-  readonly #votes: TestVote[] = [];
+  readonly votes: Duty[] = [];
   #ticks: number;
 
   constructor(mode: EthereumNode['mode'], firstSlot: number) {
@@ -121,10 +135,15 @@ class BeaconChain implements Network {
       const fill = `${index}${this.#ticks % ticksPerSlot}`;
       const key = publicKeys[slot % slotsPerEpoch] ?? '';
       const duty = { key, source: target - 1, target, fill, slot };
+      const spare = spareKeys[slot % slotsPerEpoch];
+      if (spare) {
+        const extra = { ...duty, key: spare.publicKey };
+        void client.attester.attest(extra).then((isSigned) => isSigned && this.votes.push(extra));
+      }
       void client.attester.attest(duty).then((isSigned) => {
         if (!isSigned) return;
         client.lastDone = attempt;
-        this.#votes.push(duty);
+        this.votes.push(duty);
         this.#state.voted.add(slot);
         onSigned(true);
       });
@@ -138,7 +157,7 @@ class BeaconChain implements Network {
   }
 
   countConflicts(): number {
-    return findConflicts(this.#votes).length;
+    return findConflicts(this.votes).length;
   }
 }
 

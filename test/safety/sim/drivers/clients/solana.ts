@@ -100,6 +100,7 @@ export const solana = (consensus: SolanaConsensus): DriverModel => ({
     return {
       chain: { kind: 'solana', genesisHash, voteAccount, identity: identity.address },
       key: Buffer.from(identity.text),
+      publicKey: identity.address,
       watermark: { kind: 'slot', slot: cluster.slot },
       createClient: (site) => {
         sites.set(site.name, site);

@@ -1,0 +1,181 @@
+import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import type { Arrangement } from '../../../support/life-cycle/rows.ts';
+import { validator } from '../enrolment.ts';
+import { robin } from '../operators.ts';
+import { Prng } from '../prng.ts';
+import { advance } from '../unattended.ts';
+import { ChangingOperator } from './changes.ts';
+import { cometbftMembers } from './clients/cometbft.ts';
+import { spareKeys } from './clients/ethereum.ts';
+import type { Deployment } from './deployment.ts';
+import { firstStart, listEvents, type ClientEvent } from './events.ts';
+import { awsFaults, quickCommands } from './faults.ts';
+import { models } from './models.ts';
+import type { DriverModel } from './network.ts';
+import { planEvent, type Plan } from './plan.ts';
+import { settle, withDeployment } from './simulate.ts';
+
+/** BATON_SEEDS=FROM-TO runs other seeds. */
+
+const signer = models['ethereum-signer'];
+const epochMs = 32 * signer.dutyMs;
+
+const run = (
+  model: DriverModel,
+  options: Partial<Plan> & { arrangement: Arrangement; oldGuards?: readonly boolean[] },
+  use: (operator: ChangingOperator, deployment: Deployment) => Promise<void>,
+) => {
+  const plan = planEvent(model, firstStart, { seed: 1, setup: 'approve' });
+  return withDeployment({ ...plan, ...options }, async (deployment) => {
+    const { world, network, machines } = deployment;
+    for (const [index, machine] of machines.entries()) {
+      machine.hasOldGuard = options.oldGuards?.[index] ?? false;
+    }
+    const operator = new ChangingOperator(deployment);
+    try {
+      await operator.protect();
+      await use(operator, deployment);
+      expect(world.violations).toEqual([]);
+      expect(network.countConflicts()).toBe(0);
+    } catch (error) {
+      const lines = world.lines.filter((line) => !line.includes(' enters ')).slice(-150);
+      throw new Error(lines.join('\n'), { cause: error });
+    }
+  });
+};
+
+/** Exactly the keys of validators.yaml vote. A starting watermark may forbid two epochs. */
+const expectKeysToVote = async (operator: ChangingOperator, { world, network }: Deployment) => {
+  const before = network.votes?.length;
+  const listVoters = () => new Set(network.votes?.slice(before).map(({ key }) => key));
+  await advance(world, epochMs);
+  for (let slot = 0; slot < 70 && listVoters().size < operator.publicKeys.length; slot += 1) {
+    await advance(world, signer.dutyMs);
+  }
+  expect(listVoters()).toEqual(new Set(operator.publicKeys));
+};
+
+describe('without a fault', () => {
+  test.each(['one-node', 'standby'] as const)(
+    "an added key costs the others only their client's restart: %s",
+    (arrangement) =>
+      run(signer, { arrangement }, async (operator, deployment) => {
+        const { holder, world } = deployment;
+        deployment.missedMs = 0;
+        expect((await operator.toggleKey(0)).json.executions).toHaveLength(1);
+        await settle(deployment);
+        await expectKeysToVote(operator, deployment);
+        expect(deployment.holder).toBe(holder);
+        expect([...world.states.executions.values()].map(({ status }) => status)).toEqual([
+          'SUCCEEDED',
+        ]);
+        const restartMs = signer.pace.stopMs + signer.pace.loadMs;
+        expect(deployment.missedMs).toBeLessThanOrEqual(restartMs + signer.dutyMs);
+        expect(
+          JSON.stringify(world.table.items.get(itemKeys.lease(validator))).length,
+        ).toBeLessThan(1_500);
+        expect((await operator.apply()).json.applied).toBe(false);
+      }),
+  );
+
+  test.each([
+    ['one-node', models.cometbft],
+    ['standby', models.cometbft],
+    ['active-active', cometbftMembers],
+  ] as const)('a new chain id is signed within three blocks: %s', (arrangement, model) =>
+    run(model, { arrangement, policy: 'stop' }, async (operator, { world, signers }) => {
+      await advance(world, 60_000);
+      await operator.changeChainId();
+      signers.clear();
+      await advance(world, 3 * model.dutyMs);
+      expect(signers.size).toBeGreaterThan(0);
+      expect(world.states.executions.size).toBe(0);
+    }),
+  );
+});
+
+test('a holder that is lost while its new term awaits approval is replaced', () =>
+  run(signer, { arrangement: 'standby', setup: 'unanswered' }, async (operator, deployment) => {
+    const { world, holder, standby } = deployment;
+    const { environment } = operator;
+    await advance(world, epochMs);
+    await operator.toggleKey(0);
+    await advance(world, 30_000);
+    await environment.cause('cut power', holder.name);
+    await advance(world, 180_000);
+    const request = await environment.type(robin, ({ approvals }) => approvals.waiting(validator));
+    expect(request).toMatchObject({ requester: 'watch', state: 'pending' });
+    await environment.approve(request?.planHash ?? '');
+    await environment.eventually(() => expect(deployment.lastSigner).toBe(standby));
+    await expectKeysToVote(operator, deployment);
+  }));
+
+test('a new term in place is refused before it stops a holder that KMS would give no key', () =>
+  run(signer, { arrangement: 'one-node' }, async (operator, deployment) => {
+    const { world } = deployment;
+    await operator.toggleKey(0);
+    deployment.missedMs = 0;
+    world.takeAway('kms', 300_000, 'errors');
+    await advance(world, 300_000);
+    expect([world.lease().term, deployment.missedMs]).toEqual([1, 0]);
+    await operator.apply();
+    await settle(deployment);
+    await expectKeysToVote(operator, deployment);
+  }));
+
+const failedMove: ClientEvent = {
+  id: 'failed-move',
+  title: 'A planned move whose standby loses power after the fence',
+  begin: (_, deployment) => {
+    const { standby, world } = deployment;
+    world.beforeState(world.random.pick(['ReleaseKey', 'Verify']), () => {
+      standby?.crash('a power cut');
+      deployment.after(60_000, () => standby?.power === 'running' && standby.boot());
+    });
+    deployment.requestMove();
+  },
+};
+
+const [firstSeed = 1, lastSeed = firstSeed] = (process.env['BATON_SEEDS'] ?? '1-6')
+  .split('-')
+  .map(Number);
+const seeds = Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);
+
+test.each(seeds)('random changes during faults end with one signer: seed %i', (seed) => {
+  const random = new Prng(seed * 7_919);
+  const model = [models.cometbft, signer, models['ethereum-keymanager']][seed % 3] ?? signer;
+  const options = {
+    seed,
+    arrangement: random.chance(0.25) ? 'one-node' : 'standby',
+    setup: random.pick(['auto', 'approve'] as const),
+    policy: random.pick(['hold', 'stop'] as const),
+    oldGuards: [random.chance(0.3), random.chance(0.3)],
+  } as const;
+  return run(model, options, async (operator, deployment) => {
+    const { world, machines } = deployment;
+    const kinds = [listEvents(model), awsFaults, quickCommands, [failedMove]];
+    operator.interruptChance = 0.4;
+    for (let step = 0; step < 4; step += 1) {
+      const [event, machine] = [random.pick(random.pick(kinds)), random.pick(machines)];
+      deployment.after(random.between(0, 60_000), () => {
+        world.log(`EVENT ${event.id} on ${machine.name}.`);
+        if (machine.up) event.begin(machine, deployment);
+      });
+      await advance(world, random.between(0, 60_000));
+      if (random.chance(0.25)) await operator.changeTiming();
+      else if (model.kind === 'cometbft') await operator.changeChainId();
+      else await operator.toggleKey(random.int(spareKeys.length));
+      await advance(world, random.between(0, 90_000));
+    }
+    operator.interruptChance = 0;
+    await advance(world, Math.max(0, deployment.busyUntilMs - deployment.nowMs));
+    // `baton status` advises this for as long as a guard has not followed.
+    await operator.environment.eventually(async () => {
+      expect((await operator.apply()).json.applied).toBe(false);
+      expect(world.lease().phase).toBe('HELD');
+      expect(await operator.environment.findSigners()).toEqual([deployment.holder.name]);
+    }, 90_000);
+    if (model.kind === 'ethereum') await expectKeysToVote(operator, deployment);
+  });
+});

@@ -1,0 +1,150 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import { apply } from '../../../../cli/operations/apply/apply.ts';
+import type { Context } from '../../../../cli/operations/context.ts';
+import { renewTerm } from '../../../../cli/operations/move/renew.ts';
+import { seal } from '../../../../cli/operations/seal/seal.ts';
+import type { ValidatorConfig } from '../../../../core/config/config.ts';
+import { BatonError } from '../../../../core/errors.ts';
+import { validator } from '../enrolment.ts';
+import { delayWrite } from '../operator/operator.ts';
+import { jo, robin } from '../operators.ts';
+import { advance } from '../unattended.ts';
+import { spareKeys } from './clients/ethereum.ts';
+import type { Deployment } from './deployment.ts';
+import { SimEnvironment } from './environment.ts';
+import { settle } from './simulate.ts';
+
+/** An operator who makes routine changes with the real commands. The installer is a model. */
+
+const attest = 'These keys are fresh deposits, and no other client has them.';
+const retryMs = 20_000;
+
+export class ChangingOperator {
+  readonly environment: SimEnvironment;
+  /** Of each `apply`, to be killed before one of its writes. */
+  interruptChance = 0;
+  readonly #deployment: Deployment;
+  #changes = 0;
+
+  constructor(deployment: Deployment) {
+    const { world } = deployment;
+    this.#deployment = deployment;
+    this.environment = new SimEnvironment(deployment);
+    // The checker compares each approval with the configuration of its time.
+    world.writeListeners.push(({ pk, after }) => {
+      if (pk !== itemKeys.config(validator) || !after) return;
+      world.validators[0].config = unmarshall(after)['config'] as ValidatorConfig;
+    });
+  }
+
+  get publicKeys(): string[] {
+    return (this.#deployment.file.validators[0]['chain'] as { publicKeys: string[] }).publicKeys;
+  }
+
+  async protect(): Promise<void> {
+    const { environment } = this;
+    await environment.watch();
+    await environment.handOver();
+    if (this.#deployment.hasLease) assert(await settle(this.#deployment));
+    else for (const node of environment.nodes) await environment.setMember('add', node);
+  }
+
+  #edit(section: string, fields: object): string {
+    const { file, world } = this.#deployment;
+    const [entry] = file.validators;
+    entry[section] = { ...(entry[section] as object), ...fields };
+    this.#changes += 1;
+    world.log(`EVENT the operator edits ${section}: ${JSON.stringify(fields).slice(-80)}`);
+    return this.environment.write('validators.yaml', JSON.stringify(file));
+  }
+
+  upgradeGuards(): void {
+    for (const machine of this.#deployment.machines.filter(({ hasOldGuard }) => hasOldGuard)) {
+      machine.hasOldGuard = false;
+      machine.restartGuard();
+    }
+  }
+
+  /** Repeats a command that fails, and upgrades the guards where it says so. */
+  #type<T>(command: (context: Context) => Promise<T>): Promise<T> {
+    const { world } = this.#deployment;
+    const read = (text: string): void => {
+      world.log(`> ${text.slice(0, 300)}`);
+      if (!text.includes('baton upgrade')) return;
+      this.#deployment.after(world.random.between(0, 30_000), () => this.upgradeGuards());
+    };
+    const run = async (context: Context): Promise<T> => {
+      world.scheduler.fileUsers += 1;
+      try {
+        return await command({ ...context, output: { ...context.output, progress: read } });
+      } catch (error) {
+        read(`${String(error)} ${error instanceof BatonError ? error.fix : ''}`);
+        throw error;
+      } finally {
+        world.scheduler.fileUsers -= 1;
+      }
+    };
+    return this.environment.eventually(() => this.environment.type(jo, run), retryMs);
+  }
+
+  apply(): ReturnType<typeof apply> {
+    const { world, folder } = this.#deployment;
+    return this.#type((context) => {
+      const killed = Promise.withResolvers<never>();
+      if (world.random.chance(this.interruptChance)) {
+        delayWrite(context, 1 + world.random.int(10), () => {
+          killed.reject(new Error('apply is interrupted'));
+          return new Promise(() => undefined);
+        });
+      }
+      const applying = apply(context, join(folder, 'validators.yaml'), { yes: true, attest });
+      return Promise.race([applying, killed.promise]);
+    });
+  }
+
+  /** Adds this spare key, or removes it if the validator has it. */
+  async toggleKey(index: number): ReturnType<typeof apply> {
+    const { secret, publicKey } = spareKeys[index] ?? assert.fail('no such key');
+    const others = this.publicKeys.filter((key) => key !== publicKey);
+    const isAdded = others.length === this.publicKeys.length;
+    const file = this.#edit('chain', { publicKeys: isAdded ? [...others, publicKey] : others });
+    if (isAdded) {
+      const keyFile = this.environment.write('added-key', secret);
+      // A recovery copy would need the real event loop.
+      const options = { add: true, file };
+      await this.#type((context) => seal(context, validator, keyFile, options));
+    }
+    return this.apply();
+  }
+
+  /** The chain halts for an upgrade, and continues as soon as the operator has applied its id. */
+  async changeChainId(): Promise<void> {
+    const { network, world } = this.#deployment;
+    const chainId = `hub-${this.#changes}`;
+    network.setChainId?.(null);
+    await advance(world, 10_000);
+    this.#edit('chain', { chainId });
+    await this.apply();
+    network.setChainId?.(chainId);
+  }
+
+  /** Another policy for outages and another lease, and then what `baton node add` does. */
+  async changeTiming(): Promise<void> {
+    const { world, machines } = this.#deployment;
+    const onControlPlaneLoss = world.random.pick(['hold', 'stop']);
+    this.#edit('policy', { onControlPlaneLoss });
+    this.#edit('timing', { leaseMs: world.random.pick([15_000, 20_000, 30_000]) });
+    await this.apply();
+    const { timing } = world.validators[0].config;
+    for (const machine of machines) {
+      machine.guardFile = { ...machine.guardFile, onControlPlaneLoss, timing };
+      machine.restartGuard();
+      await advance(world, 10_000);
+    }
+    const options = { reason: 'New timing.', wait: false };
+    await this.environment.type(robin, (context) => renewTerm(context, validator, options));
+  }
+}
