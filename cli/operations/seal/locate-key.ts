@@ -54,11 +54,10 @@ interface Report {
 const locateKeystores = async (
   host: SshHost,
   source: FileSource,
-  { config, files, paths, isKept }: Report,
+  { config, files, paths: keystores, isKept }: Report,
 ): Promise<KeyLocation | undefined> => {
   const keptFolder = findKeptFolder(config, files);
-  // Lodestar's cache is reported too. The report may list only some keys, but their folder has all.
-  const keystores = paths.filter((path) => !path.endsWith('.cache'));
+  // The report may list only some keys, but their folder has all.
   const keyFile = isKept ? keptFolder : findCommonPath(keystores);
   if (keyFile === undefined) return undefined;
   const configured = ethereumConfig(config.chain).publicKeys;
@@ -81,6 +80,34 @@ const locateKeystores = async (
   return { keyFile };
 };
 
+/** Groups the paths that share a folder other than a system's. */
+const groupByTree = (paths: readonly string[]): string[][] => {
+  const findFirstOfTree = (path: string) => paths.find((other) => findCommonPath([other, path]));
+  return [...Map.groupBy(paths, findFirstOfTree).values()];
+};
+
+/** eth-docker has every key twice: in its checkout, and with its password in a volume. */
+const locateInAnyTree = async (
+  host: SshHost,
+  source: FileSource,
+  report: Report,
+): Promise<KeyLocation | undefined> => {
+  // Lodestar's cache is reported too.
+  const keystores = report.paths.filter((path) => !path.endsWith('.cache'));
+  let withoutPassword: KeyLocation | undefined;
+  for (const paths of groupByTree(keystores)) {
+    const found = await locateKeystores(host, source, { ...report, paths }).catch(
+      (error: unknown) => {
+        if (isBadInput(error)) return undefined;
+        throw error;
+      },
+    );
+    if (found?.passwordFile !== undefined) return found;
+    withoutPassword ??= found;
+  }
+  return withoutPassword;
+};
+
 /**
  * @returns undefined unless the report and the machine leave no doubt. `seal` still compares the key.
  * @throws BatonError SetupFailed if the machine cannot be reached.
@@ -98,12 +125,7 @@ export const locateKey = async (
   if (!files || first === undefined) return undefined;
   if (config.chain.kind === 'ethereum') {
     const report = { config, files, paths, isKept };
-    return withRemoteFiles(host, (source) => locateKeystores(host, source, report)).catch(
-      (error: unknown) => {
-        if (isBadInput(error)) return undefined;
-        throw error;
-      },
-    );
+    return withRemoteFiles(host, (source) => locateInAnyTree(host, source, report));
   }
   if (findKeyFormat(config.chain)?.readFolder) {
     const folder = dirname(first);

@@ -145,6 +145,15 @@ describe('locateKey', () => {
     await expectLocatedAndSealed(holder, holder.report([holder.keyFiles[0] ?? '', other, cache]));
   });
 
+  test.each(['Prysm', 'Nimbus'] as const)(
+    "finds the keys of %s although eth-docker's checkout has a second set",
+    async (client) => {
+      const holder = await createKeyHolder(clientKeys[client]);
+      const imported = '/home/staker/eth-docker/.eth/validator_keys/keystore-0.json';
+      await expectLocatedAndSealed(holder, holder.report([imported, ...holder.keyFiles]));
+    },
+  );
+
   const option = '--wallet-password-file /T/unlock';
   test.each<[string, UnitLayout]>([
     ...Object.entries(readableLayouts).map(([name, toLayout]): [string, UnitLayout] => [
