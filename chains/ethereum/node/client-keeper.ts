@@ -49,13 +49,13 @@ export class ClientKeeper {
   }
 
   /** Runs until the signal aborts. */
-  async run(signal: AbortSignal, signer?: ServedKeys): Promise<void> {
-    const reload = signer && new KeyReload({ ...this.#options, monitor: this.#monitor, signer });
+  async run(signal: AbortSignal, signer: ServedKeys): Promise<void> {
+    const reload = new KeyReload({ ...this.#options, monitor: this.#monitor, signer });
     let isResumed = await reload
-      ?.mustStayStopped()
+      .mustStayStopped()
       .catch(logAndReturn('Checking the validator client', false));
     while (!signal.aborted) {
-      await reload?.poll().catch(logAndReturn('Restarting the client for its keys', undefined));
+      await reload.poll().catch(logAndReturn('Restarting the client for its keys', undefined));
       // A start is refused for as long as the client would load a key.
       isResumed ||= await this.#resume().then(
         () => true,
