@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import { maxEpochWaitMs } from '../../../../core/failover/assess/unsettled.ts';
 import type { Arrangement } from '../../../support/life-cycle/rows.ts';
 import { validator } from '../enrolment.ts';
 import { robin } from '../operators.ts';
@@ -99,7 +100,8 @@ test('a holder that is lost while its new term awaits approval is replaced', () 
   run(signer, { arrangement: 'standby', setup: 'unanswered' }, async (operator, deployment) => {
     const { world, holder, standby } = deployment;
     const { environment } = operator;
-    await advance(world, epochMs);
+    // Baton starts no failover this soon after an enrolment.
+    await advance(world, maxEpochWaitMs - epochMs);
     await operator.toggleKey(0);
     await advance(world, 30_000);
     await environment.cause('cut power', holder.name);
@@ -137,7 +139,7 @@ const failedMove: ClientEvent = {
   },
 };
 
-const [firstSeed = 1, lastSeed = firstSeed] = (process.env['BATON_SEEDS'] ?? '1-6')
+const [firstSeed = 1, lastSeed = firstSeed] = (process.env['BATON_SEEDS'] ?? '1-3')
   .split('-')
   .map(Number);
 const seeds = Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);

@@ -16,7 +16,8 @@ export const runChange = async (
   const addFault = (fault: string): void => void faults.push(`${name}: ${fault}`);
   let expectedTerm = await readTerm();
   const typeAndApprove = (line: string): Promise<unknown> => {
-    expectedTerm += 1;
+    // TakeTerm and Reinstate each raise it.
+    expectedTerm += 2;
     return Promise.all([operator.type(line), approve(life)]);
   };
   const holder = machines.find((machine) => machine.name === life.holder) ?? assert.fail();
