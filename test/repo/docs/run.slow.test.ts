@@ -179,6 +179,8 @@ const runnable = new Map(
     .filter((args) => !args.includes('--self-test'))
     // This needs a hosting provider. test/safety/sim/tests/rented.test.ts has one.
     .filter((args) => !args.includes('--cut-power'))
+    // These need sealed keys and their copies: test/integration/cli/{key-batches,seal-recovery}.test.ts.
+    .filter((args) => args[0] !== 'seal' || !args.some((arg) => /^--(add|identity)$/.test(arg)))
     // This format needs an Ethereum validator. set-ups.rig.test.ts has one.
     .filter((args) => !args.includes('eip3076'))
     .filter(
