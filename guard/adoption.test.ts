@@ -67,6 +67,13 @@ test('the next guard adopts it, and demotes it when it is fenced', () =>
     expect([harness.driver.open, harness.stored?.relinquished?.term]).toEqual([false, 2]);
   }));
 
+test('a guard with other timing adopts it too', () =>
+  withSecondGuard({ config: { ...hold, timing: { leaseMs: 20_000 } } }, async (harness) => {
+    await harness.during(10_000);
+    expect(harness.driver.log).toEqual(['key', 'ready']);
+    expect(harness.stored).toMatchObject({ leaseMs: 15_000, signing: true });
+  }));
+
 test.each<[string, Options, Partial<GuardHarness>?]>([
   ['a fence has begun', { lease: fencing() }],
   ['the key has moved', { lease: makeLease({ term: t(2), holder: birch }) }],
@@ -74,7 +81,6 @@ test.each<[string, Options, Partial<GuardHarness>?]>([
   ['the disk did not write the last report', { memory: new TestMemory(undefined) }],
   ['the table was restored', { home: { moved: true } }],
   ['the policy is now stop', { config: {} }],
-  ['the timing has changed', { config: { ...hold, timing: { leaseMs: 20_000 } } }],
   ['the client has its own key', { requireNoOwnKey: () => Promise.reject(new Error('it has')) }],
   ['the table does not respond', {}, { reachable: false }],
   ['the report cannot be written', {}, { writable: false }],

@@ -109,7 +109,7 @@ describe('opening', () => {
       expect(signs(harness)).toBe(true);
     });
   });
-  test('does not open in a term that was declared with other timing', async () => {
+  test('does not open in a term whose declared lease is too short for its timing', async () => {
     const stored: NodeReport = {
       validator: v,
       node: amber,
@@ -117,7 +117,7 @@ describe('opening', () => {
       writer: 'b'.repeat(32),
       armedTerm: t(1),
       armed: true,
-      leaseMs: 60_000,
+      leaseMs: 2_000,
       signing: false,
       floor: 1,
       synced: true,

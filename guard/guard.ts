@@ -15,6 +15,7 @@ import {
   type HoldStep,
 } from '../core/safety/right-to-sign.ts';
 import { durationMs } from '../core/safety/time.ts';
+import type { Timing } from '../core/safety/timing.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import type { GateState } from './companions/supervisor.ts';
 import { Gate } from './gate.ts';
@@ -63,7 +64,15 @@ export class Guard {
     this.#options = options;
     this.#hold = createHoldState(options.config.node, { relinquished: 0, highestTermSeen: 0 });
     this.#driver = options.driver(() => this.#maySignNow());
-    this.#pacer = new Pacer(options);
+    this.#pacer = new Pacer({
+      ...options,
+      config: {
+        node: options.config.node,
+        get timing(): Timing {
+          return options.reporter.timing;
+        },
+      },
+    });
     const log = (message: string): void => this.#log(message);
     this.#gate = new Gate(this.#driver, { ...options, log });
     this.#outage = new OutageWatch({
@@ -238,7 +247,7 @@ export class Guard {
     if (!reporter.canContinue(term)) throw new Error("this node's report does not confirm it");
     const sentMs = clock.monotonicMs();
     const lease = await readLease(timeout());
-    const { state, message } = onRead(this.#hold, { sentMs, lease }, config.timing);
+    const { state, message } = onRead(this.#hold, { sentMs, lease }, reporter.timing);
     if (!lease || state.term !== term) throw new Error(message);
     const { startingWatermark } = await checkOpening(this.#options, this.#driver, { term, lease });
     this.#driver.onAdopted?.(startingWatermark);
@@ -283,7 +292,7 @@ export class Guard {
   }
 
   async #cycle(signal: AbortSignal): Promise<void> {
-    const { clock, config } = this.#options;
+    const { clock, config, reporter } = this.#options;
     // The response may be as old as the request, so the deadline counts from here.
     const sentMs = clock.monotonicMs();
     const readSignal = AbortSignal.any([signal, clock.timeout(config.timing.readTimeoutMs)]);
@@ -293,10 +302,10 @@ export class Guard {
       if (signal.aborted) return;
       this.#readFailed = false;
       this.#readMs = clock.epochMs();
-      const step = onRead(this.#hold, { sentMs, lease }, config.timing);
+      const step = onRead(this.#hold, { sentMs, lease }, reporter.timing);
       if (step.action !== 'ignore') {
         if (lease?.term !== this.#pacer.lease?.term) this.#reconciler.onNewTerm();
-        this.#options.reporter.lease = lease;
+        reporter.lease = lease;
         this.#pacer.onLeaseRead(lease);
         this.#options.follower?.onRead({
           revision: `${lease?.holder} ${lease?.call}`,
@@ -317,7 +326,7 @@ export class Guard {
       // While the key is kept, the last read stays valid, so a restarted validator gets it back.
       if (this.#keptKey.term !== null && this.#hold.term === null) {
         const lastRead = { sentMs, lease: this.#pacer.lease };
-        this.#applyStep(onRead(this.#hold, lastRead, config.timing), signal);
+        this.#applyStep(onRead(this.#hold, lastRead, reporter.timing), signal);
       }
     }
   }

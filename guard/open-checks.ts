@@ -1,12 +1,13 @@
 import type { Driver } from '../chains/interface/node/driver.ts';
+import { buildDeclaration, fitTiming, type Declaration } from '../core/guard/declaration.ts';
 import { DistressError } from '../core/guard/distress.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { buildDeclaration, isDeclarationChanged, type GuardOptions } from './options.ts';
+import type { GuardOptions } from './options.ts';
 
 interface OpeningTerms {
-  readonly declaration: ReturnType<typeof buildDeclaration>;
+  readonly declaration: Declaration;
   readonly startingWatermark: Watermark;
 }
 
@@ -25,9 +26,9 @@ export const checkOpening = async (
   const { lastReport } = reporter;
   const declaration = buildDeclaration(term, config, { peers: peers?.peerIds, lastReport });
   if (lastReport?.armedTerm === term) {
-    if (isDeclarationChanged(lastReport, declaration)) {
+    if (fitTiming(config.timing, lastReport) === null) {
       throw refuse(
-        `the timing or the peers have changed since this node began term ${term}; switch over to begin a new term`,
+        `the timing does not fit into the lease of ${lastReport.leaseMs} ms with which this node began term ${term}. Begin a new term: baton switchover ${config.validator} --in-place`,
       );
     }
     if (driver.lostWatermark()) {

@@ -10,7 +10,7 @@ import { logAndReturn } from '../adapters/os/failure-log.ts';
 import type { IdentityFollower } from './identity-follower.ts';
 import type { Succession } from './machine/succession.ts';
 import type { Peers } from './peers/peers.ts';
-import type { Reporter, ReportFields } from './reporting/reporter.ts';
+import type { Reporter } from './reporting/reporter.ts';
 import type { ValidatorUnit } from './unit/validator-unit.ts';
 import type { Loop } from './machine/watchdog.ts';
 
@@ -61,22 +61,6 @@ export interface GuardOptions {
   readonly getHealthPauseMs?: (reportIntervalMs: DurationMs) => DurationMs;
 }
 
-/**
- * What a guard declares about itself for a whole term, before it opens the gate. A term that was
- * declared armed stays armed, so a change from `stop` to `hold` takes effect with the next one.
- */
-export const buildDeclaration = (
-  term: Term,
-  { onControlPlaneLoss, timing }: GuardConfig,
-  { peers, lastReport }: { peers: ReportFields['asks']; lastReport: NodeReport | undefined },
-) => ({
-  armedTerm: term,
-  armed: onControlPlaneLoss !== 'hold' || (lastReport?.armedTerm === term && lastReport.armed),
-  leaseMs: timing.leaseMs,
-  // An explicit undefined clears the peers of an earlier term.
-  asks: onControlPlaneLoss === 'ask' ? (peers ?? []) : undefined,
-});
-
 const maxHandoverBytes = 16_384;
 
 /**
@@ -95,12 +79,3 @@ export const readHandover = async (
     ? null
     : { term: handover.term, bytes: handover.bytes.toString('base64') };
 };
-
-/** True if the term was declared with other settings than this guard's. */
-export const isDeclarationChanged = (
-  lastReport: NodeReport,
-  declaration: ReturnType<typeof buildDeclaration>,
-): boolean =>
-  lastReport.armed !== declaration.armed ||
-  lastReport.leaseMs !== declaration.leaseMs ||
-  String(lastReport.asks) !== String(declaration.asks);

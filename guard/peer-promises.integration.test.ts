@@ -77,16 +77,6 @@ describe('a holder', () => {
       expect(harness.stored?.promised).toBe(undefined);
     });
   });
-  test('that declared other peers for this term does not open', async () => {
-    await withGuard(
-      { config, peers: new TestPeers(), stored: stored({ asks: [cedar] }) },
-      async (harness) => {
-        await harness.during(3_000);
-        expect(signs(harness)).toBe(false);
-        expect(harness.logLines.join()).toEqual(wording('GuardRefused'));
-      },
-    );
-  });
   test('that is cut off from the table keeps signing while all peers promise, and stops when they do not', async () => {
     const peers = new TestPeers();
     await withGuard({ config, peers }, async (harness) => {

@@ -1,6 +1,7 @@
 import type { Health } from '../../chains/interface/node/driver.ts';
 import { BatonError } from '../../core/errors.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
+import { fitTiming, hasArmedTerm } from '../../core/guard/declaration.ts';
 import { toDistressFields, type Distress } from '../../core/guard/distress.ts';
 import { maxReportIntervalMs } from '../../core/guard/pace.ts';
 import {
@@ -37,6 +38,7 @@ import {
 } from '../../core/safety/sole-writer.ts';
 import { findAbandonedTerm } from '../../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
+import type { Timing } from '../../core/safety/timing.ts';
 import { hasEnded, isFromThisDisk, isStatedEnded } from '../../core/safety/writer-record.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
@@ -145,9 +147,19 @@ export class Reporter {
     return this.#options.config.onControlPlaneLoss === 'hold' && this.lastReport?.armed === false;
   }
 
+  /** The file's timing, within the declared lease. `checkOpening` refuses a term that it cannot fit. */
+  get timing(): Timing {
+    const { timing } = this.#options.config;
+    return fitTiming(timing, this.lastReport) ?? timing;
+  }
+
   get #writerTiming(): WriterTiming {
-    const { timing, onControlPlaneLoss } = this.#options.config;
-    const timed = onControlPlaneLoss !== 'ask' && !this.isUnarmed;
+    const { lastReport, timing } = this;
+    // A copy of this machine takes over from a silent guard that has declared no peers.
+    const timed =
+      this.#options.config.onControlPlaneLoss === 'ask'
+        ? hasArmedTerm(lastReport) && lastReport?.asks === undefined
+        : !this.isUnarmed;
     return { leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed };
   }
 
