@@ -9,8 +9,9 @@ const otherKinds = '**/*.{slow,browser,prometheus,rig,package}.test.ts';
 /** One whole failover in the simulator. */
 const failover = ['test/safety/sim/tests/failover.test.ts'];
 
-/** These replace the logger or the clock for the whole process, so each needs its own. */
+/** These replace the logger, the clock or a module for the whole process, so each needs its own. */
 const isolated = [
+  'test/integration/accounts/node-add.test.ts',
   'test/safety/fuzz/fuzz.test.ts',
   'test/safety/sim/**/*.test.ts',
   'test/integration/cli/protect-disturbed.test.ts',

@@ -20,6 +20,7 @@ import { setUpNetwork } from '../adapters/os/network.ts';
 import { runHandCommand } from './hand-over/command.ts';
 import { runDiscovery } from './discovery/discover.ts';
 import { runListener } from './reporting/listener.ts';
+import { hashSettings } from './install/setting-hashes.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine/machine-facts.ts';
 import { isDrill, requireSafeMachine } from './machine/preflight.ts';
@@ -57,6 +58,7 @@ const main = async (): Promise<void> => {
     'check-unit': { type: 'string' },
     'stop-unit': { type: 'string' },
     'stop-companions': { type: 'string' },
+    'hash-settings': { type: 'boolean' },
     'plan-install': { type: 'string' },
     stop: { type: 'boolean' },
     'keep-running': { type: 'boolean' },
@@ -83,6 +85,10 @@ const main = async (): Promise<void> => {
   }
   const configFile = resolve(values.config ?? '/etc/baton/validator.json');
   const config = loadGuardConfig(configFile);
+  if (values['hash-settings']) {
+    process.stdout.write(`${hashSettings(config)}\n`);
+    return;
+  }
   if (values.hand !== undefined) {
     // A lost SSH connection closes the output, and must not leave a hand-over halfway.
     process.stdout.on('error', () => undefined);

@@ -11,6 +11,7 @@ import {
   guardFilePath,
   listPlaceholders,
   listSecretCommands,
+  sharedGuardFilePath,
   type GuardStack,
   type NodeSteps,
 } from '../../operations/draft/next-steps.ts';
@@ -56,6 +57,7 @@ interface Guards {
 }
 
 const listUndescribed = async (file: string, config: ValidatorConfig): Promise<NodeConfig[]> => {
+  if ((await readOptionalText(sharedGuardFilePath(file, config.id))) !== undefined) return [];
   const texts = await Promise.all(
     config.nodes.map(({ name }) => readOptionalText(guardFilePath(file, config.id, name))),
   );

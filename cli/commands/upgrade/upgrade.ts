@@ -1,3 +1,4 @@
+import { join, relative } from 'node:path';
 import { chainLabel } from '../../../core/config/config.ts';
 import { notEnrolledError } from '../../../core/config/monitored.ts';
 import { BatonError } from '../../../core/errors.ts';
@@ -14,6 +15,7 @@ import {
   requireInstalls,
   withStack,
 } from '../../operations/nodes/admin.ts';
+import { migrateGuardFiles } from '../../operations/nodes/migrate-files.ts';
 import { deploySite, describeSite, listSites } from '../../operations/nodes/sites.ts';
 import { setupFailed, pollUntil, runStep } from '../../operations/nodes/step.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -164,6 +166,11 @@ export const upgrade = async (
     validators.push(
       await roll(config, createRollActions(admin, config, { client, waitMs, isPrepared }), options),
     );
+    // Operators keep guards/ in the ejected folder, or where they run their commands.
+    for (const folder of new Set([relative('.', admin.ejected.folder), ''])) {
+      const lines = await migrateGuardFiles(join(folder, 'validators.yaml'), config);
+      for (const line of lines) context.output.progress(line);
+    }
   }
   return {
     lines: [

@@ -8,6 +8,9 @@ import { identifyNetwork } from '../../../core/config/networks.ts';
 
 export type GuardSettings = Record<string, unknown>;
 
+export const formatSettings = (settings: GuardSettings): string =>
+  `${JSON.stringify(settings, null, 2)}\n`;
+
 export const proposeUnit = (chain: ChainConfig): string | undefined => {
   const daemon = identifyNetwork(chain)?.daemon;
   return daemon === undefined ? undefined : `${daemon}.service`;

@@ -27,6 +27,9 @@ export interface GuardStack {
 export const guardFilePath = (out: string, validator: string, node: string): string =>
   join(dirname(out), 'guards', node, `${validator}.json`);
 
+export const sharedGuardFilePath = (out: string, validator: string): string =>
+  join(dirname(out), 'guards', `${validator}.json`);
+
 export interface Install extends InstallAnswers {
   readonly stack?: GuardStack | undefined;
 }
@@ -176,7 +179,7 @@ export const listSecretCommands = (
       : [],
   );
 
-const formatFileOption = (file: string): string =>
+export const formatFileOption = (file: string): string =>
   file === 'validators.yaml' ? '' : ` --file ${file}`;
 
 const listSetupCommands = (config: ValidatorConfig, path: Path): string[] => {

@@ -16,7 +16,13 @@ import { addToDraft, createDraft, type Draft } from '../draft/file.ts';
 import { readOptionalText, requireFree, writeAtomically } from '../../io/files.ts';
 import { createLookupDeps, type LookupDeps } from '../discovery/lookup.ts';
 import { resolveNetwork } from '../../../core/config/networks.ts';
-import { guardFilePath, type GuardStack, type NodeSteps } from '../draft/next-steps.ts';
+import { formatSettings, mergeSettings, type GuardSettings } from '../draft/guard-settings.ts';
+import {
+  guardFilePath,
+  sharedGuardFilePath,
+  type GuardStack,
+  type NodeSteps,
+} from '../draft/next-steps.ts';
 import { promptAnswers, type Entry, type Fleet } from './prompts.ts';
 import { summarize, type Summary } from './summary.ts';
 import { promptYesNo, type Terminal, withBackNavigation } from '../../io/prompt.ts';
@@ -54,6 +60,10 @@ const readAnswersFile = async (file: string): Promise<string> => {
   return text;
 };
 
+const readSettings = async (file: string): Promise<GuardSettings | undefined> =>
+  tryParseJson(z.record(z.string(), z.unknown()), (await readOptionalText(file)) ?? '') ??
+  undefined;
+
 export const readFleet = (text: string | undefined, out: string): Fleet => {
   const value = text === undefined ? undefined : parseYaml(text, out);
   const {
@@ -62,8 +72,9 @@ export const readFleet = (text: string | undefined, out: string): Fleet => {
     groups,
   } = text === undefined ? {} : parseDraftText(text, out);
   const readSibling: Fleet['readSibling'] = async ({ id, nodes }) => {
-    const guard = await readOptionalText(guardFilePath(out, id, nodes.at(-1)?.name ?? ''));
-    return tryParseJson(z.record(z.string(), z.unknown()), guard ?? '') ?? undefined;
+    const shared = await readSettings(sharedGuardFilePath(out, id));
+    const own = await readSettings(guardFilePath(out, id, nodes.at(-1)?.name ?? ''));
+    return shared ? mergeSettings(shared, own) : own;
   };
   const readEntry = (id: string): Entry =>
     (value as { validators: Entry[] }).validators[findEntryIndex(text ?? '', out, id)] as Entry;
@@ -104,7 +115,7 @@ const confirmDraft = (
 
 export const writeGuardFile = async (file: string, { guard }: NodeSteps): Promise<void> => {
   await mkdir(dirname(file), { recursive: true });
-  await writeAtomically(`${JSON.stringify(guard, null, 2)}\n`, file, 'anything');
+  await writeAtomically(formatSettings(guard), file, 'anything');
 };
 
 /**
@@ -117,13 +128,16 @@ const writeGuardFiles = async (
   { out, force }: InitOptions,
 ): Promise<string[]> => {
   const kept: string[] = [];
+  // A node that joins also gets the shared settings that no prompt asks for.
+  const isJoining = nodes.length < config.nodes.length;
+  const shared = isJoining ? await readSettings(sharedGuardFilePath(out, config.id)) : undefined;
   for (const steps of nodes) {
     const file = guardFilePath(out, config.id, steps.node);
     if (!force && (await readOptionalText(file)) !== undefined) {
       kept.push(`${file} already exists and was not changed.`);
       continue;
     }
-    await writeGuardFile(file, steps);
+    await writeGuardFile(file, { ...steps, guard: mergeSettings(shared ?? {}, steps.guard) });
   }
   return kept;
 };

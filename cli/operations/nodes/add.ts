@@ -1,19 +1,14 @@
-import { sha256Hex } from '../../../adapters/aws/deployment/install-bucket.ts';
 import type { FoundMachine } from '../../../adapters/aws/deployment/machine-setup.ts';
 import { withRetries } from '../../../adapters/aws/poll.ts';
 import { hasId } from '../../../core/config/draft.ts';
 import { siteName } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
-import {
-  awaitsHandOver,
-  describeKeyState,
-  getKeyState,
-} from '../../../core/failover/readiness/own-key.ts';
+import { describeKeyState, getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
-import { isEnded } from '../../../core/safety/lease.ts';
 import { type Context, requireYes } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
+import { renewTerm, type Renewal } from '../move/renew.ts';
 import type { SshHost } from '../ssh/host.ts';
 import {
   parseAccount,
@@ -23,10 +18,12 @@ import {
   requireInstalls,
 } from './admin.ts';
 import { wakeAgent, whenOnline, type RestartAgent } from './agents.ts';
-import { listChainDifferences } from './chain-differences.ts';
+import { withAppliedSettings } from './applied-settings.ts';
 import { chooseNodes, entryLabel, type NodeChoice, type NodeEntry, writeField } from './entries.ts';
-import { type GuardFile, readGuardFile } from './guard-file.ts';
-import { buildGuardJob, uploadFile, runJob } from './installer.ts';
+import { type GuardEntry, readGuardFile } from './guard-file.ts';
+import { describeCost, needsNewTerm } from './holder-change.ts';
+import { readStanding, startGuard } from './install-guard.ts';
+import { migrateGuardFiles } from './migrate-files.ts';
 import {
   addToRole,
   hasOwnRole,
@@ -35,8 +32,9 @@ import {
   requireRoomInRoles,
 } from './node-role.ts';
 import { registerMachine } from './register.ts';
+import { reviewNodeFiles } from './review-files.ts';
 import { deploySite, machineRole, describeSite, listSites } from './sites.ts';
-import { setupFailed, pollUntil, runStep } from './step.ts';
+import { runStep } from './step.ts';
 import type { CommandResult, JsonOutput } from '../../io/output.ts';
 import type { nodeJson } from './json.ts';
 
@@ -49,11 +47,6 @@ export interface AddOptions extends AdminOptions, NodeChoice {
   /** With it, a machine outside EC2 is registered through SSH. */
   readonly openHost?: (node: string) => SshHost;
 }
-
-type NewNode = NodeEntry & { readonly guard: GuardFile };
-
-/** A new role takes a while to propagate, and a standby reports only twice a minute. */
-const reportMs = 120_000;
 
 /** @throws BatonError ConfigInvalid. */
 export const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine> => {
@@ -121,78 +114,13 @@ const createNodeRole = async (admin: Admin, entry: NodeEntry, file: string): Pro
   await writeField(file, entry, 'principal', getNodeRole(admin, entry.node).principal);
 };
 
-const installGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promise<void> => {
-  const { node, guard } = entry;
-  const { ejected } = admin;
-  const stackSettings = {
-    node: node.id,
-    region: admin.home.region,
-    table: admin.table.table,
-    keyId: admin.stack.outputs['CustodyKeyArn'],
-    build: ejected.build,
-  };
-  const role = hasOwnRole(admin, node) ? {} : { role: getNodeRole(admin, node).role };
-  const config = Buffer.from(
-    `${JSON.stringify({ ...guard, ...stackSettings, ...role }, null, 2)}\n`,
-  );
-  const installed = await runJob(admin, entry, { act: 'look', unit: guard.unit });
-  const { id } = entry.config;
-  const lease = await admin.lease.read(id);
-  // While the lease names a signer, a validator with a key of its own would be a second one.
-  const binds = stop || (lease !== undefined && !isEnded(lease));
-  const isCurrent =
-    installed.release === ejected.release &&
-    installed.config === sha256Hex(config) &&
-    installed.guard === 'active';
-  const isPending = awaitsHandOver(await admin.records.readReport(id, node.id));
-  if (isCurrent && !(stop && isPending)) return;
-  if (!stop && lease?.holder === node.id && installed.guard === 'active') {
-    throw new BatonError(
-      'StillInUse',
-      `${entryLabel(entry)} is the holder, and a new guard interrupts its signing`,
-      { fix: `baton switchover ${id}, or add --stop` },
-    );
-  }
-  const mayStop = stop || installed.guard !== 'active';
-  await runJob(admin, entry, {
-    ...(await buildGuardJob(admin, installed)),
-    ...(await uploadFile(admin, 'config', config)),
-    unit: guard.unit,
-    stop: mayStop ? 'yes' : 'no',
-    bind: binds ? 'yes' : 'no',
-  });
-};
-
-const startGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promise<void> => {
-  const { config, node } = entry;
-  const label = entryLabel(entry);
-  const readReport = () => withRetries(admin, () => admin.records.readReport(config.id, node.id));
-  const earlier = await readReport();
-  await runStep(admin, `${label}: 3/4 installing the guard`, () =>
-    installGuard(admin, entry, stop),
-  );
-  const before = await readReport();
-  const isNew = (report: typeof before): boolean =>
-    report?.writer !== earlier?.writer || report?.sequence !== before?.sequence;
-  if (
-    isNew(
-      await runStep(admin, `${label}: 4/4 waiting for the guard's first report`, () =>
-        pollUntil(admin, reportMs, readReport, isNew),
-      ),
-    )
-  ) {
-    return;
-  }
-  throw setupFailed(
-    `${label}: its guard runs, but no report arrives`,
-    `The node must reach STS, DynamoDB and KMS in ${admin.home.region}. On the node, run: journalctl -u baton-guard@${config.id}.`,
-  );
-};
-
-/** Every machine gets its role first, so that the waits for their SSM agents overlap. */
+/**
+ * Every machine gets its role first, so that the waits for their SSM agents overlap. Nodes that sign
+ * come last, so that bad settings fail on a standby.
+ */
 export const setUpNodes = async (
   admin: Admin,
-  entries: readonly NewNode[],
+  entries: readonly GuardEntry[],
   { file, stop = false, restartAgent }: Pick<AddOptions, 'file' | 'stop' | 'restartAgent'>,
 ): Promise<void> => {
   // One machine may serve several validators, and EC2 shows a new profile only after a while.
@@ -215,11 +143,45 @@ export const setUpNodes = async (
       createNodeRole(admin, entry, file),
     );
   }
-  for await (const entry of whenOnline(admin, entries)) await startGuard(admin, entry, stop);
+  const signers: GuardEntry[] = [];
+  for await (const entry of whenOnline(admin, entries)) {
+    const { lease, report } = await readStanding(admin, entry);
+    if (lease ? lease.holder === entry.node.id : report?.signing) signers.push(entry);
+    else await startGuard(admin, entry, stop);
+  }
+  for (const entry of signers) await startGuard(admin, entry, stop);
+};
+
+const migrateFiles = async (
+  { output }: Admin,
+  entries: readonly NodeEntry[],
+  file: string,
+): Promise<void> => {
+  for (const [config, group] of Map.groupBy(entries, (entry) => entry.config)) {
+    const names = group.map(({ node }) => node.name);
+    for (const line of await migrateGuardFiles(file, config, names)) output.progress(line);
+  }
+};
+
+/** Stops at the first that fails, so that a bad setting interrupts only one validator. */
+const renewTerms = async (
+  admin: Admin,
+  entries: readonly GuardEntry[],
+  wait: boolean,
+): Promise<Renewal[]> => {
+  const renewals: Renewal[] = [];
+  for (const entry of entries) {
+    if (!needsNewTerm(entry, await readStanding(admin, entry))) continue;
+    const reason = 'The timing or the policy for outages has changed.';
+    const renewal = await renewTerm(admin, entry.config.id, { reason, wait });
+    renewals.push(renewal);
+    if (renewal.hasFailed) break;
+  }
+  return renewals;
 };
 
 /** Only the operator knows whether a running node other than the holder really is a standby. */
-const describeOwnKey = async (admin: Admin, entry: NewNode): Promise<string[]> => {
+const describeOwnKey = async (admin: Admin, entry: GuardEntry): Promise<string[]> => {
   const { config, node, guard } = entry;
   const report = await withRetries(admin, () => admin.records.readReport(config.id, node.id));
   const state = getKeyState(report);
@@ -240,8 +202,8 @@ const describeOwnKey = async (admin: Admin, entry: NewNode): Promise<string[]> =
 };
 
 /**
- * `baton node add`: gives machines a role, a tag and a guard. They get no key: a custodian seals
- * and applies afterwards.
+ * `baton node add`: gives machines a role, a tag and a guard with the current settings. They get
+ * no key: a custodian seals and applies afterwards.
  */
 export const addNodes = async (
   context: Context,
@@ -249,7 +211,8 @@ export const addNodes = async (
   options: AddOptions,
 ): Promise<CommandResult<typeof nodeJson>> => {
   const { file } = options;
-  const entries = (await chooseNodes(names, options)).map((entry) => ({
+  const applied = await withAppliedSettings(context, await chooseNodes(names, options), file);
+  const entries = applied.entries.map((entry) => ({
     ...entry,
     guard: readGuardFile(file, entry),
   }));
@@ -265,19 +228,16 @@ export const addNodes = async (
     requireRoomInRoles(admin, entries),
   );
   for (const line of plan) context.output.progress(`+ ${line}`);
-  for (const entry of entries) {
-    const fields = listChainDifferences(entry.config, entry.guard['chain']);
-    if (fields.length === 0) continue;
-    context.output.progress(
-      `! ${entryLabel(entry)}: its guard's file differs from ${file} in ${fields.join(', ')}. ` +
-        'The guard accepts only the key that its own file names. Correct the guard file, unless this node still holds the key from before a key change.',
-    );
+  const warnings = entries.flatMap((entry) => reviewNodeFiles(file, entry));
+  for (const entry of entries.filter(({ node }) => hasId(node))) {
+    warnings.push(...describeCost(entry, await readStanding(admin, entry)));
   }
+  for (const line of new Set(warnings)) context.output.progress(line);
   await (options.confirm?.() ?? requireYes(context, options.yes, 'Continue?'));
 
   for (const site of sites) await deploySite(admin, site);
   const nodes: JsonOutput<typeof nodeJson>['nodes'][number][] = [];
-  const registered: NewNode[] = [];
+  const registered: GuardEntry[] = [];
   for (const entry of entries) {
     const { config, node } = entry;
     const register = () => registerMachine(admin, entry, options.openHost?.(node.name));
@@ -299,8 +259,9 @@ export const addNodes = async (
   }
   await setUpNodes(admin, registered, options);
   const notes = await Promise.all(registered.map((entry) => describeOwnKey(admin, entry)));
-  const needsRegistration = nodes.some(({ register }) => register !== null);
-  return {
+  await migrateFiles(admin, registered, file);
+  const renewals = await renewTerms(admin, registered, !options.yes);
+  const result = {
     lines: [
       ...nodes.flatMap(({ validator, name, register }) =>
         register === null
@@ -311,14 +272,20 @@ export const addNodes = async (
             ],
       ),
       ...notes.flat(),
+      ...renewals.flatMap(({ lines }) => lines),
     ],
-    next: needsRegistration
-      ? 'run the same command again'
-      : {
-          action: `baton apply ${file}   (add --prepare if the key is not sealed yet)`,
-          qualifier: 'as custodian',
-        },
     json: { nodes },
-    exitCode: needsRegistration ? exitCodes.handedOver : exitCodes.done,
+  };
+  if (nodes.some(({ register }) => register !== null)) {
+    return { ...result, next: 'run the same command again', exitCode: exitCodes.handedOver };
+  }
+  const apply = {
+    action: `baton apply ${file}   (add --prepare if the key is not sealed yet)`,
+    qualifier: 'as custodian',
+  };
+  return {
+    ...result,
+    next: renewals.findLast(({ next }) => next)?.next ?? (applied.needsApply ? apply : null),
+    exitCode: renewals.some(({ hasFailed }) => hasFailed) ? exitCodes.notReached : exitCodes.done,
   };
 };

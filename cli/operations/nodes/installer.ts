@@ -19,6 +19,8 @@ const installed = z.object({
   /** Checksums of the guard and of its configuration. */
   release: text,
   config: text,
+  /** A hash of each setting, if the job asks. An older document or guard has none. */
+  settings: z.string().max(4_000).optional(),
   /** systemd's states of the guard and of the validator. */
   guard: text,
   unit: text,

@@ -119,8 +119,8 @@ const capacity: Rule = ({ path, after }, config) => {
   );
 };
 
-const timingConsequence =
-  'The stack uses this value at once. Change it in each guard file too (docs/reference/validators.md#timing).';
+const formatInstallAdvice = ({ id }: ValidatorConfig): string =>
+  `To give the guards an applied change: baton node add --all --validator ${id}`;
 
 const rules: readonly (readonly [RegExp, Rule])[] = [
   [/^policy\.evidence$/, evidence],
@@ -136,13 +136,13 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
   [/^policy\.assumptions\./, () => risky('Key releases depend on this assumption.')],
   [
     /^policy\.onControlPlaneLoss$/,
-    ({ after }) =>
+    ({ after }, config) =>
       after === '"hold"'
         ? risky(
-            'A guard keeps signing when it cannot read the lease, so its silence never counts as proof. Each guard’s file must have the same policy.',
+            `A guard keeps signing when it cannot read the lease, so its silence never counts as proof. ${formatInstallAdvice(config)}`,
           )
         : plain(
-            'A guard stops by itself when it cannot read the lease. Each guard’s file must have the same policy.',
+            `A guard stops by itself when it cannot read the lease. ${formatInstallAdvice(config)}`,
           ),
   ],
   [
@@ -227,8 +227,9 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
   ],
   [
     /^timing\.(leaseMs|drift|marginMs|stopMs|pollMs|readTimeoutMs)$/,
-    () => risky(timingConsequence),
+    (_, config) => risky(`The stack uses this value at once. ${formatInstallAdvice(config)}`),
   ],
+  [/^timing\.(movingPollMs|promiseMs)$/, (_, config) => plain(formatInstallAdvice(config))],
 ];
 
 /** @returns null if there is nothing to add to the values. */

@@ -1,17 +1,19 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { IAMClient } from '@aws-sdk/client-iam';
 import { SSMClient } from '@aws-sdk/client-ssm';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { MachineSetup } from '../../../adapters/aws/deployment/machine-setup.ts';
 import { Command } from '../../../adapters/aws/fencing/ssm-command.ts';
 import { Stacks } from '../../../adapters/aws/deployment/stacks.ts';
-import { setUpNodes } from '../../../cli/operations/nodes/add.ts';
-import type { Admin, AdminSite } from '../../../cli/operations/nodes/admin.ts';
+import { mergeSettings, type GuardSettings } from '../../../cli/operations/draft/guard-settings.ts';
+import { renewTerm } from '../../../cli/operations/move/renew.ts';
+import { addNodes, setUpNodes } from '../../../cli/operations/nodes/add.ts';
+import { connectAdmin, type Admin, type AdminSite } from '../../../cli/operations/nodes/admin.ts';
 import { chooseNodes, type NodeEntry } from '../../../cli/operations/nodes/entries.ts';
 import {
   addToRole,
@@ -20,19 +22,24 @@ import {
 } from '../../../cli/operations/nodes/node-role.ts';
 import { deploySite, machineRole } from '../../../cli/operations/nodes/sites.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
+import { parseGuardConfig } from '../../../guard/config/config.ts';
+import { hashSettings } from '../../../guard/install/setting-hashes.ts';
 import { localEc2 } from '../../../local/aws/ec2.ts';
 import { type Call, rootArn, ServiceError, startAwsServer } from '../../../local/aws/server.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
 import { LocalSsm, readDocument } from '../../../local/aws/ssm.ts';
 import { stackPolls, throttlePolls } from '../../../local/aws/throttle.ts';
 import type { LocalMachine, Machines } from '../../../local/machines.ts';
-import { yaml } from '../../support/core.ts';
+import { makeLease, makeReport, yaml } from '../../support/core.ts';
 import { SkippingClock } from '../../support/skipping-clock.ts';
 import { wording } from '../../support/message-matchers.ts';
 import { CloudFormation } from './cloudformation.ts';
 import { Inventory } from './inventory.ts';
 
 /** The steps of `baton node add` on two EC2 instances without a role, in virtual time. */
+
+vi.mock('../../../cli/operations/nodes/admin.ts', { spy: true });
+vi.mock('../../../cli/operations/move/renew.ts', { spy: true });
 
 const amber = 'i-0a11ce0000000001';
 const birch = 'i-0b0b000000000002';
@@ -43,6 +50,8 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
   const clock = new SkippingClock();
   const lines: string[] = [];
   const installedAtMs = new Map<string, number>();
+  const installs: { id: string; text: string }[] = [];
+  let uploaded = '';
   const unreachable = new Set<string>();
   const cloudFormation = new CloudFormation(undefined, clock);
   const inventory = new Inventory(() => cloudFormation.live(), clock);
@@ -54,9 +63,15 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
     run: async (_, { SSM_Nonce: nonce, SSM_Job: job = '' }) => {
       if (Buffer.from(job, 'base64url').includes('act=guard')) {
         installedAtMs.set(id, clock.monotonicMs());
+        installs.push({ id, text: uploaded });
       }
       const absent = ['release', 'config', 'guard', 'unit', 'clientVersion', 'clientMark'];
       const fields = Object.fromEntries(absent.map((name) => [name, '']));
+      const text = installs.findLast((install) => install.id === id)?.text;
+      if (text?.includes('"validator"')) {
+        const settings = hashSettings(parseGuardConfig(text, id));
+        Object.assign(fields, { release: 'new', guard: 'active', settings });
+      }
       const stdout = JSON.stringify({ nonce, arch: 'x86_64', hasNode: true, ...fields });
       return { exitCode: 0, stdout, stderr: '' };
     },
@@ -107,11 +122,23 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
       outputs: {
         NodePolicyArn: `arn:aws:iam::${homeSite.account}:policy/node`,
         ValidatorsPerMachine: '16',
+        CustodyKeyArn: 'key',
+        InstallBucketName: 'bucket',
       },
     },
     table: { table: 'baton' },
-    ejected: { folder: infra, release: 'new', guardArchive: async () => Buffer.from('guard') },
-    bucket: { publish: async () => ({ url: 'url', sum: 'sum' }) },
+    ejected: {
+      folder: infra,
+      release: 'new',
+      build: 'b1',
+      guardArchive: async () => Buffer.from('guard'),
+    },
+    bucket: {
+      publish: async (bytes: Buffer) => {
+        uploaded = String(bytes);
+        return { url: 'url', sum: 'sum' };
+      },
+    },
     lease: { read: async () => undefined },
     records: {
       readReport: async (_: string, id: string) =>
@@ -144,7 +171,19 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
       config: { ...entry.config, id: validatorId.parse(`hub-${index + 1}`) },
     }));
   };
-  return { add, listEntries, admin, site, clock, lines, inventory, unreachable, getMinute };
+  return {
+    add,
+    listEntries,
+    admin,
+    site,
+    clock,
+    lines,
+    inventory,
+    unreachable,
+    getMinute,
+    file,
+    installs,
+  };
 };
 
 test('agents that sleep for 30 minutes are awaited together, after the restart command is shown', async () => {
@@ -267,3 +306,83 @@ test.each(['DescribeStacks', 'DescribeInstanceInformation'])(
     expect(clock.monotonicMs()).toBeLessThan(minuteMs / 2);
   },
 );
+
+interface Change {
+  /** To the shared guard file. */
+  readonly guard?: GuardSettings;
+  /** To the stored configuration. */
+  readonly applied?: GuardSettings;
+  readonly phase?: 'FENCING';
+  readonly release?: string;
+  readonly breaksStandby?: boolean;
+  readonly failsRenewal?: boolean;
+  readonly stop?: boolean;
+}
+
+const listen = { listen: 9_751 };
+const otherUnit = { unit: 'other.service' };
+const hold = { policy: { onControlPlaneLoss: 'hold' } };
+const slowStop = { timing: { leaseMs: 60_000, stopMs: 30_000 } };
+const both = [birch, amber];
+
+test.each<[Change, string[], number | string, number]>([
+  [{}, [], 0, 0],
+  [{ applied: { timing: { coolDownMs: 1 } } }, [], 0, 0],
+  [{ guard: listen }, both, 0, 0],
+  [{ applied: { timing: { pollMs: 2_000 } } }, both, 0, 0],
+  [{ applied: { timing: { leaseMs: 30_000 } } }, both, 0, 1],
+  [{ applied: hold }, both, 0, 1],
+  [{ applied: hold, failsRenewal: true }, both, 6, 1],
+  [{ applied: slowStop }, [birch], 'StillInUse', 0],
+  [{ applied: slowStop, stop: true }, both, 0, 1],
+  [{ guard: otherUnit }, [birch], 'StillInUse', 0],
+  [{ guard: otherUnit, stop: true }, both, 0, 0],
+  [{ release: 'newer' }, [birch], 'StillInUse', 0],
+  [{ guard: listen, phase: 'FENCING' }, [birch], 'StillInUse', 0],
+  [{ guard: listen, breaksStandby: true }, [birch], 'SetupFailed', 0],
+  [{ guard: { listen: 80 } }, [], 'ConfigInvalid', 0],
+])('while amber signs, %j installs %j and ends with %s', async (change, order, end, renewals) => {
+  const { admin, clock, inventory, file, installs } = await setUp();
+  const [{ config, node }] = (await chooseNodes(['amber'], { file })) as [NodeEntry];
+  for (const id of both) inventory.restartsAgent.add(id);
+  mkdirSync(join(dirname(file), 'guards'));
+  vi.mocked(connectAdmin).mockResolvedValue(admin);
+  const hasFailed = change.failsRenewal === true;
+  vi.mocked(renewTerm).mockReset().mockResolvedValue({ lines: [], hasFailed });
+  const run = async ({
+    guard,
+    applied,
+    phase,
+    release = 'new',
+    breaksStandby,
+    stop = false,
+  }: Change) => {
+    const shared = {
+      chain: { socket: 'unix:///run/gaiad/privval.sock', rpc: 'http://127.0.0.1:26657' },
+      unit: 'gaiad.service',
+      paths: { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' },
+    };
+    writeFileSync(
+      join(dirname(file), 'guards/hub-1.json'),
+      JSON.stringify({ ...shared, ...guard }),
+    );
+    Object.assign(admin.ejected, { release });
+    Object.assign(admin.lease, {
+      read: async () => ({ ...makeLease({ holder: node.id }), ...(phase && { phase }) }),
+    });
+    Object.assign(admin.records, {
+      readConfig: async () => ({ config: mergeSettings({ ...config }, applied) }),
+      readReport: async (_: string, id: string) =>
+        makeReport({
+          sequence: Math.floor(clock.monotonicMs()),
+          signing: id === amber,
+          synced: !(breaksStandby && installs.length > both.length),
+        }),
+    });
+    return (await addNodes(admin, [], { file, all: true, yes: true, stop })).exitCode;
+  };
+  await run({});
+  expect(await run(change).catch(({ code }: { code: string }) => code)).toBe(end);
+  expect(installs.slice(both.length).map(({ id }) => id)).toEqual(order);
+  expect(renewTerm).toHaveBeenCalledTimes(renewals);
+});

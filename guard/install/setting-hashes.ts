@@ -1,0 +1,49 @@
+import { hashJson } from '../../core/canonical.ts';
+import { isRecord } from '../../core/config/chain-rules.ts';
+import type { Timing } from '../../core/safety/timing.ts';
+import type { GuardConfig } from '../config/config.ts';
+
+/** Tells `baton node add` which settings it would change. The values may be long or secret. */
+
+/** Only the stack uses the other durations. */
+const guardTiming: readonly (keyof Timing)[] = [
+  'pollMs',
+  'movingPollMs',
+  'readTimeoutMs',
+  'stopMs',
+  'marginMs',
+  'leaseMs',
+  'promiseMs',
+  'drift',
+];
+
+export const pickGuardTiming = (timing: Timing): Partial<Timing> =>
+  Object.fromEntries(guardTiming.map((field) => [field, timing[field]]));
+
+/** The order of the keys means nothing. */
+export const hashSetting = (field: string, value: unknown): string =>
+  hashJson([field === 'publicKeys' && Array.isArray(value) ? value.toSorted() : value]).slice(
+    0,
+    16,
+  );
+
+const listHashes = (settings: Record<string, unknown>, prefix = ''): string[] =>
+  Object.entries(settings).flatMap(([field, value]) => {
+    if (value === undefined) return [];
+    return isRecord(value) && ['chain', 'keymanager'].includes(field)
+      ? listHashes(value, `${prefix}${field}.`)
+      : `${prefix}${field}:${hashSetting(field, value)}`;
+  });
+
+/** `NAME:HASH` for each setting, separated by commas. */
+export const hashSettings = (config: GuardConfig): string =>
+  listHashes({ ...config, timing: pickGuardTiming(config.timing) }).join();
+
+export const listChangedSettings = (hashes: string, config: GuardConfig): string[] => {
+  const before = hashes.split(',');
+  const after = hashSettings(config).split(',');
+  const changed = [...before, ...after].filter(
+    (entry) => before.includes(entry) !== after.includes(entry),
+  );
+  return [...new Set(changed.map((entry) => entry.replace(/:.*/, '')))];
+};
