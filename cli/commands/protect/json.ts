@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { text, validator } from '../../io/json-fields.ts';
+import { findingJson } from '../../operations/checks/json.ts';
 
 export const phaseNames = [
   'describe',
@@ -22,6 +23,8 @@ export const protectJson = z.object({
   ),
   message: text,
   next: text.nullable(),
+  /** At the end: the doctor's rows that are `fail` or `unknown`, if there are any. */
+  problems: z.array(findingJson).optional(),
   /** Set while the validator is down for its hand-over. */
   down: z.literal(true).optional(),
 });

@@ -73,7 +73,8 @@ const toPausedResult = (setup: Setup, doneCount: number, pause: Pause): Result =
 
 const toFinishedResult = async (setup: Setup): Promise<Result> => {
   const { id, nodes } = await readConfig(setup);
-  const { message, lines, next, exitCode } = await readVerdict(setup);
+  const { message, checks, lines, next, exitCode } = await readVerdict(setup);
+  const problems = checks.filter(({ state }) => state === 'fail' || state === 'unknown');
   const finished = phaseNames.map((name) => ({
     name,
     done: true,
@@ -82,7 +83,14 @@ const toFinishedResult = async (setup: Setup): Promise<Result> => {
   return {
     lines,
     next,
-    json: { validator: id, done: true, phases: finished, message, next: null },
+    json: {
+      validator: id,
+      done: true,
+      phases: finished,
+      message,
+      next: null,
+      ...(problems.length > 0 && { problems }),
+    },
     exitCode,
   };
 };

@@ -11,6 +11,7 @@ import { getRecoveryFiles, listRecoveryCopies } from './recovery.ts';
 
 interface Verdict {
   readonly message: string;
+  readonly checks: readonly Finding[];
   readonly lines: readonly string[];
   readonly next: string | null;
   readonly exitCode: number;
@@ -45,5 +46,5 @@ export const readVerdict = async (setup: Setup): Promise<Verdict> => {
   const next = checks.some(({ state }) => state === 'unknown')
     ? `If your AWS sign-in has expired or the connection was lost, restore it, and check again: ${formatRerun(setup)}`
     : null;
-  return { message, lines, next, exitCode: exitCodeByState[findWorstState(checks)] };
+  return { message, checks, lines, next, exitCode: exitCodeByState[findWorstState(checks)] };
 };
