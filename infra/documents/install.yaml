@@ -153,9 +153,10 @@ mainSteps:
           if grep -qs act=verify "$home/current/install.sh"; then
             sh "$home/current/install.sh" --validator "$SSM_Validator" --unit "$unit" --verify >/dev/null 2>&1 || release=incomplete
           fi
-          version='' mark=''
+          version='' mark='' settings=''
+          [ "$(job settings)" != yes ] || settings=$("$home/current/run" --config "$config" --hash-settings 2>/dev/null | tr -cd '[:alnum:].:,')
           [ -z "$client" ] || version=$(client_version)
           [ ! -f "$home/client" ] || mark=$(tr -cd 'a-f0-9' <"$home/client")
-          printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"release":"%s","config":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","warning":"%s","ok":true}\n' \
-            "$SSM_Nonce" "$(uname -m)" "$has_node" "$release" "$(sum_of "$config")" \
+          printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"release":"%s","config":"%s","settings":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","warning":"%s","ok":true}\n' \
+            "$SSM_Nonce" "$(uname -m)" "$has_node" "$release" "$(sum_of "$config")" "$settings" \
             "$(state_of "baton-guard@$SSM_Validator.service")" "$(state_of "$unit")" "$version" "$mark" "$warning"

@@ -28,6 +28,7 @@ import { setStackParameter } from './stack-parameter.ts';
 import { hasUnboundStandby, prepareStandbys } from './standby-clients.ts';
 import { requireSupported } from './supported.ts';
 import { Survey } from './survey.ts';
+import { migrateGuardFiles } from '../../operations/nodes/migrate-files.ts';
 
 /** The phases in which the validator keeps signing with its own key, and Baton has none. */
 
@@ -88,6 +89,10 @@ export const addPhase: Phase = {
     const result = await addNodes(context, [], options);
     // On success its lines advise on steps that the next phases take.
     if (result.exitCode !== exitCodes.done) reportResult(setup, result);
+    // A script may still read the complete files.
+    if (answers) return;
+    const [summary] = await migrateGuardFiles(options.file, await readFileConfig(setup));
+    if (summary) context.output.progress(summary);
   },
 };
 

@@ -23,7 +23,6 @@ import { chooseNodes, entryLabel, type NodeChoice, type NodeEntry, writeField } 
 import { type GuardEntry, readGuardFile } from './guard-file.ts';
 import { describeCost, needsNewTerm } from './holder-change.ts';
 import { readStanding, startGuard } from './install-guard.ts';
-import { migrateGuardFiles } from './migrate-files.ts';
 import {
   addToRole,
   hasOwnRole,
@@ -152,17 +151,6 @@ export const setUpNodes = async (
   for (const entry of signers) await startGuard(admin, entry, stop);
 };
 
-const migrateFiles = async (
-  { output }: Admin,
-  entries: readonly NodeEntry[],
-  file: string,
-): Promise<void> => {
-  for (const [config, group] of Map.groupBy(entries, (entry) => entry.config)) {
-    const names = group.map(({ node }) => node.name);
-    for (const line of await migrateGuardFiles(file, config, names)) output.progress(line);
-  }
-};
-
 /** Stops at the first that fails, so that a bad setting interrupts only one validator. */
 const renewTerms = async (
   admin: Admin,
@@ -259,7 +247,6 @@ export const addNodes = async (
   }
   await setUpNodes(admin, registered, options);
   const notes = await Promise.all(registered.map((entry) => describeOwnKey(admin, entry)));
-  await migrateFiles(admin, registered, file);
   const renewals = await renewTerms(admin, registered, !options.yes);
   const result = {
     lines: [

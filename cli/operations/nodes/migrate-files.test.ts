@@ -66,14 +66,16 @@ test.each<[string, GuardSettings, GuardSettings, number]>([
   ['the default policy', { onControlPlaneLoss: undefined }, { onControlPlaneLoss: 'stop' }, 1],
   ['the default timing', { timing: undefined }, { timing: { leaseMs: 15_000 } }, 1],
 ])('a file that differs in %s keeps its meaning', async (_, changes, kept, warnings) => {
-  const { file, read, readGuards, review } = setUp(changes);
+  const { file, read, write, readGuards, review } = setUp(changes);
   const before = readGuards().map(hashSettings);
-  for (const name of ['amber', 'birch']) {
-    expect(read(name)).toContain('"validator"');
-    await migrateGuardFiles(file, config, [name]);
-    expect(readGuards().map(hashSettings)).toEqual(before);
-    expect(review()).toHaveLength(warnings);
-  }
+  const complete = read('birch');
+  await migrateGuardFiles(file, config);
+  // As if it had been interrupted.
+  write('birch', complete);
+  expect(readGuards().map(hashSettings)).toEqual(before);
+  await migrateGuardFiles(file, config);
+  expect(readGuards().map(hashSettings)).toEqual(before);
+  expect(review()).toHaveLength(warnings);
   expect(JSON.parse(read('birch'))).toEqual(kept);
   expect(await migrateGuardFiles(file, config)).toEqual([]);
 });
@@ -112,8 +114,8 @@ test.each<[string, (files: ReturnType<typeof setUp>) => void]>([
   const files = setUp();
   change(files);
   const before = files.read('birch');
-  const lines = await migrateGuardFiles(files.file, config, ['birch']);
-  expect(lines.map((line) => line[0])).toEqual(['!']);
+  const lines = await migrateGuardFiles(files.file, config);
+  expect(lines.map((line) => line[0])).toContain('!');
   expect(files.read('birch')).toBe(before);
 });
 

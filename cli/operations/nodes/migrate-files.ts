@@ -1,6 +1,6 @@
 import { lstatSync } from 'node:fs';
 import * as z from 'zod';
-import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
 import { tryParseJson } from '../../../core/parse.ts';
@@ -25,7 +25,6 @@ import {
  */
 
 interface NodeFile {
-  readonly node: NodeConfig;
   /** Absent if the file is not complete. */
   readonly complete: Layer | undefined;
   /** Without what `node add` sets, and with the defaults that validators.yaml would now replace. */
@@ -47,7 +46,7 @@ const readNodeFile = (validatorsFile: string, entry: NodeEntry): NodeFile[] => {
     timing: pickGuardTiming(timing),
     onControlPlaneLoss,
   });
-  return [{ node: entry.node, complete: isComplete ? layers[0] : undefined, settings }];
+  return [{ complete: isComplete ? layers[0] : undefined, settings }];
 };
 
 const findShared = (config: ValidatorConfig, files: readonly NodeFile[]): GuardSettings => {
@@ -67,13 +66,13 @@ const isPlainJson = ({ file, text }: Layer): boolean =>
 const migrate = async (
   validatorsFile: string,
   config: ValidatorConfig,
-  { names, report }: { names: readonly string[]; report: (line: string) => void },
+  report: (line: string) => void,
 ): Promise<void> => {
   const files = config.nodes.flatMap((node) => readNodeFile(validatorsFile, { config, node }));
   const sharedFile = sharedGuardFilePath(validatorsFile, config.id);
   let shared = readLayer(sharedFile)?.settings;
-  for (const { node, complete, settings } of files) {
-    if (!complete || !names.includes(node.name)) continue;
+  for (const { complete, settings } of files) {
+    if (!complete) continue;
     const { file, text } = complete;
     const keep = (reason: string): void =>
       report(
@@ -104,17 +103,15 @@ const migrate = async (
 
 /**
  * A failure is only a warning, because complete files keep working.
- * @param names the nodes that Baton installs. An installation by hand needs its complete file.
  * @returns the lines to print.
  */
 export const migrateGuardFiles = async (
   validatorsFile: string,
   config: ValidatorConfig,
-  names: readonly string[] = config.nodes.map(({ name }) => name),
 ): Promise<string[]> => {
   const lines: string[] = [];
   try {
-    await migrate(validatorsFile, config, { names, report: (line) => void lines.push(line) });
+    await migrate(validatorsFile, config, (line) => void lines.push(line));
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
     lines.push(`! The guards' files of ${config.id} were not migrated: ${error.message}`);

@@ -33,8 +33,6 @@ const ids = { amber: 'i-0a11ce0000000001', birch: 'mi-0b0b0000000000002' };
 type Name = keyof typeof ids;
 const station = new Workstation();
 const { dir, cwd, jobs } = station;
-/** Amber's complete guard file, as init wrote it. */
-let template = '';
 const addNodes = 'baton node add amber birch';
 let aws: Workstation['aws'];
 let chain: TickerView;
@@ -164,7 +162,6 @@ test('init asks for no role, and node add needs credentials and a confirmation',
     return answerPrompt(line, answers);
   };
   expect(await must('baton init', { answer })).toContain('baton node add amber birch');
-  template = readFileSync(join(cwd, 'guards/amber/hub-1.json'), 'utf8');
   expect(await must('baton plan validators.yaml', {}, 2)).toContain('baton node add --all');
   // The ticker makes several blocks a second, and the machines' disks are small.
   const document = parseDocument(readFileSync(join(cwd, 'validators.yaml'), 'utf8'));
@@ -305,6 +302,7 @@ test('node remove spares the holder until it is retired, and resumes after a kil
 });
 
 test('a machine with its own role serves two validators: one already running, and one with the first release’s guard', async () => {
+  const template = readFileSync(join(cwd, 'guards/amber/hub-1.json'), 'utf8');
   const [item] = (
     parse(readFileSync(join(cwd, 'validators.yaml'), 'utf8')) as { validators: [{ chain: object }] }
   ).validators;
