@@ -42,6 +42,7 @@ interface Condition {
 const refusalCodes: readonly (string | null)[] = [
   'CallerRefused',
   'CannotSign',
+  'DutiesRefused',
   'FloorHolds',
   'GuardRefused',
   'KeyInvalid',

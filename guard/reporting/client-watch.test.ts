@@ -75,3 +75,24 @@ test('doctor fails with the fix when the node cannot prove a stop, and passes on
     [],
   ]);
 });
+
+test('a key that the client does not list is reported in place of settings that are fine', async () => {
+  const missing = { state: 'on', sentence: 'It lacks a key.', fix: 'List it.' } as const;
+  const stop = new AbortController();
+  const written: ClientInfo[] = [];
+  await watchClient(
+    {
+      chain: { kind: 'ethereum' },
+      check: {
+        release: async () => ({ name: 'n', version: '1' }),
+        setting: () => ({ ...missing, state: 'off' }),
+        missingKeys: () => missing,
+      },
+      ...withoutUnit,
+      write: async (info) => void written.push(info),
+      clock: { sleep: async () => stop.abort() },
+    },
+    stop.signal,
+  );
+  expect(written).toMatchObject([{ setting: missing }]);
+});

@@ -35,6 +35,12 @@ const toSetting = ({ cause, fix = 'check the unit' }: StopObstacle): ClientInfo[
   fix: `On that machine, ${fix} (docs/operations/machines.md#containers-and-start-scripts).`,
 });
 
+const toUnreadable = (error: unknown): ClientSetting => ({
+  state: 'unknown',
+  sentence: `The guard cannot read the client's settings: ${(error as Error).message.slice(0, 400)}.`,
+  fix: "Make the file readable, or correct the client's settings.",
+});
+
 export const readClientSetting = async ({
   check,
   readLaunch,
@@ -45,21 +51,24 @@ export const readClientSetting = async ({
   try {
     setting = check.setting({ launch: await readLaunch(), home: getHome() });
   } catch (error) {
-    setting = {
-      state: 'unknown',
-      sentence: `The guard cannot read the client's settings: ${(error as Error).message}.`,
-      fix: "Make the file readable, or correct the client's settings.",
-    };
+    setting = toUnreadable(error);
   }
   const { state, sentence, fix } = setting;
   return { state, sentence: sentence.slice(0, maxTextLength), fix: fix.slice(0, maxTextLength) };
 };
 
+const findMissingKeys = async (watch: ClientWatch): Promise<ClientSetting | null | undefined> => {
+  const { check, chain, readLaunch, getHome } = watch;
+  try {
+    return check?.missingKeys?.(chain, { launch: await readLaunch(), home: getHome() });
+  } catch (error) {
+    return toUnreadable(error);
+  }
+};
+
 /** Runs until the signal aborts, and writes only when something has changed. It never throws. */
-export const watchClient = async (
-  { check, audit, log, chain, readLaunch, getHome, write, clock }: ClientWatch,
-  signal: AbortSignal,
-): Promise<void> => {
+export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Promise<void> => {
+  const { check, audit, log, chain, readLaunch, getHome, write, clock } = watch;
   let written: ClientInfo | undefined;
   let logged: string | null = null;
   while (!signal.aborted) {
@@ -74,6 +83,7 @@ export const watchClient = async (
       });
       let setting = await readClientSetting({ check, readLaunch, getHome });
       if (obstacle !== null && setting?.state !== 'on') setting = toSetting(obstacle);
+      if (setting?.state !== 'on') setting = (await findMissingKeys(watch)) ?? setting;
       const info = clientInfo.parse({ release: release ?? null, ...(setting && { setting }) });
       if (!isDeepStrictEqual(info, written)) await write(info);
       written = info;
