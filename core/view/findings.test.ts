@@ -136,7 +136,7 @@ test.each<[StatusFinding, SnapshotOverrides]>([
     reporting({}, { build: appendProtocols('b1', 'Oxxx') }),
   ],
   [
-    finding('look', 'unarmed', wording('amber'), 'baton switchover hub-1'),
+    finding('look', 'unarmed', wording('amber'), 'baton node add --all --validator hub-1'),
     reporting({ armedTerm: t(2) }),
   ],
 ])('has exactly one finding: $concern (case %#)', (expected, change) => {

@@ -351,8 +351,8 @@ const listNodeFindings = (
   return [
     warn(
       'unarmed',
-      `The guard of ${name} is not armed, and only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then:`,
-      `baton switchover ${validator}`,
+      `The guard of ${name} is not armed, and only a new term arms a guard. Carry the policy to the guards:`,
+      `baton node add --all --validator ${validator}`,
     ),
   ];
 };

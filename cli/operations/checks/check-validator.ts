@@ -280,7 +280,7 @@ const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports):
       ? diagnose(
           'warn',
           'The policy is hold, but its guard still stops when it cannot read the lease.',
-          `The change needs a new term. Set onControlPlaneLoss to hold in the standbys' files and restart those guards, then: baton switchover ${config.id}`,
+          `The change needs a new term. Carry it to the guards: baton node add --all --validator ${config.id}`,
         )
       : ok('With the policy hold, it keeps signing when it cannot read the lease.');
   }
@@ -294,7 +294,7 @@ const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports):
       )
     : fail(
         `Its guard is not armed (committed to stop when the lease expires) for term ${lease.releasedTerm}, so a lapsed lease will not count as proof.`,
-        `Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover ${config.id}`,
+        `Only a new term arms a guard. Carry the policy to the guards: baton node add --all --validator ${config.id}`,
       );
 };
 
