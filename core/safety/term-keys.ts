@@ -47,7 +47,7 @@ export const hashPrefix = '@';
 
 /** `sealed.box` is a box, `@HASH` or `@HASH.SECRET`, because the lease cannot gain a field. */
 export const parseLeaseBox = ({ box }: Pick<Sealed, 'box'>): { id: string; secret: string } => {
-  const [id = '', secret = ''] = box.split('.');
+  const [id = box, secret = ''] = box.split('.');
   return { id, secret };
 };
 
@@ -63,7 +63,7 @@ export const belongsTo = (stored: TermKeys, released: ReleasedKey): boolean =>
 /** Only its next term changes a holder's keys. */
 export const followPublished = (
   current: Identity,
-  published: Identity | undefined,
+  published: Identity,
   { isHolder }: { readonly isHolder: boolean },
 ): Identity => ({ ...current, ...published, ...(isHolder && keyFields.parse(current)) });
 

@@ -89,3 +89,28 @@ describe('an outage of KMS', () => {
     expect(isKmsOutage(error)).toBe(false);
   });
 });
+
+describe('a further box', () => {
+  const secret = 'ab'.repeat(32);
+  const dataKey = { Plaintext: Buffer.alloc(32, 7).toString('base64'), CiphertextBlob: 'b2xk' };
+  test('opens with the secret in the lease, as a line after the first', async () => {
+    const { sent, keys } = keysWith(dataKey, dataKey, reEncrypted, dataKey, dataKey, dataKey);
+    const seal = (text: string) => keys.seal({ validator: v, plaintext: Buffer.from(text) });
+    const [first, vault] = [await seal('one'), await seal('two')];
+    const further = [await keys.releaseFurther({ ...release, vault }, secret)];
+    const sealed = { ...first, node: birch, term: t(2), box: `@id.${secret}`, grantToken: 'token' };
+    const item = { term: 2, id: '@id', box: first.box, further, keys: {} };
+    const request = { sealed, validator: v };
+    expect(String(await keys.openAll(request, item))).toBe('one\ntwo');
+    expect(sent.at(-1)?.input).toMatchObject(reEncrypted);
+    expect(String(await keys.openAll(request, { ...item, further: [] }))).toBe('one');
+  });
+  test.each([new Refusal('DisabledException'), {}])(
+    'is not released after %j',
+    async (response) => {
+      await expectRejection(keysWith(response).keys.releaseFurther(release, secret), {
+        code: 'KeyServiceFailed',
+      });
+    },
+  );
+});
