@@ -6,7 +6,7 @@ export const registerSeal = (program: Program, run: Run): void => {
     .description('encrypt a validator’s key and store it')
     .requiredOption(
       '--key-file <file>',
-      'the key file or a recovery copy (repeat it to merge copies); with --password-file, a keystore or a folder of keystores',
+      'the key file or a recovery copy (with --identity, repeat it to merge copies); with --password-file, a keystore or a folder of keystores',
       collect,
     )
     .option('--identity <file>', 'the age identity that opens a recovery copy, or a folder of them')
@@ -43,7 +43,8 @@ export const registerSeal = (program: Program, run: Run): void => {
     .action(
       run(async (context, validator, { keyFile, ...options }) => {
         const { seal } = await import('../operations/seal/seal.ts');
-        const [file = '', ...moreCopies] = keyFile;
+        // As with any option, the last one counts, unless they are recovery copies.
+        const [file = '', ...moreCopies] = options.identity ? keyFile : keyFile.slice(-1);
         return seal(context, validator, file, { ...options, moreCopies });
       }),
     );

@@ -16,7 +16,7 @@ import {
   type Diagnosis,
   type Finding,
 } from '../../operations/checks/finding.ts';
-import { readIdentities } from '../../operations/hand-over/check-recovery.ts';
+import { readIdentities } from '../../operations/seal/open-recovery-copy.ts';
 import { checkVantages } from '../../operations/hand-over/checks.ts';
 import { readSingleOperator } from '../../operations/single-operator.ts';
 import { needsSingleOperator, type Setup } from './phase.ts';

@@ -6,7 +6,8 @@ import { writeAtomically } from '../../io/files.ts';
 import { quoteForShell } from '../../io/shell.ts';
 import { attempt, type Diagnosis } from '../../operations/checks/finding.ts';
 import type { Context } from '../../operations/context.ts';
-import { checkRecoveryCopy, readIdentities } from '../../operations/hand-over/check-recovery.ts';
+import { checkRecoveryCopy } from '../../operations/hand-over/check-recovery.ts';
+import { readIdentities } from '../../operations/seal/open-recovery-copy.ts';
 import { hideFromGit, ignoreUsualIdentities } from '../../operations/seal/ignore-identity.ts';
 import { Pause, readConfig, type Setup } from './phase.ts';
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -89,7 +90,7 @@ const raiseToHandOver = async (
  */
 export const readStartingWatermark = async (
   context: Context,
-  { config, vault }: Admission,
+  { config, vault, derived }: Admission,
 ): Promise<StartingWatermark> => {
   const duty = getDutyNumbering(config);
   const imported = vault?.watermark;
@@ -102,10 +103,12 @@ export const readStartingWatermark = async (
     head,
     margin: config.policy.watermarkMargin,
   });
+  // Added keys inherit the state that was sealed with the first ones, however old it is.
+  const isNew = imported !== undefined && !isDeepStrictEqual(imported, derived?.base.watermark);
   if (floor)
     return {
       floor,
-      warning: imported === undefined ? null : checkLowWatermark(config, imported, head),
+      warning: isNew ? checkLowWatermark(config, imported, head) : null,
     };
   const reason =
     'too few vantages show the head of the chain, so Baton cannot tell which duties may already be signed';
@@ -224,7 +227,8 @@ export const writeEnrolment = async (
     commit: () => replaceConfig(context, change, options.written),
   });
   // Until the configuration was stored, `seal --replace` could overwrite the key unchecked.
-  if ((await context.records.readVault(config.id))?.dataKey !== vault?.dataKey) {
+  const current = await context.records.readVault(config.id);
+  if (current?.dataKey !== vault?.dataKey || current?.publicKey !== vault?.publicKey) {
     throw new BatonError(
       'PlanChanged',
       `someone else sealed another key for ${config.id} in the meantime`,
@@ -256,5 +260,6 @@ export const writeChange = async (
       raiseStartingWatermark(context, admission, { signedBefore, floor, isSilent }),
     commit,
   });
+  if (admission.derived) return `${id}: its set of keys is changed`;
   return `${id}: ${admission.staged ? 'the sealed key is replaced' : 'configuration changed'}`;
 };

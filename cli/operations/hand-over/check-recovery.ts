@@ -18,8 +18,6 @@ import {
 import { formatFirstFew, parseKeyBytes } from '../seal/read-key.ts';
 import { listCopies } from '../seal/recovery-copy.ts';
 
-export { readIdentities } from '../seal/open-recovery-copy.ts';
-
 /** Checks that the operators can get the key back after the hand-over. */
 
 export interface RecoveryOptions {

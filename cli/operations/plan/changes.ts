@@ -311,7 +311,7 @@ export const formatChange = ({
   ...(isUnwatched
     ? ['  ~ Baton does not watch it yet, because its enrolment was interrupted']
     : []),
-  ...(staged && kind === 'change' ? ['  ~ the sealed key is replaced'] : []),
+  ...(staged && !staged.batches && kind === 'change' ? ['  ~ the sealed key is replaced'] : []),
   ...withoutShiftedKeys(fields).flatMap((field) => [
     `  ${formatFieldChange(field)}`,
     ...(field.consequence === null
