@@ -7,7 +7,6 @@ import { durationMs, monotonicMs } from '../core/safety/time.ts';
 import { getRawPublicKey } from '../adapters/os/ed25519.ts';
 import { birch, cedar, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
-import { wording } from '../test/support/message-matchers.ts';
 import type { GuardView } from './peers/peers.ts';
 
 /**
