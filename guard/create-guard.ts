@@ -24,7 +24,7 @@ import { isDrill } from './machine/preflight.ts';
 import { createCommandRunner } from './machine/programs.ts';
 import { findSigningFault, withSigningFault } from './machine/signing-fault.ts';
 import type { ServiceNotify } from './machine/systemd-notify.ts';
-import { readIdentityFile } from './state/identity-file.ts';
+import { readIdentityFile } from './config/identity-file.ts';
 import { persistTerm } from './state/term-file.ts';
 import { stopUnguarded } from './unit/unit-host.ts';
 import { setStartLock } from '../adapters/os/start-lock.ts';

@@ -20,7 +20,7 @@ import { setUpNetwork } from '../adapters/os/network.ts';
 import { runHandCommand } from './hand-over/command.ts';
 import { runDiscovery } from './discovery/discover.ts';
 import { runListener } from './reporting/listener.ts';
-import { hashSettings } from './install/setting-hashes.ts';
+import { hashSettings } from '../core/guard/setting-hashes.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine/machine-facts.ts';
 import { isDrill, requireSafeMachine } from './machine/preflight.ts';

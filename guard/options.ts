@@ -7,7 +7,7 @@ import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { GuardConfig } from './config/config.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
-import type { IdentityFollower } from './identity-follower.ts';
+import type { IdentityFollower } from './aws/identity-follower.ts';
 import type { Succession } from './machine/succession.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter } from './reporting/reporter.ts';

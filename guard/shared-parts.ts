@@ -25,7 +25,7 @@ import { isGuardSigner, type GuardConfig } from './config/config.ts';
 import { logFailure } from '../adapters/os/failure-log.ts';
 import type { Guard } from './guard.ts';
 import type { OwnKeyFollower } from './hand-over/own-key.ts';
-import { IdentityFollower } from './identity-follower.ts';
+import { IdentityFollower } from './aws/identity-follower.ts';
 import { thisMachine } from './machine/machine-facts.ts';
 import { identifyBoot } from './machine/machine-identity.ts';
 import { MemberTable } from './member/member-table.ts';

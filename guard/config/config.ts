@@ -15,7 +15,7 @@ import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import { launches } from '../../adapters/os/workload.ts';
-import { withFollowedIdentity } from '../state/identity-file.ts';
+import { withFollowedIdentity } from './identity-file.ts';
 import { checkPeers, peers } from './peers.ts';
 
 /**

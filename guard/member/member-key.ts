@@ -5,7 +5,7 @@ import { getKeyRegion } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Member } from '../../core/guard/member.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import type { IdentityFollower } from '../identity-follower.ts';
+import type { IdentityFollower } from '../aws/identity-follower.ts';
 
 /**
  * The key that an active-active member signs with: the one sealed for it, or the KMS key that its

@@ -16,7 +16,7 @@ import { createRecords, type Records } from '../../adapters/aws/stores/records.t
 import { RelayLog } from '../../adapters/aws/stores/relay-log.ts';
 import { SlackThreads } from '../../adapters/aws/stores/slack-threads.ts';
 import { TableCheck } from '../../adapters/aws/stores/table.ts';
-import { listKeys } from '../../cli/operations/admission/keys.ts';
+import { listKeys } from '../../cli/operations/seal/chain-keys.ts';
 import { hashJson } from '../../core/canonical.ts';
 import {
   batchId,

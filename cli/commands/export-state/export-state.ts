@@ -3,7 +3,7 @@ import { getStateWriter } from '../../../chains/registries/sign-states.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { isEnded } from '../../../core/safety/lease.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
-import { listKeys } from '../../operations/admission/keys.ts';
+import { listKeys } from '../../operations/seal/chain-keys.ts';
 import { readClaims } from '../../operations/admission/owners.ts';
 import type { ChainNotSeenOption } from '../../operations/admission/silence.ts';
 import { type Context, parseValidator } from '../../operations/context.ts';

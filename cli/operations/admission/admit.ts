@@ -24,7 +24,7 @@ import { requireSilence } from './silence.ts';
 import { HeldClaims } from './claims.ts';
 import { requireNoKeyOnNodes, requireRemovable } from './handed-over.ts';
 import { isRemovalUnfinished, requireBatchSupport } from './key-set.ts';
-import { listBoxedKeys, listKeys } from './keys.ts';
+import { listBoxedKeys, listKeys } from '../seal/chain-keys.ts';
 import { explainsSignatures } from './own-signer.ts';
 import { indexKeys, readClaims, requireNoOtherOwner } from './owners.ts';
 import { installKey, isMatch, selectKey, warnUnused, type SelectedKey } from './select-key.ts';

@@ -14,7 +14,7 @@ import { nameSealedKeys } from '../../../functions/queries/admitted-config.ts';
 import type { Context } from '../context.ts';
 import { isStackOlder } from '../plan/monitored-changes.ts';
 import { formatFirstFew } from '../seal/read-key.ts';
-import { isKeySetStale, listPublicKeys } from './keys.ts';
+import { isKeySetStale, listPublicKeys } from '../seal/chain-keys.ts';
 
 /** Fits a sealed set of keys to an edited configuration, without opening a box. */
 

@@ -32,7 +32,7 @@ import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import { findAwaitedVote } from './awaited-vote.ts';
 import { requireRemovable } from './handed-over.ts';
-import { isKeySetStale, listBoxedKeys, listKeys } from './keys.ts';
+import { isKeySetStale, listBoxedKeys, listKeys } from '../seal/chain-keys.ts';
 
 export type OwnerContext = Pick<
   Context,

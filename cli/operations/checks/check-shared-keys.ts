@@ -1,7 +1,7 @@
 import { describeKeys } from '../../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { listKeys } from '../admission/keys.ts';
+import { listKeys } from '../seal/chain-keys.ts';
 import { fail, ok, type Diagnosis, type Finding } from './finding.ts';
 
 const findSharedKey = (configs: readonly ValidatorConfig[]): Diagnosis => {

@@ -6,7 +6,7 @@ import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { listRecoveredKeys } from '../../../chains/ethereum/keys/recovered-keys.ts';
 import { hasKeySet } from '../../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { isKeySetStale, listPublicKeys } from '../admission/keys.ts';
+import { isKeySetStale, listPublicKeys } from '../seal/chain-keys.ts';
 import { diagnose, fail, ok, type Diagnosis } from '../checks/finding.ts';
 import type { KeyIdentity } from '../seal/compare-key.ts';
 import {

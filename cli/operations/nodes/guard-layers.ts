@@ -6,7 +6,7 @@ import { isRecord } from '../../../core/config/chain-rules.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { FieldPath } from '../../../core/config/field-error.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';
-import { hashSetting, pickGuardTiming } from '../../../guard/install/setting-hashes.ts';
+import { hashSetting, pickGuardTiming } from '../../../core/guard/setting-hashes.ts';
 import { readYaml } from '../../io/yaml.ts';
 import { mergeSettings, type GuardSettings } from '../draft/guard-settings.ts';
 import { guardFilePath, sharedGuardFilePath } from '../draft/next-steps.ts';

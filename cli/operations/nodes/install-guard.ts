@@ -4,7 +4,7 @@ import { awaitsHandOver } from '../../../core/failover/readiness/own-key.ts';
 import { isEnded } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { validateGuardConfig } from '../../../guard/config/config.ts';
-import { listChangedSettings } from '../../../guard/install/setting-hashes.ts';
+import { listChangedSettings } from '../../../core/guard/setting-hashes.ts';
 import { formatSettings, type GuardSettings } from '../draft/guard-settings.ts';
 import type { Admin } from './admin.ts';
 import { entryLabel, type NodeEntry } from './entries.ts';

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSy
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { hashSettings } from '../../../guard/install/setting-hashes.ts';
+import { hashSettings } from '../../../core/guard/setting-hashes.ts';
 import { chainRoot, publicKeys } from '../../../test/support/chains/ethereum.ts';
 import { makeConfig } from '../../../test/support/core.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';

@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
 import { tryParseJson } from '../../../core/parse.ts';
-import { pickGuardTiming } from '../../../guard/install/setting-hashes.ts';
+import { pickGuardTiming } from '../../../core/guard/setting-hashes.ts';
 import { writeAtomically } from '../../io/files.ts';
 import { formatSettings, mergeSettings, type GuardSettings } from '../draft/guard-settings.ts';
 import { sharedGuardFilePath } from '../draft/next-steps.ts';

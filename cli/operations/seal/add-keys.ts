@@ -11,7 +11,7 @@ import { formatMergeCommand, hasKeySet } from '../../../core/admission/keys.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { readBatches } from '../admission/key-set.ts';
-import { listPublicKeys } from '../admission/keys.ts';
+import { listPublicKeys } from './chain-keys.ts';
 import type { Context } from '../context.ts';
 import { formatFirstFew } from './read-key.ts';
 import type { Target, Warn } from './target.ts';

@@ -23,7 +23,7 @@ import {
 import { deploySite, machineRole } from '../../../cli/operations/nodes/sites.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { parseGuardConfig } from '../../../guard/config/config.ts';
-import { hashSettings } from '../../../guard/install/setting-hashes.ts';
+import { hashSettings } from '../../../core/guard/setting-hashes.ts';
 import { localEc2 } from '../../../local/aws/ec2.ts';
 import { type Call, rootArn, ServiceError, startAwsServer } from '../../../local/aws/server.ts';
 import { homeSite } from '../../../local/aws/sites.ts';

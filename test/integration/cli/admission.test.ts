@@ -4,7 +4,7 @@ import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { KeyClaims } from '../../../adapters/aws/stores/key-claims.ts';
 import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
-import { listKeys } from '../../../cli/operations/admission/keys.ts';
+import { listKeys } from '../../../cli/operations/seal/chain-keys.ts';
 import { apply } from '../../../cli/operations/apply/apply.ts';
 import { gate } from '../../../cli/operations/gate/gate.ts';
 import { undo } from '../../../cli/commands/undo/undo.ts';

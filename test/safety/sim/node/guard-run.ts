@@ -44,8 +44,8 @@ import type { Scheduler } from '../scheduler.ts';
 import { respondAtUpgrade, type NodeAtUpgrade } from './node-at-upgrade.ts';
 import { withSession, type CredentialSource } from '../cloud/sts.ts';
 import type { SimDisk } from './disk.ts';
-import { IdentityFollower } from '../../../../guard/identity-follower.ts';
-import { withFollowedIdentity } from '../../../../guard/state/identity-file.ts';
+import { IdentityFollower } from '../../../../guard/aws/identity-follower.ts';
+import { withFollowedIdentity } from '../../../../guard/config/identity-file.ts';
 
 /**
  * One process of the real guard, with the real driver, signer, reporter and state file, on a

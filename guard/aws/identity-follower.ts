@@ -1,10 +1,10 @@
-import type { Keys } from '../adapters/aws/kms/keys.ts';
-import { findRefusal } from '../adapters/aws/poll.ts';
-import type { Records } from '../adapters/aws/stores/records.ts';
-import { logFailure } from '../adapters/os/failure-log.ts';
-import type { Disk } from '../chains/shared/signer/watermark-file.ts';
-import { BatonError } from '../core/errors.ts';
-import { NotReadyError } from '../core/guard/distress.ts';
+import type { Keys } from '../../adapters/aws/kms/keys.ts';
+import { findRefusal } from '../../adapters/aws/poll.ts';
+import type { Records } from '../../adapters/aws/stores/records.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
+import type { Disk } from '../../chains/shared/signer/watermark-file.ts';
+import { BatonError } from '../../core/errors.ts';
+import { NotReadyError } from '../../core/guard/distress.ts';
 import {
   followPublished,
   hashPrefix,
@@ -12,9 +12,9 @@ import {
   isSameIdentity,
   type Identity,
   type ReleasedKey,
-} from '../core/safety/term-keys.ts';
-import { validateGuardConfig, type GuardConfig } from './config/config.ts';
-import { withIdentity, writeIdentityFile } from './state/identity-file.ts';
+} from '../../core/safety/term-keys.ts';
+import { validateGuardConfig, type GuardConfig } from '../config/config.ts';
+import { withIdentity, writeIdentityFile } from '../config/identity-file.ts';
 
 export interface FollowerOptions {
   readonly config: GuardConfig;

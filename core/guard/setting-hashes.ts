@@ -1,7 +1,7 @@
-import { hashJson } from '../../core/canonical.ts';
-import { isRecord } from '../../core/config/chain-rules.ts';
-import type { Timing } from '../../core/safety/timing.ts';
-import type { GuardConfig } from '../config/config.ts';
+import { hashJson } from '../canonical.ts';
+import { isRecord } from '../config/chain-rules.ts';
+import type { Timing } from '../safety/timing.ts';
+import type { GuardConfig } from '../../guard/config/config.ts';
 
 /** Tells `baton node add` which settings it would change. The values may be long or secret. */
 
