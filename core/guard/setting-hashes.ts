@@ -1,9 +1,10 @@
 import { hashJson } from '../canonical.ts';
 import { isRecord } from '../config/chain-rules.ts';
 import type { Timing } from '../safety/timing.ts';
-import type { GuardConfig } from '../../guard/config/config.ts';
 
 /** Tells `baton node add` which settings it would change. The values may be long or secret. */
+
+type Settings = Readonly<Record<string, unknown>> & { readonly timing: Timing };
 
 /** Only the stack uses the other durations. */
 const guardTiming: readonly (keyof Timing)[] = [
@@ -36,10 +37,10 @@ const listHashes = (settings: Record<string, unknown>, prefix = ''): string[] =>
   });
 
 /** `NAME:HASH` for each setting, separated by commas. */
-export const hashSettings = (config: GuardConfig): string =>
+export const hashSettings = (config: Settings): string =>
   listHashes({ ...config, timing: pickGuardTiming(config.timing) }).join();
 
-export const listChangedSettings = (hashes: string, config: GuardConfig): string[] => {
+export const listChangedSettings = (hashes: string, config: Settings): string[] => {
   const before = hashes.split(',');
   const after = hashSettings(config).split(',');
   const changed = [...before, ...after].filter(

@@ -1,17 +1,17 @@
+import type { Records } from '../../adapters/aws/stores/records.ts';
 import { listBatches, listHeldKeys } from '../../adapters/aws/stores/vault-batches.ts';
 import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { getChain } from '../../chains/registries/chains.ts';
 import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { KeyFields } from '../../core/safety/term-keys.ts';
-import type { Deps } from '../middleware/deps.ts';
 
 /**
  * The configuration that the sealed key was admitted for. After an interrupted change, that is the
  * previous configuration.
  */
 export const findAdmittedConfig = async (
-  { records }: Pick<Deps, 'records'>,
+  { records }: { readonly records: Records },
   stored: ValidatorConfig,
   sealed: Vault | undefined,
 ): Promise<ValidatorConfig> => {
@@ -24,7 +24,7 @@ export const findAdmittedConfig = async (
 
 /** The vault's public keys, as a guard's file names them. Empty if they are not known. */
 export const nameSealedKeys = async (
-  deps: Pick<Deps, 'records'>,
+  deps: { readonly records: Records },
   config: ValidatorConfig,
   vault: Vault,
 ): Promise<KeyFields> => {

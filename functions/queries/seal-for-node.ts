@@ -1,5 +1,6 @@
-import { maxKmsRequests } from '../../adapters/aws/kms/keys.ts';
+import { maxKmsRequests, type Keys } from '../../adapters/aws/kms/keys.ts';
 import { findRefusal } from '../../adapters/aws/poll.ts';
+import type { Records } from '../../adapters/aws/stores/records.ts';
 import { getVaultId } from '../../adapters/aws/stores/term-keys.ts';
 import { listBoxes, type Vault } from '../../adapters/aws/stores/vault.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
@@ -12,7 +13,6 @@ import type { Term } from '../../core/safety/ids.ts';
 import type { Sealed } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { KeyFields } from '../../core/safety/term-keys.ts';
-import type { Deps } from '../middleware/deps.ts';
 import { nameSealedKeys } from './admitted-config.ts';
 
 export interface NodeRelease {
@@ -30,7 +30,7 @@ export interface NodeRelease {
  * @throws BatonError CandidateNotReady if the guard could not use this vault.
  */
 export const nameTermKeys = async (
-  deps: Pick<Deps, 'records'>,
+  deps: { readonly records: Records },
   { config, vault, node, report }: Omit<NodeRelease, 'term'>,
 ): Promise<KeyFields | null> => {
   if (followsIdentity(report?.build ?? '')) return nameSealedKeys(deps, config, vault);
@@ -47,7 +47,7 @@ export const nameTermKeys = async (
  * them only once the caller has published the result.
  */
 export const sealForNode = async (
-  deps: Pick<Deps, 'records' | 'keys'>,
+  deps: { readonly records: Records; readonly keys: Pick<Keys, 'releaseTo' | 'releaseFurther'> },
   release: NodeRelease,
   signal?: AbortSignal,
 ): Promise<Sealed> => {

@@ -17,7 +17,7 @@ import type { GateState } from '../companions/supervisor.ts';
 import type { GuardStatus } from '../reporting/metrics.ts';
 import { isAcknowledged, type Reporter } from '../reporting/reporter.ts';
 import type { Loop } from '../machine/watchdog.ts';
-import type { GuardOptions } from '../options.ts';
+import type { IdentityFollower } from '../aws/identity-follower.ts';
 
 /**
  * The guard for active-active signing (`custody: gate`). It holds the key while its node is a
@@ -42,7 +42,7 @@ export interface MemberGuardOptions {
    * Returns the member's key, which is wiped once the driver has it, or a handle to the key in KMS.
    */
   readonly openKey: (member: Member, signal: AbortSignal) => Promise<MemberKey>;
-  readonly follower?: GuardOptions['follower'];
+  readonly follower?: Pick<IdentityFollower, 'onRead' | 'onDemoted'>;
   readonly reporter: Pick<Reporter, 'start' | 'write' | 'health' | 'distress'>;
   /** `maySign` is true while this node is a member. It applies in addition to the arbiter. */
   readonly driver: (maySign: () => boolean) => MemberDriver;

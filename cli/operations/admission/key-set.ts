@@ -1,7 +1,6 @@
 import {
   joinBatches,
   listAddedBatches,
-  listBatches,
   listHeldKeys,
 } from '../../../adapters/aws/stores/vault-batches.ts';
 import { listBoxes, type Batch, type Vault } from '../../../adapters/aws/stores/vault.ts';
@@ -10,24 +9,13 @@ import { formatMergeCommand, hasKeySet } from '../../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { followsIdentity } from '../../../core/guard/builds.ts';
-import { nameSealedKeys } from '../../../functions/queries/admitted-config.ts';
 import type { Context } from '../context.ts';
 import { isStackOlder } from '../plan/monitored-changes.ts';
+import { readBatches } from '../seal/add-keys.ts';
 import { formatFirstFew } from '../seal/read-key.ts';
 import { isKeySetStale, listPublicKeys } from '../seal/chain-keys.ts';
 
 /** Fits a sealed set of keys to an edited configuration, without opening a box. */
-
-/** @returns null if no stored configuration names the keys in the box. */
-export const readBatches = async (
-  context: Pick<Context, 'records'>,
-  stored: ValidatorConfig,
-  sealed: Vault,
-): Promise<Batch[] | null> => {
-  if (sealed.batches) return listBatches(sealed);
-  const { publicKeys } = await nameSealedKeys(context, stored, sealed);
-  return publicKeys ? listBatches(sealed, publicKeys) : null;
-};
 
 /** A removal stages nothing, so only the vault shows that its `apply` was interrupted. */
 export const isRemovalUnfinished = async (

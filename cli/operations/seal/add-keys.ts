@@ -3,14 +3,16 @@ import {
   hashBoxes,
   joinBatches,
   listAddedBatches,
+  listBatches,
   listHeldKeys,
 } from '../../../adapters/aws/stores/vault-batches.ts';
 import type { Batch, Vault } from '../../../adapters/aws/stores/vault.ts';
 import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import { formatMergeCommand, hasKeySet } from '../../../core/admission/keys.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { readBatches } from '../admission/key-set.ts';
+import { nameSealedKeys } from '../../../functions/queries/admitted-config.ts';
 import { listPublicKeys } from './chain-keys.ts';
 import type { Context } from '../context.ts';
 import { formatFirstFew } from './read-key.ts';
@@ -27,6 +29,17 @@ export interface AdditionBase {
   /** The batches of earlier additions that wait for `apply`. */
   readonly waiting: readonly Batch[];
 }
+
+/** @returns null if no stored configuration names the keys in the box. */
+export const readBatches = async (
+  context: Pick<Context, 'records'>,
+  stored: ValidatorConfig,
+  sealed: Vault,
+): Promise<Batch[] | null> => {
+  if (sealed.batches) return listBatches(sealed);
+  const { publicKeys } = await nameSealedKeys(context, stored, sealed);
+  return publicKeys ? listBatches(sealed, publicKeys) : null;
+};
 
 /** @throws BatonError InputInvalid if the validator has no set of keys to add to. */
 export const readAdditionBase = async (
