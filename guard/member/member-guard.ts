@@ -42,7 +42,7 @@ export interface MemberGuardOptions {
    * Returns the member's key, which is wiped once the driver has it, or a handle to the key in KMS.
    */
   readonly openKey: (member: Member, signal: AbortSignal) => Promise<MemberKey>;
-  readonly follower?: Pick<IdentityFollower, 'onRead' | 'onDemoted'>;
+  readonly follower?: Pick<IdentityFollower, 'onRead' | 'onDemoted'> | undefined;
   readonly reporter: Pick<Reporter, 'start' | 'write' | 'health' | 'distress'>;
   /** `maySign` is true while this node is a member. It applies in addition to the arbiter. */
   readonly driver: (maySign: () => boolean) => MemberDriver;

@@ -158,7 +158,9 @@ test('an administrator who enrols a validator releases its key as custodian', as
   const context = await connect(output, { json: true, verbose: false }, { role: 'custodian' });
   const { keys } = await context.asRole('custodian');
   const vault = await keys.seal({ validator: v, plaintext: Buffer.from('secret') });
-  const release = { validator: v, vault, node: amber, term: t(1), principal: nodePrincipal(amber) };
+  const config = makeConfig();
+  const node = { ...config.nodes[0]!, principal: nodePrincipal(amber) };
+  const release = { config, vault, node, term: t(1) };
   expect(await releaseKey(context, release)).toMatchObject({ node: amber, term: 1 });
   expect(await context.whoAmI()).toBe(userArn('robin'));
 });

@@ -170,12 +170,16 @@ test('the guard reads a node without the envelope, and distinguishes an invalid 
     deps: { clock },
   } = await startChain(6_000, [{ bare: true }, {}], () => true);
   const checkHealth = (fetchJson: typeof getJson) =>
-    new NodeHealth({ clock, rpc, fetchJson, signed: () => null }).check(true, never);
+    new NodeHealth({ clock, rpc, chainId: 'hub', fetchJson, signed: () => null }).check(
+      true,
+      never,
+    );
   expect(await checkHealth(getJson)).toEqual({ synced: true, height: 100, distress: null });
   const time = new VirtualClock();
   const strange = new NodeHealth({
     clock: time,
     rpc,
+    chainId: 'hub',
     fetchJson: async () => ({}),
     signed: () => null,
   });

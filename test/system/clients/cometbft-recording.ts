@@ -41,8 +41,9 @@ const scenes = {
   slashed: async (config, url) => /signed twice/.test((await probe(config, url)).slashed ?? ''),
   awaited: async (config, url) =>
     Boolean(await cometbftProbe.findAwaitedDuty?.(config, createEndpoint(url, limit()))),
-  synced: async (_, rpc) => {
-    const node = new NodeHealth({ clock, rpc, fetchJson: getJson, signed: () => null });
+  synced: async (config, rpc) => {
+    const chainId = String(config.chain['chainId']);
+    const node = new NodeHealth({ clock, rpc, chainId, fetchJson: getJson, signed: () => null });
     const { synced, height } = await node.check(true, limit());
     return synced && Number(height) > 0;
   },
