@@ -96,7 +96,7 @@ const resolveState = async (
   const { key, state, warn } = input;
   let head: number | null = null;
   const given = state === null ? {} : toSealedState(state);
-  if (config) requireStateFits(config, given);
+  if (config) requireStateFits(config, given, options);
   if (state && key.publicKeys) {
     const enrolled =
       stored?.chain.kind === 'ethereum' ? ethereumConfig(stored.chain).publicKeys : [];

@@ -86,12 +86,16 @@ const findMismatch = (config: ValidatorConfig, state: SealedState): string | nul
  * still enrol, so those only get the warning of `checkLowWatermark`.
  * @throws BatonError InputInvalid.
  */
-export const requireStateFits = (config: ValidatorConfig, state: SealedState): void => {
+export const requireStateFits = (
+  config: ValidatorConfig,
+  state: SealedState,
+  { add = false }: { readonly add?: boolean | undefined } = {},
+): void => {
   const mismatch = state.imported && findMismatch(config, state);
   if (!mismatch) return;
   throw new BatonError('InputInvalid', `${config.id}: the sign state ${mismatch}`, {
     field,
-    fix: `Seal with this validator's --state, or with none: baton seal ${config.id} --key-file FILE --file validators.yaml --replace`,
+    fix: `Seal with this validator's --state, or with none: baton seal ${config.id} --key-file FILE --file validators.yaml ${add ? '--add' : '--replace'}`,
   });
 };
 
