@@ -13,7 +13,7 @@ import { addMember, writeMember } from '../gate/gate.ts';
 import { formatRenewCommand, renewTerm, type Renewal } from '../move/renew.ts';
 import { pollUntil } from '../nodes/step.ts';
 import type { Change } from '../plan/changes.ts';
-import { readRollout, type NodeRollout, type Rollout } from '../plan/rollout.ts';
+import { readRollout, type Rollout } from '../plan/rollout.ts';
 
 /** Carries a written change to the guards. See docs/contributing/design.md#routine-changes. */
 
@@ -49,23 +49,27 @@ const wakeGuards = async (context: Context, { config, nodes }: Rollout): Promise
 /** Stops at a member that does not sign again, so that the others keep signing. */
 const renewMembers = async (
   context: Context,
-  { config, identity }: Rollout,
-  members: readonly NodeRollout[],
+  { config, identity, nodes }: Rollout,
 ): Promise<Renewal> => {
   const signs = (report: NodeReport | undefined): boolean =>
     report?.signing === true &&
     report.distress === null &&
     listDifferentIdentity(identity, report.build).length === 0;
   const lines: string[] = [];
-  for (const { node } of members) {
-    context.output.progress(`${config.id}: giving ${node.name} the new keys.`);
-    await addMember(context, config, node.name, { renews: true });
+  // A member that an earlier `apply` has renewed must sign before the next one restarts.
+  const ordered = nodes.toSorted((a, b) => Number(a.hasOldKeys) - Number(b.hasOldKeys));
+  for (const { node, hasOldKeys } of ordered) {
+    if (!(await context.members.read(config.id, node.id))?.sealed) continue;
+    if (hasOldKeys) {
+      context.output.progress(`${config.id}: giving ${node.name} the new keys.`);
+      await addMember(context, config, node.name, { renews: true });
+    }
     const readReport = () => context.records.readReport(config.id, node.id);
     if (!signs(await pollUntil(context, memberRestartMs, readReport, signs))) {
       lines.push(`! ${config.id}: ${node.name} does not sign with the new keys yet.`);
       return {
         lines,
-        next: `baton gate show ${config.id}, and then: ${applyAgain}`,
+        next: `Repair it, or run baton gate remove ${config.id} ${node.name}. Then: ${applyAgain}`,
         hasFailed: true,
       };
     }
@@ -95,7 +99,7 @@ const deliverKeys = async (context: Context, rollout: Rollout, yes: boolean): Pr
   if (!hasKeySet(config) && (yes || !(await context.confirm(question)))) {
     return leaveToOperator(config, 'When the chain expects the new key');
   }
-  if (config.custody === 'gate') return renewMembers(context, rollout, outdated);
+  if (config.custody === 'gate') return renewMembers(context, rollout);
   return renewTerm(context, config.id, { reason: 'The keys have changed.', wait: !yes });
 };
 

@@ -2,12 +2,14 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
-import { getVaultId } from '../../../adapters/aws/stores/term-keys.ts';
+import { getVaultId, isReleaseOf } from '../../../adapters/aws/stores/term-keys.ts';
 import { listBoxes, Vaults, type Vault } from '../../../adapters/aws/stores/vault.ts';
 import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import { HeldClaims } from '../../../cli/operations/admission/claims.ts';
 import { checkRecoveryCopy } from '../../../cli/operations/hand-over/check-recovery.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { appendProtocols } from '../../../core/guard/builds.ts';
+import { digestSettings } from '../../../core/guard/settings-digest.ts';
 import { readLease, run, runGuard } from '../../support/cli/admission-harness.ts';
 import {
   batonTable,
@@ -15,6 +17,7 @@ import {
   expectError,
   file,
   hub,
+  members,
   printedJson,
   records,
   set,
@@ -33,7 +36,7 @@ import {
   useBeacon,
   writeKeystores,
 } from '../../support/cli/key-set-harness.ts';
-import { makeConfig, makeReport } from '../../support/core.ts';
+import { amber, birch, makeConfig, makeReport } from '../../support/core.ts';
 
 useCli({ inMemory: true });
 useBeacon();
@@ -314,4 +317,38 @@ test('each addition gets a recovery copy of its own, and the check needs them al
   expect(await check()).toMatchObject({ state: 'ok' });
   rmSync([...copies].at(-1) ?? '');
   expect(await check()).toMatchObject({ state: 'fail' });
+});
+
+test('members get added keys one after another, and none after one that does not sign again', async () => {
+  const gate = { custody: 'gate' };
+  let sequence = 0;
+  const report = (node: typeof amber, keys: number[], signing = true) => {
+    const settings = { ...gate, chain: chainOf(keys), onControlPlaneLoss: 'hold', keyId: '' };
+    const build = appendProtocols('test', digestSettings(settings), { follows: true });
+    sequence += 1;
+    return records().writeReport(makeReport({ node, build, sequence, signing }));
+  };
+  const hasNewKeys = async (node: typeof amber) =>
+    isReleaseOf((await members().read(hub, node))?.sealed, await readVault());
+
+  await enrol(gate);
+  for (const node of [amber, birch]) {
+    await report(node, [1, 2], false);
+    expect(await run('gate', 'add', hub, node), text).toBe('ok');
+    await report(node, [1, 2]);
+  }
+  await add([3]);
+  expect(await apply([1, 2, 3], gate), text).toBe('exit 6');
+  expect([await hasNewKeys(amber), await hasNewKeys(birch)]).toEqual([true, false]);
+  // The first member is still silent, so the second is the only one that signs.
+  await report(amber, [1, 2, 3], false);
+  expect(await apply([1, 2, 3], gate), text).toBe('exit 6');
+  expect(await hasNewKeys(birch)).toBe(false);
+
+  await report(amber, [1, 2, 3]);
+  set({
+    onSleep: async () => void ((await hasNewKeys(birch)) && (await report(birch, [1, 2, 3]))),
+  });
+  expect(await apply([1, 2, 3], gate), text).toBe('ok');
+  expect(await hasNewKeys(birch)).toBe(true);
 });

@@ -177,6 +177,10 @@ export const createTestContext = (output: Output): Context => {
         dataKey: 'a2V5',
         grantToken: 'g',
       }),
+      releaseFurther: async ({ vault }: Parameters<Context['keys']['releaseFurther']>[0]) => ({
+        box: vault.box,
+        dataKey: 'a2V5',
+      }),
     } as unknown as Context['keys'],
     kmsKeys: new KmsKeys({ clientFor: () => kms }),
     workflow: {
