@@ -6189,7 +6189,7 @@ Resources:
             Condition:
               ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
               'Null': { kms:EncryptionContext:validator: 'false' }
-          - Sid: SealForNode
+          - Sid: Seal
             Effect: Allow
             Action: kms:ReEncryptTo
             Resource: !GetAtt CustodyKey.Arn
@@ -6201,7 +6201,7 @@ Resources:
                 kms:EncryptionContext:node: 'false'
                 kms:EncryptionContext:term: 'false'
               Bool: { kms:ReEncryptOnSameKey: 'true' }
-          - Sid: GrantToNode
+          - Sid: Grant
             Effect: Allow
             Action: kms:CreateGrant
             Resource: !GetAtt CustodyKey.Arn

@@ -40,11 +40,11 @@ export const custodian = {
     statements: [
       allow('Vault', ['kms:GenerateDataKey', 'kms:ReEncryptFrom'], custodyKey, vaultContext),
       // Enrolment releases the key to its first holder, in term 1 and in no other.
-      allow('SealForNode', 'kms:ReEncryptTo', custodyKey, {
+      allow('Seal', 'kms:ReEncryptTo', custodyKey, {
         StringEquals: firstTerm,
         ...sealForNode,
       }),
-      allow('GrantToNode', 'kms:CreateGrant', custodyKey, {
+      allow('Grant', 'kms:CreateGrant', custodyKey, {
         ...grantToNode,
         StringEquals: { ...grantToNode.StringEquals, ...firstTerm },
       }),
