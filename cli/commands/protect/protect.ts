@@ -127,6 +127,10 @@ const runPhases = async (setup: Setup): Promise<Result> => {
         setup.context.output.progress(line);
       await phase.run(setup);
     } catch (error) {
+      if (error instanceof BatonError && error.code === 'PlanChanged') {
+        const fix = 'Check what has changed, then run this command again.';
+        throw new BatonError(error.code, error.message, { cause: error, fix });
+      }
       if (!(error instanceof Pause)) throw error;
       return toPausedResult(setup, index, error);
     }
