@@ -112,8 +112,10 @@ export const scenarios: readonly Scenario[] = [
     nodes: 3,
     liar: true,
     begin: (world) => {
-      world.injectFault(amber, 'reboot', 0);
-      world.startByVerdict(4_800);
+      // It is silent for long enough that Assess agrees, and is back while it is being fenced.
+      world.machine(amber).killNode(6_000);
+      world.scheduler.after(5_000, 'reboot', () => world.injectFault(amber, 'reboot', 0));
+      world.startByVerdict(confirmedOutageMs);
     },
   },
   {
@@ -155,7 +157,8 @@ export const scenarios: readonly Scenario[] = [
     timing: { powerOffAfterMs: 14_000 },
     begin: (world) => {
       world.machine(amber).freeze(40_000);
-      suspectAfter(world, world.random.between(0, 16_000));
+      // The seeds spread evenly over the move. The exhaustive search's seed 1 falls into the fence.
+      suspectAfter(world, (world.seed * 9_889) % 16_000);
       world.startByVerdict(7_000);
       world.startByOperator('failover', 26_000);
     },

@@ -98,6 +98,7 @@ const agentStream = 0xa6e7;
 export class World {
   readonly scheduler = new Scheduler();
   readonly keyId = keyId;
+  readonly seed: number;
   readonly random: Prng;
   readonly scenario: Scenario;
   readonly config: ValidatorConfig;
@@ -143,6 +144,7 @@ export class World {
   readonly #stateHooks = new Map<string, (() => void)[]>();
 
   constructor(options: WorldOptions) {
+    this.seed = options.seed;
     this.random = new Prng(options.seed);
     this.otherChain = options.otherChain;
     this.scenario = options.scenario;
