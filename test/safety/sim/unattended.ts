@@ -14,7 +14,7 @@ export const approveAfterMs = 300_000;
 const warmUpMs = 70_000;
 const scheduleMs = 60_000;
 
-export interface UnattendedOptions extends Pick<WorldOptions, 'planned' | 'onCall'> {
+export interface UnattendedOptions extends Pick<WorldOptions, 'planned' | 'onCall' | 'switches'> {
   readonly mode: 'auto' | 'approve';
   readonly seed?: number;
   /** An operator stops the holder and attests, when Baton asks for that. */
@@ -44,7 +44,12 @@ export const createUnattended = async (options: UnattendedOptions): Promise<Worl
     begin: () => {},
   };
   // No duty is requested late, so that each missed one has a cause.
-  const world = new World({ ...rest, seed, scenario, switches: { lateDutyChance: 0 } });
+  const world = new World({
+    ...rest,
+    seed,
+    scenario,
+    switches: { lateDutyChance: 0, ...rest.switches },
+  });
   prepare?.(world);
   return world;
 };

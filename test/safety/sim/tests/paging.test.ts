@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { submitDecision } from '../../../../cli/operations/move/decision.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
@@ -16,8 +16,15 @@ import type { World } from '../world.ts';
 /** One outage, from the machine's fault through the topic and the relay to each kind of destination. */
 
 const start = async (options: UnattendedOptions): Promise<World> => {
-  const world = await startUnattended(options);
+  // The downtime compares the clocks of different functions, which Lambda keeps in step.
+  const world = await startUnattended({ ...options, switches: { drift: 0, maxSkewMs: 10 } });
   Object.assign(world.scenario, { approveAfterMs: 10_000 });
+  // Baton states no downtime for an outage that begins between two runs of Watch.
+  const schedule = vi.spyOn(world, 'startWatch');
+  await advance(world, 60_000, () => schedule.mock.calls.length > 0);
+  await advance(world, 15_000);
+  // Nor for one that ends before Watch has stored it twice.
+  world.beforeState('TakeTerm', () => world.takeAway('sfn', 5_000));
   const survey = (): void => {
     void world.lambda.invoke('Survey', {}, undefined);
     world.scheduler.after(60_000, 'schedule', survey);
