@@ -21,6 +21,7 @@ import { readValidatorsText } from '../../io/yaml.ts';
 import { parseValidatorsText } from '../../io/validators-text.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { formatRollout, isUnfinished, readRollout, type Rollout } from './rollout.ts';
+import { hasKeySet } from '../../../core/admission/keys.ts';
 
 /**
  * Compares validators.yaml with what is stored, for `baton plan` and `baton apply`. Writes nothing.
@@ -311,7 +312,9 @@ export const formatChange = ({
   ...(isUnwatched
     ? ['  ~ Baton does not watch it yet, because its enrolment was interrupted']
     : []),
-  ...(staged && !staged.batches && kind === 'change' ? ['  ~ the sealed key is replaced'] : []),
+  ...(staged && kind === 'change'
+    ? [`  ~ the sealed ${hasKeySet(config) ? 'keys change' : 'key is replaced'}`]
+    : []),
   ...withoutShiftedKeys(fields).flatMap((field) => [
     `  ${formatFieldChange(field)}`,
     ...(field.consequence === null
