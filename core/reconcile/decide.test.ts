@@ -600,7 +600,12 @@ test.each<[string, Partial<Observed>, Reason]>([
     { nowMs: epochMs(endMs), history: [{ execution: 'b', atMs: endMs }] },
     'Failover',
   ],
-  ['is read between the two writes of Settle', { ...settling, nowMs: epochMs(endMs) }, 'JustMoved'],
+  ['is read between the two writes of Settle', { ...settling, nowMs: epochMs(endMs) }, 'Running'],
+  [
+    'is read between them after a long Verify',
+    { ...settling, nowMs: epochMs(endMs + 600_000) },
+    'Running',
+  ],
   ['is read while Settle records a reinstated holder', reinstated, 'Running'],
   [
     'follows a Settle that died with a reinstated holder',
@@ -611,7 +616,15 @@ test.each<[string, Partial<Observed>, Reason]>([
     },
     'Failover',
   ],
-  ['follows a Settle that died', { ...settling, nowMs: epochMs(endMs + 600_000) }, 'Failover'],
+  [
+    'follows a Settle that died',
+    {
+      ...settling,
+      executions: new Map([[first, { state: 'ended', name: 'Aborted', atMs: endMs }]]),
+      nowMs: epochMs(endMs + 600_000),
+    },
+    'Failover',
+  ],
   [
     'meets an unsettled lease',
     {

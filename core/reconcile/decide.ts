@@ -164,13 +164,8 @@ const holdsSlot = (attempt: Attempt, lease: Lease): boolean =>
  * move, or page operators about, a validator that signs.
  */
 const predatesMove = (observed: Observed, lease: Lease): boolean => {
-  const { config, history, attempts, beganMs, nowMs } = observed;
-  const recordedMs = history.find(({ execution }) => execution === lease.claim)?.atMs;
-  // Settle writes the history just after the lease. The deadline covers one that died in between.
-  const isSettling =
-    attempts.some(({ execution, end }) => execution === lease.claim && !end) &&
-    nowMs - (lease.evidence?.atMs ?? -Infinity) < config.timing.verifyDeadlineMs;
-  const settledMs = recordedMs ?? (isSettling ? nowMs : -Infinity);
+  const { config, history, beganMs, nowMs } = observed;
+  const settledMs = history.find(({ execution }) => execution === lease.claim)?.atMs ?? -Infinity;
   const windowMs = config.policy.verdict.window * config.timing.probeMs;
   return lease.phase === 'HELD' && beganMs < settledMs && Math.abs(nowMs - settledMs) < windowMs;
 };

@@ -44,12 +44,8 @@ export interface ExecutionFacts extends Pick<RetryFacts, 'lease' | 'attempts' | 
   readonly nowMs: number;
 }
 
-/**
- * True between the two writes of Settle, for a reinstated holder. Its lease has no proof, whose age
- * would otherwise show whether the execution may still run.
- */
-const isSettlingReinstatement = ({ lease, attempts, history }: ExecutionFacts): boolean =>
-  lease.evidence === undefined &&
+/** Settle writes the history just after the lease. */
+const isSettling = ({ lease, attempts, history }: ExecutionFacts): boolean =>
   attempts.some(({ execution }) => execution === lease.claim) &&
   !history.some(({ execution }) => execution === lease.claim);
 
@@ -66,7 +62,7 @@ export const listOpenExecutions = (facts: ExecutionFacts): ExecutionName[] => {
   const { lease, attempts, requested, nowMs } = facts;
   const hasEnded = (name: ExecutionName): boolean =>
     attempts.some(({ execution, end }) => execution === name && end !== undefined);
-  const owners = isUnfinished(lease) || isSettlingReinstatement(facts) ? [lease.claim] : [];
+  const owners = isUnfinished(lease) || isSettling(facts) ? [lease.claim] : [];
   const planned = listCurrentAttempts({ ...facts, outage: { beganMs: -Infinity } }).filter(
     (attempt) =>
       (isByWatch(attempt) || attempt.move?.answerByMs !== undefined) &&
