@@ -77,6 +77,8 @@ import {
   yaml,
   makeKeyFromSeed,
 } from '../../support/core.ts';
+import { appendProtocols } from '../../../core/guard/builds.ts';
+import { digestSettings } from '../../../core/guard/settings-digest.ts';
 
 /** Runs the operators' commands against the simulated services, each under its intended role. */
 
@@ -335,6 +337,22 @@ const runPrepare = async (world: World, onCall: OnCall, write: WriteFile): Promi
   await doctor(requester, 'hub-2', { file: path });
 };
 
+/** The standbys report an earlier chain id, so `apply` publishes the current one. */
+const runPublish = async (context: Context, world: World, file: string): Promise<void> => {
+  const chain = { ...world.config.chain, chainId: 'earlier' };
+  const digest = digestSettings({
+    chain,
+    custody: 'release',
+    onControlPlaneLoss: 'stop',
+    keyId: '',
+  });
+  const build = appendProtocols('test', digest, { follows: true });
+  for (const { id: node } of world.config.nodes.slice(1)) {
+    storeItem(world, itemKeys.node(validator, node), makeReport({ node, build, signing: false }));
+  }
+  await apply(context, file, { yes: true });
+};
+
 const runSeal = async (world: World, onCall: OnCall): Promise<void> => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-people-'));
   try {
@@ -357,6 +375,7 @@ const runSeal = async (world: World, onCall: OnCall): Promise<void> => {
     await status(context, undefined);
     await doctor(context, undefined, { vault: true });
     await explainPolicy(context, validator);
+    await runPublish(context, world, validators);
     await runEndLease(context, world);
     await runPrepare(world, onCall, file);
   } finally {
