@@ -267,6 +267,12 @@ export interface Condition {
 /** No item exists under the key yet. */
 export const absent: Condition = { text: 'attribute_not_exists(#pk)', values: {} };
 
+/** A late writer must not replace the item of a later term. */
+export const noLaterTerm = (term: number): Condition => ({
+  text: 'attribute_not_exists(#pk) OR #term <= :term',
+  values: { ':term': term },
+});
+
 export type PutOutcome =
   | { readonly outcome: 'done' }
   | { readonly outcome: 'refused'; readonly found: Readonly<Record<string, unknown>> | undefined };

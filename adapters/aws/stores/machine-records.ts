@@ -9,7 +9,7 @@ import { sharedPower, type SharedPower } from '../../../core/failover/fencing/sh
 import { listMachines, listValidatorsOn } from '../../../core/failover/placement/machines.ts';
 import { validatorId, type NodeId, type Term, type ValidatorId } from '../../../core/safety/ids.ts';
 import { mapConcurrently } from '../../os/map-concurrently.ts';
-import { absent, itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
+import { absent, itemKeys, noLaterTerm, putIf, putItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const neighbourList = z.object({ version: z.number(), validators: z.array(validatorId) });
@@ -108,10 +108,7 @@ export class MachineRecords {
     cut: PowerCut,
     signal?: AbortSignal,
   ): Promise<void> {
-    const noLaterCut = {
-      text: 'attribute_not_exists(#pk) OR #term <= :term',
-      values: { ':term': cut.term },
-    };
-    await putItem(this.#table, itemKeys.powerCut(validator, node), cut, noLaterCut, signal);
+    const pk = itemKeys.powerCut(validator, node);
+    await putItem(this.#table, pk, cut, noLaterTerm(cut.term), signal);
   }
 }

@@ -17,7 +17,7 @@ import {
   type TableClaim,
 } from '../../../core/safety/table-identity.ts';
 import { watermark } from '../../../core/safety/watermark.ts';
-import { itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
+import { itemKeys, noLaterTerm, putIf, putItem, readParsed, type Table } from './items.ts';
 import { matchExactly, putReport } from './report.ts';
 import { decodeReport } from '../../../core/compat/stored-report.ts';
 
@@ -203,10 +203,7 @@ export const nodeRecords = (table: Table) => ({
     record: Quarantine,
     signal?: AbortSignal,
   ): Promise<boolean> {
-    const noLaterFence = {
-      text: 'attribute_not_exists(#pk) OR #term <= :term',
-      values: { ':term': record.term },
-    };
-    return putIf(table, itemKeys.quarantine(validator, node), record, noLaterFence, signal);
+    const pk = itemKeys.quarantine(validator, node);
+    return putIf(table, pk, record, noLaterTerm(record.term), signal);
   },
 });

@@ -12,7 +12,7 @@ import {
   type ReleasedKey,
   type TermKeys,
 } from '../../../core/safety/term-keys.ts';
-import { itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
+import { itemKeys, noLaterTerm, putIf, putItem, readParsed, type Table } from './items.ts';
 import { listBoxes, type Vault } from './vault.ts';
 
 /** Identifies the vault's current keys in a lease. A small box stands for itself. */
@@ -63,10 +63,7 @@ export const termKeyRecords = (table: Table) => ({
     value: TermKeys,
     signal?: AbortSignal,
   ): Promise<boolean> {
-    const noLaterTerm = {
-      text: 'attribute_not_exists(#pk) OR #term <= :term',
-      values: { ':term': value.term },
-    };
-    return putIf(table, itemKeys.termKeys(validator, node, value.term), value, noLaterTerm, signal);
+    const pk = itemKeys.termKeys(validator, node, value.term);
+    return putIf(table, pk, value, noLaterTerm(value.term), signal);
   },
 });
