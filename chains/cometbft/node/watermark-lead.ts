@@ -26,10 +26,10 @@ export class WatermarkLead {
   }
 
   check({ synced, height }: Health, watermarks: Watermarks): Distress | null {
-    const [last = 0, given = 0] = [watermarks.last, watermarks.given].map((watermark) =>
-      watermark === null ? 0 : getHeight(watermark),
-    );
-    const [blockedUntil, maxLead] = last > given ? [last, maxOwnLead] : [given, maxLeadOverHead];
+    const last = watermarks.last ? getHeight(watermarks.last) : 0;
+    const given = watermarks.given ? getHeight(watermarks.given) : 0;
+    const blockedUntil = Math.max(last, given);
+    const maxLead = last > given ? maxOwnLead : maxLeadOverHead;
     // A node without blocks reports 0, and its chain may begin at any height.
     if (!synced || !height || blockedUntil <= height + maxLead) {
       this.#sinceMs = null;
