@@ -161,9 +161,16 @@ export const watcherName = (vantage: string, shard: number): string =>
 export const canaryWatcher = (vantage: string): string => `${vantage}#canary`;
 
 /**
- * Begins the `owner` of a watcher that has duty health and validators without nodes. A watcher of an
- * earlier release overwrites it, so it stays true after a rollback.
+ * What later releases of the stack have gained, in that order: `health` is duty health, validators
+ * without nodes and placement, and `batches` is keys that were sealed separately.
  */
-export const healthOwnerPrefix = 'health-';
+const stackFeatures = ['health', 'batches'] as const;
+export type StackFeature = (typeof stackFeatures)[number];
+
+/** A watcher of an earlier release overwrites the `owner`, so it stays true after a rollback. */
+export const formatWatcherOwner = (id: string): string => [...stackFeatures, id].join('-');
+
+export const hasStackFeature = (owner: string, feature: StackFeature): boolean =>
+  owner.split('-').includes(feature);
 
 export const homeVantage = 'home';

@@ -7,7 +7,7 @@ import {
   watcherName,
   homeVantage,
   canaryWatcher,
-  healthOwnerPrefix,
+  formatWatcherOwner,
 } from '../../core/watch/shard.ts';
 import { LastHeads } from '../cache/last-heads.ts';
 import { watch as contract } from '../contract.ts';
@@ -136,7 +136,7 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
     shards === 1 ? smallestProbeMs(configs) : await sharding.buildPlan(fleet, signal);
   const everyMs = Math.min(defaultProbeMs, configuredMs ?? defaultProbeMs);
   const name = canaries ? canaryWatcher(vantage) : watcherName(vantage, shard);
-  const owner = `${healthOwnerPrefix}${deps.randomHex(8)}`;
+  const owner = formatWatcherOwner(deps.randomHex(8));
   const plan = sharding.getPlanDigest();
   await waitForTable(deps, () => deps.records.takeWatcher(name, { owner, plan }, signal), signal);
   const stillOwnsShard = (): Promise<boolean> =>

@@ -107,7 +107,7 @@ export const requireBatchSupport = async (
   context: Context,
   { id, nodes }: ValidatorConfig,
 ): Promise<void> => {
-  const outdated = (await isStackOlder(context)) ? ['the stack'] : [];
+  const outdated = (await isStackOlder(context, 'batches')) ? ['the stack'] : [];
   for (const node of nodes) {
     const report = await context.records.readReport(id, node.id);
     if (report && !followsIdentity(report.build)) outdated.push(`the guard of ${node.name}`);

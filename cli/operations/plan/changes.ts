@@ -191,7 +191,7 @@ const requirePlacementSupport = async (
         ({ priority, labels, capacity }) => (priority ?? labels ?? capacity) !== undefined,
       ),
   );
-  if (!change || !(await isStackOlder(context))) return;
+  if (!change || !(await isStackOlder(context, 'health'))) return;
   throw new BatonError(
     'ConfigInvalid',
     `${change.config.id}: the stack is older than this version of baton, and does not support a node's priority, labels or capacity`,

@@ -9,7 +9,7 @@ import {
 } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { healthOwnerPrefix, homeVantage } from '../../../core/watch/shard.ts';
+import { hasStackFeature, type StackFeature, homeVantage } from '../../../core/watch/shard.ts';
 import type { monitoredChangeKinds } from './json.ts';
 import type { Context } from '../context.ts';
 import {
@@ -131,12 +131,15 @@ export const formatMonitoredChange = ({ validator, kind, fields }: MonitoredChan
   ...fields.map((field) => `  ${formatFieldChange(field)}`),
 ];
 
-/** True only if the running Watch function is known to be of an earlier release. */
-export const isStackOlder = async ({ records }: Pick<ReadContext, 'records'>): Promise<boolean> => {
+/** True only if the running Watch function is known to predate the feature. */
+export const isStackOlder = async (
+  { records }: Pick<ReadContext, 'records'>,
+  feature: StackFeature,
+): Promise<boolean> => {
   const watcher = await records
     .readWatcher(homeVantage)
     .catch(logAndReturn('Reading the watcher', undefined));
-  return watcher !== undefined && !watcher.owner.startsWith(healthOwnerPrefix);
+  return watcher !== undefined && !hasStackFeature(watcher.owner, feature);
 };
 
 /** Null if the running Watch function monitors validators without nodes, or if that is unknown. */
@@ -144,6 +147,7 @@ export const findStackWarning = async (
   context: ReadContext,
   changes: readonly Pick<MonitoredChange, 'validator' | 'config'>[],
 ): Promise<string | null> => {
-  if (!changes.some(({ config }) => config) || !(await isStackOlder(context))) return null;
+  if (!changes.some(({ config }) => config) || !(await isStackOlder(context, 'health')))
+    return null;
   return 'The stack is older than this version of baton. It ignores validators without nodes, and sends no alert about them until you run: baton upgrade';
 };

@@ -235,15 +235,15 @@ test('an addition to boxes that have changed since is not installed', async () =
   await expectVault([[1, 2], [4]]);
 });
 
+const startWatcher = async (owner: string) => {
+  await records().takeWatcher('home', { owner, plan: '' });
+  await records().keepWatcher('home', { owner, atMs: 1 });
+};
+
 test.each([
   ['guard', () => records().writeReport(makeReport())],
-  [
-    'stack',
-    async () => {
-      await records().takeWatcher('home', { owner: 'old', plan: '' });
-      await records().keepWatcher('home', { owner: 'old', atMs: 1 });
-    },
-  ],
+  ['stack', () => startWatcher('0123456789abcdef')],
+  ['stack with duty health', () => startWatcher('health-0123456789abcdef')],
 ])('an old %s gets no batches, but a whole set', async (_, prepare) => {
   await enrol();
   await prepare();

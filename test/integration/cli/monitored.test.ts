@@ -8,7 +8,7 @@ import { applyReading, emptyHealthRecord } from '../../../core/health/record.ts'
 import { hashChain } from '../../../core/health/stored.ts';
 import { applyVerdict } from '../../../core/health/verdict-conditions.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
-import { healthOwnerPrefix } from '../../../core/watch/shard.ts';
+import { formatWatcherOwner } from '../../../core/watch/shard.ts';
 import {
   applyAttested,
   baton,
@@ -52,7 +52,7 @@ const writeFile = (...validators: readonly object[]): string =>
 const apply = (...validators: readonly object[]): Promise<number> =>
   baton('apply', writeFile(...validators), '--yes');
 
-const startWatcher = async (owner = `${healthOwnerPrefix}1`): Promise<void> => {
+const startWatcher = async (owner = formatWatcherOwner('1')): Promise<void> => {
   await records().takeWatcher('home', { owner, plan: '' });
   await records().keepWatcher('home', { owner, atMs: nowMs });
 };
