@@ -220,7 +220,11 @@ test('a custodian hands the key over, and the first drill moves it to the other 
   expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.birch });
 });
 
+/** As it was before the upgrade split it. */
+let completeGuardFile = '';
+
 test('an interrupted upgrade gives a canary the new guard and client, and then the whole fleet gets the functions', async () => {
+  completeGuardFile = readFileSync(join(cwd, 'guards/amber/hub-1.json'), 'utf8');
   appendFileSync(join(cwd, 'guard', 'VERSION'), 'note=two\n');
   execFileSync(
     'sh',
@@ -257,6 +261,9 @@ test('an interrupted upgrade gives a canary the new guard and client, and then t
     ).toBe('note=two\ntickd v1.10.0');
   }
   expect(parameters()).toMatchObject({ DryRun: 'false', CanaryValidators: 'hub-1' });
+  for (const name of ['amber', 'birch']) {
+    expect(JSON.parse(readFileSync(join(cwd, `guards/${name}/hub-1.json`), 'utf8'))).toEqual({});
+  }
   expect(await must('baton upgrade --profiles other --yes')).toContain('hub-1: up to date');
   expect(parameters()).toMatchObject({ DryRun: 'false', CanaryValidators: 'none' });
 });
@@ -302,7 +309,6 @@ test('node remove spares the holder until it is retired, and resumes after a kil
 });
 
 test('a machine with its own role serves two validators: one already running, and one with the first release’s guard', async () => {
-  const template = readFileSync(join(cwd, 'guards/amber/hub-1.json'), 'utf8');
   const [item] = (
     parse(readFileSync(join(cwd, 'validators.yaml'), 'utf8')) as { validators: [{ chain: object }] }
   ).validators;
@@ -314,7 +320,7 @@ test('a machine with its own role serves two validators: one already running, an
   }));
   writeFileSync(join(cwd, 'validators.yaml'), stringify({ version: 1, validators }));
   for (const { id } of validators) {
-    const config = template
+    const config = completeGuardFile
       .replaceAll('hub-1', id)
       .replace('tickd.service', `${id}.service`)
       .replace('{', '{"region":"us-east-1",');
