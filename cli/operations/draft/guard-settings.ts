@@ -28,6 +28,9 @@ export const mergeSettings = (base: GuardSettings, changes: GuardSettings = {}):
   return { ...base, ...Object.fromEntries(merged) };
 };
 
+export const omitSettings = (settings: unknown, fields: readonly string[]): GuardSettings =>
+  Object.fromEntries(Object.entries(settings ?? {}).filter(([field]) => !fields.includes(field)));
+
 const placeFeeRecipients = (
   { kind, mode }: GuardSettings,
   feeRecipients: readonly string[] | undefined,

@@ -16,7 +16,12 @@ import { addToDraft, createDraft, type Draft } from '../draft/file.ts';
 import { readOptionalText, requireFree, writeAtomically } from '../../io/files.ts';
 import { createLookupDeps, type LookupDeps } from '../discovery/lookup.ts';
 import { resolveNetwork } from '../../../core/config/networks.ts';
-import { formatSettings, mergeSettings, type GuardSettings } from '../draft/guard-settings.ts';
+import {
+  formatSettings,
+  mergeSettings,
+  omitSettings,
+  type GuardSettings,
+} from '../draft/guard-settings.ts';
 import {
   guardFilePath,
   sharedGuardFilePath,
@@ -30,6 +35,8 @@ import type { CommandResult } from '../../io/output.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { findEntryIndex, parseYaml, parseYamlDocument } from '../../io/yaml.ts';
 import type { initJson } from './json.ts';
+import { stackSettings } from '../nodes/guard-file.ts';
+import { deriveSettings, subtractSettings } from '../nodes/guard-layers.ts';
 
 export interface InitOptions {
   /** The path of validators.yaml. */
@@ -118,6 +125,18 @@ export const writeGuardFile = async (file: string, { guard }: NodeSteps): Promis
   await writeAtomically(formatSettings(guard), file, 'anything');
 };
 
+/** A complete file would miss every later edit of the shared file and of validators.yaml. */
+const keepDifferences = (
+  guard: GuardSettings,
+  config: ValidatorConfig,
+  shared: GuardSettings,
+): GuardSettings => {
+  const unasked = ['node', 'timing', ...Object.keys(stackSettings)];
+  if ('paths' in shared) unasked.push('paths');
+  const inherited = mergeSettings(deriveSettings(config), shared);
+  return subtractSettings(omitSettings(guard, unasked), inherited);
+};
+
 /**
  * An existing file may have been edited by hand, so only `--force` replaces it.
  * @returns a line for each file that was kept.
@@ -128,7 +147,6 @@ const writeGuardFiles = async (
   { out, force }: InitOptions,
 ): Promise<string[]> => {
   const kept: string[] = [];
-  // A node that joins also gets the shared settings that no prompt asks for.
   const isJoining = nodes.length < config.nodes.length;
   const shared = isJoining ? await readSettings(sharedGuardFilePath(out, config.id)) : undefined;
   for (const steps of nodes) {
@@ -137,7 +155,8 @@ const writeGuardFiles = async (
       kept.push(`${file} already exists and was not changed.`);
       continue;
     }
-    await writeGuardFile(file, { ...steps, guard: mergeSettings(shared ?? {}, steps.guard) });
+    const guard = shared ? keepDifferences(steps.guard, config, shared) : steps.guard;
+    await writeGuardFile(file, { ...steps, guard });
   }
   return kept;
 };

@@ -6,7 +6,12 @@ import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.
 import { tryParseJson } from '../../../core/parse.ts';
 import { pickGuardTiming } from '../../../core/guard/setting-hashes.ts';
 import { writeAtomically } from '../../io/files.ts';
-import { formatSettings, mergeSettings, type GuardSettings } from '../draft/guard-settings.ts';
+import {
+  formatSettings,
+  mergeSettings,
+  omitSettings,
+  type GuardSettings,
+} from '../draft/guard-settings.ts';
 import { sharedGuardFilePath } from '../draft/next-steps.ts';
 import type { NodeEntry } from './entries.ts';
 import { parseGuardFile, readGuardFile, stackSettings } from './guard-file.ts';
@@ -31,21 +36,21 @@ interface NodeFile {
   readonly settings: GuardSettings;
 }
 
-const omit = (settings: unknown, fields: readonly string[]): GuardSettings =>
-  Object.fromEntries(Object.entries(settings ?? {}).filter(([field]) => !fields.includes(field)));
-
 const readNodeFile = (validatorsFile: string, entry: NodeEntry): NodeFile[] => {
   const { layers, isComplete } = readLayers(validatorsFile, entry);
   if (layers.length === 0) return [];
   const guard = readGuardFile(validatorsFile, entry);
   const { chain, custody, timing, onControlPlaneLoss } = parseGuardFile(guard, entry);
   const derived = Object.keys(deriveSettings(entry.config)['chain'] ?? {});
-  const settings = mergeSettings(omit(guard, ['node', 'timing', ...Object.keys(stackSettings)]), {
-    chain: Object.fromEntries(derived.map((field) => [field, chain[field]])),
-    custody,
-    timing: pickGuardTiming(timing),
-    onControlPlaneLoss,
-  });
+  const settings = mergeSettings(
+    omitSettings(guard, ['node', 'timing', ...Object.keys(stackSettings)]),
+    {
+      chain: Object.fromEntries(derived.map((field) => [field, chain[field]])),
+      custody,
+      timing: pickGuardTiming(timing),
+      onControlPlaneLoss,
+    },
+  );
   return [{ complete: isComplete ? layers[0] : undefined, settings }];
 };
 
@@ -55,7 +60,10 @@ const findShared = (config: ValidatorConfig, files: readonly NodeFile[]): GuardS
     .reduce((kept, other) => subtractSettings(kept, subtractSettings(kept, other)));
   // A later node must not inherit these from a single one.
   const own = ['spareIdentity', ...(hasDistinctKeys(config) ? ['sessionKeys', 'babeKey'] : [])];
-  const shared = { ...omit(common, ['role', 'peers']), chain: omit(common['chain'], own) };
+  const shared = {
+    ...omitSettings(common, ['role', 'peers']),
+    chain: omitSettings(common['chain'], own),
+  };
   return subtractSettings(shared, deriveSettings(config));
 };
 

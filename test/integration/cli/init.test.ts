@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registries/chains.ts';
-import { guardFilePath } from '../../../cli/operations/draft/next-steps.ts';
+import { guardFilePath, sharedGuardFilePath } from '../../../cli/operations/draft/next-steps.ts';
 import { parseYaml } from '../../../cli/io/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import {
@@ -19,6 +19,8 @@ import {
 import { amber, yaml } from '../../support/core.ts';
 import { cedar } from '../../support/cli/init.ts';
 import { savedForms } from '../../support/cli/saved-forms.ts';
+import { readGuardFile } from '../../../cli/operations/nodes/guard-file.ts';
+import { migrateGuardFiles } from '../../../cli/operations/nodes/migrate-files.ts';
 
 useCli();
 
@@ -296,4 +298,22 @@ describe('what the holder does without AWS', () => {
       '"onControlPlaneLoss": "stop"',
     );
   });
+});
+
+test('a node that joins follows later edits of the shared file, and keeps its own answers', async () => {
+  rmSync(join(dir, 'guards'), { recursive: true, force: true });
+  const install = { unit: 'gaiad.service', socket: '/run/gaiad/privval.sock' };
+  expect(await initFrom(answers({ validator: plain, ...install }), '--force')).toBe(0);
+  for (const config of read().validators) await migrateGuardFiles(out(), config);
+  const guard = { rpc: 'http://127.0.0.1:14957' };
+  const node = { ...cedar, validator: 'hub-1' };
+  expect(await initFrom(answers({ node, guard, ...install }), '--add')).toBe(0);
+
+  const shared = sharedGuardFilePath(out(), 'hub-1');
+  writeFileSync(shared, readFileSync(shared, 'utf8').replace('gaiad.service', 'hub.service'));
+  const settings = read().validators.flatMap((config) =>
+    config.nodes.map((one) => readGuardFile(out(), { config, node: one })),
+  );
+  expect(new Set(settings.map(({ unit }) => unit))).toEqual(new Set(['hub.service']));
+  expect(settings.at(-1)).toMatchObject({ chain: guard });
 });
