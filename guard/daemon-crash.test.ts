@@ -13,6 +13,8 @@ import {
 import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { wording } from '../test/support/message-matchers.ts';
 import { IdleClient } from '../test/support/systemd/node-units.ts';
+import type { runCommand } from '../adapters/os/commands.ts';
+import { durationMs, type Clock } from '../core/safety/time.ts';
 
 /** The guard and the driver of kind `systemd`, with a daemon that crashes under `Restart=no`. */
 
@@ -21,6 +23,8 @@ const unit = 'x.service';
 class Daemon extends IdleClient {
   override up = false;
   passesStateCheck = true;
+  stateCheckMs = 0;
+  clock!: Clock;
   height = 90;
   readonly keyDir = tempDirForTest('crash-');
 
@@ -28,7 +32,12 @@ class Daemon extends IdleClient {
     return this.units.property(unit, 'ActiveState');
   }
 
-  readonly run = async ([program]: readonly string[]) => {
+  readonly run: typeof runCommand = async ([program], { timeoutMs, signal }) => {
+    if (program === 'check' && this.stateCheckMs > 0) {
+      const waitMs = durationMs(Math.min(timeoutMs, this.stateCheckMs));
+      await this.clock.sleep(waitMs, signal).catch(() => undefined);
+      if (signal?.aborted || timeoutMs < this.stateCheckMs) return { exitCode: 127, stdout: '' };
+    }
     const fails =
       (program === 'ready' && !this.up) || (program === 'check' && !this.passesStateCheck);
     const stdout = JSON.stringify({ synced: true, height: this.height });
@@ -70,6 +79,7 @@ const withHolder = async (
         }),
     },
     async (harness) => {
+      daemon.clock = harness.clock;
       await harness.during(5_000);
       expect([await daemon.readState(), daemon.watermark]).toEqual([
         'active',
@@ -153,6 +163,29 @@ test.each<[string, (daemon: Daemon) => unknown, string]>([
     await harness.during(15_000);
     expect(daemon.units.starts).toBe(1);
     expect(harness.stored?.distress).toEqual(message);
+  });
+});
+
+test.each([
+  [10_000, 2],
+  [60_000, 1],
+])('after a state check of %i ms, the daemon has had %i starts', async (stateCheckMs, starts) => {
+  await withHolder({}, async (harness, daemon) => {
+    daemon.stateCheckMs = stateCheckMs;
+    daemon.crash();
+    await harness.during(70_000);
+    expect(daemon.units.starts).toBe(starts);
+  });
+});
+
+test('a slow state check does not delay the end of a term', async () => {
+  await withHolder({}, async (harness, daemon) => {
+    daemon.stateCheckMs = 14_000;
+    daemon.crash();
+    await harness.during(2_000);
+    harness.lease = fencing();
+    await harness.during(5_000);
+    expect([harness.stored?.relinquished?.term, daemon.units.starts]).toEqual([2, 1]);
   });
 });
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # The state check of an lnd node (`stateCheckCommand`): exits 0 only if a second lnd on the same channels cannot lose funds.
 # usage: lnd-state-check.sh GUARD_FILE LND_CONF [UNIT [ETCD_CLUSTER_ID]]
-# Needs jq, systemctl, etcdctl, and psql if the state is in postgres. It only reads. If it outlasts the guard's stop time, it is killed and counts as failed.
+# Needs jq, systemctl, etcdctl, and psql if the state is in postgres. It only reads.
 set -eu
 
 refuse() {

@@ -34,6 +34,8 @@ import { Liveness } from './liveness.ts';
 const healthOutput = z.object({ synced: z.boolean(), height: z.number().int().min(0).nullable() });
 /** A daemon that takes longer goes on starting, and the health check follows it. */
 const maxStartWaitMs = 20_000;
+/** It may query remote databases, while nobody signs. */
+const minStateCheckMs = 15_000;
 const quickStartMs = 500;
 const pollsPerCrashCheck = 10;
 
@@ -62,6 +64,7 @@ export class SystemdDriver implements Driver {
   readonly #keyFolder: KeyFolder;
   readonly #run: typeof runCommand;
   #closing = false;
+  #stateCheck: AbortController | undefined;
   #activatingSinceMs: MonotonicMs | null = null;
   /** Null until the run that has the key has passed its readiness check. */
   #liveness: Liveness | null = null;
@@ -121,12 +124,7 @@ export class SystemdDriver implements Driver {
     if (isResumed === true) {
       await this.#startupDelay.wait(() => throwIfClosing(this.#closing), signal);
     }
-    if (
-      chain.stateCheckCommand &&
-      (await this.#run(chain.stateCheckCommand, { timeoutMs: config.timing.stopMs })).exitCode !== 0
-    ) {
-      throw new Error('the state check did not pass');
-    }
+    if (chain.stateCheckCommand) await this.#checkState(chain.stateCheckCommand);
     // The start would fail too, but only after the key is back on a fenced machine.
     if (this.#isRestarting && (await this.#monitor.check()).isMasked) {
       throw new Error(`${unit} is masked`);
@@ -155,6 +153,22 @@ export class SystemdDriver implements Driver {
       }
       return false;
     });
+  }
+
+  /** `closeGate` ends it, so that it never delays a demotion. */
+  async #checkState(command: readonly string[]): Promise<void> {
+    const { config, clock } = this.#options;
+    const timeoutMs = Math.max(minStateCheckMs, config.timing.stopMs);
+    const startedMs = clock.monotonicMs();
+    throwIfClosing(this.#closing);
+    this.#stateCheck = new AbortController();
+    const { exitCode } = await this.#run(command, { timeoutMs, signal: this.#stateCheck.signal });
+    throwIfClosing(this.#closing);
+    if (exitCode === 0) return;
+    const isLate = elapsedMs(startedMs, clock.monotonicMs()) >= timeoutMs;
+    throw new Error(
+      `the state check did not pass${isLate ? ` within ${timeoutMs / 1_000} s` : ''}`,
+    );
   }
 
   /** Who must own the key's files, or null if root keeps them. A container has users of its own. */
@@ -229,6 +243,7 @@ export class SystemdDriver implements Driver {
   // behind it.
   closeGate(): void {
     this.#closing = true;
+    this.#stateCheck?.abort();
     if (this.#activatingSinceMs !== null)
       void this.#options.systemctl.kill(this.#options.config.unit);
   }
