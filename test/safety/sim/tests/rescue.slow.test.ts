@@ -15,13 +15,14 @@ const never = 1e9;
 const start = async (
   mode: 'auto' | 'approve',
   change: (config: ValidatorConfig) => void = () => undefined,
+  switches = {},
 ): Promise<World> => {
   const configure = (config: ValidatorConfig): ValidatorConfig => {
     config.timing.quietWaitMs = durationMs(0);
     change(config);
     return config;
   };
-  const world = await startUnattended({ mode, configure });
+  const world = await startUnattended({ mode, configure, switches });
   approveAfter(world, 0);
   return world;
 };
@@ -61,7 +62,10 @@ describe('limits', () => {
     ['an approver ends the cool-down', 0, 30, ['Done', 'Done']],
     ['without an answer, it ends on time', never, 120, ['Done', 'Withdrawn', 'Done']],
   ])('%s', async (_, approveAfterMs, maxSeconds, ends) => {
-    const world = await start('auto', ({ timing }) => (timing.coolDownMs = durationMs(100_000)));
+    // An Assess whose clock is seconds behind Watch's would still see the cool-down, and ask again.
+    const world = await start('auto', ({ timing }) => (timing.coolDownMs = durationMs(100_000)), {
+      maxSkewMs: 10,
+    });
     world.startByOperator('failover', 0);
     await recover(world);
     await advance(world, 10_000);
