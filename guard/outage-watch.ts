@@ -1,3 +1,4 @@
+import type { Driver } from '../chains/interface/node/driver.ts';
 import {
   createRunHistory,
   findGiveUpReason,
@@ -30,7 +31,7 @@ const explanations: Readonly<Record<GiveUpReason, string>> = {
 type LeaseState = 'confirmed' | 'unreadable' | 'given-up';
 
 interface OutageWatchOptions extends Pick<GuardOptions, 'config' | 'clock' | 'client'> {
-  readonly traits: Partial<ClientTraits>;
+  readonly traits: Pick<Driver, keyof ClientTraits | 'isDisconnected'>;
   readonly gate: Pick<Gate, 'phase' | 'startClient' | 'reserveStart'>;
   readonly giveUp: (message: string) => void;
 }
@@ -107,12 +108,13 @@ export class OutageWatch {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, client, config } = this.#options;
+    const { clock, client, config, traits } = this.#options;
     // Such a guard signs through no outage, so there is nothing to follow.
     if (config.onControlPlaneLoss === 'stop') return;
     while (client && !signal.aborted) {
       const { state, seenMs } = this.#history;
-      const isQuiet = this.#lease === 'confirmed' && state === 'running';
+      // Once systemd has restarted a client, it no longer shows how the last run ended.
+      const isQuiet = this.#lease === 'confirmed' && state === 'running' && !traits.isDisconnected;
       if (!isQuiet || elapsedMs(seenMs, clock.monotonicMs()) >= quietPollMs) await this.#sample();
       await clock.sleep(pollMs, signal).catch(() => undefined);
     }

@@ -155,12 +155,16 @@ export class CometbftDriver implements Driver {
     return bytes === null || this.#term === null ? null : { term: this.#term, bytes };
   }
 
+  get isDisconnected(): boolean {
+    return this.#connection?.connected !== true;
+  }
+
   lostWatermark(): boolean {
     return this.#state.load() === null;
   }
 
   async #nodeHealth(isHolder: boolean, signal: AbortSignal): Promise<Health> {
-    const connected = this.#connection?.connected === true;
+    const connected = !this.isDisconnected;
     const health = await this.#node.check(connected, signal);
     const isUnreachable = isHolder && !connected && health.height === null;
     if (await this.#options.monitor?.isDead(isUnreachable)) {

@@ -85,6 +85,8 @@ export interface Driver extends Partial<ClientTraits> {
    * guard's own limit on the action counts from there.
    */
   readonly busyUntilMs?: MonotonicMs | null;
+  /** For a client that keeps a connection to its guard: it has none now. */
+  readonly isDisconnected?: boolean;
   /** Continues as if this driver had done the last activation or demotion. Called before either. */
   inherit?(client: InheritedClient): void;
   /** The inherited client goes on signing, in a term with this starting watermark. */

@@ -85,6 +85,12 @@ describe.each(driverNames)('%s', (name) => {
         ['a crash loop from before', { ...crashUntil(32, 0), 30: cutOff, 32: stop, 60: start }],
       ];
 
+  // Its restart by systemd must not fall between two of the guard's samples.
+  const laterExits = (name === 'cometbft' ? [1, 2, 3, 4] : []).map((second): [string, Script] => [
+    `an exit as the outage begins at ${second} s`,
+    { [second]: cutOff, [second + 0.1]: exit },
+  ]);
+
   test.each<[string, Script]>([
     ['a stop and a later start', { 0: cutOff, 10: stop, 30: start }],
     ['a stop from before', { 0: stop, 30: cutOff, 40: start }],
@@ -94,6 +100,7 @@ describe.each(driverNames)('%s', (name) => {
     ['its exit command before the guard sees the outage', { 0: cutOff, 0.1: exit }],
     ['a mask and SIGKILL', { 0: cutOff, 9: mask, 10: kill, 40: unmask, 41: start }],
     ...secondEnds,
+    ...laterExits,
   ])('has no key after %s, until the outage ends', async (_, script) => {
     let isArmed = true;
     const check: Action = (machine) => {
