@@ -13,7 +13,7 @@ import {
   type KeystoreFile,
 } from './find-keystores.ts';
 import { hashKeySet } from './key-set.ts';
-import { openKeystore, sealKeystore } from './keystore.ts';
+import { openKeystore, createPassword, sealKeystore } from './keystore.ts';
 import { loadBls } from './bls.ts';
 
 /** Decrypts the keystores that are given to `baton seal`. No message contains a secret or a password. */
@@ -100,7 +100,13 @@ const open = async ({ file, text, publicKey, password }: Attempt): Promise<Opene
   }
   // No other client can import a wallet, so each key gets a keystore of its own.
   const keys = await openPrysmWallet(text, password);
-  return Promise.all(keys.map(async (key) => ({ ...key, file, ...(await sealKeystore(key)) })));
+  const newPassword = createPassword();
+  return Promise.all(
+    keys.map(async (key) => {
+      const sealed = await sealKeystore({ ...key, password: newPassword });
+      return { ...key, file, ...sealed };
+    }),
+  );
 };
 
 const openAny = async (attempts: readonly Attempt[]): Promise<OpenedKey[]> => {

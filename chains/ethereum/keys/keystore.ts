@@ -125,13 +125,16 @@ export const openKeystore = async (
 const formatUuid = (text: string): string =>
   `${text.slice(0, 8)}-${text.slice(8, 12)}-4${text.slice(13, 16)}-a${text.slice(17, 20)}-${text.slice(20, 32)}`;
 
+/** Keystores that an operator may import together must share one, because clients ask only once. */
+export const createPassword = (): string => randomHex(32);
+
 /** Encrypts a secret for a client that accepts only keystores. The password is random by default. */
 export const sealKeystore = async (keyPair: {
   publicKey: string;
   secret: Buffer;
   password?: string;
 }): Promise<{ keystore: string; password: string }> => {
-  const { password = randomHex(32) } = keyPair;
+  const { password = createPassword() } = keyPair;
   const params = {
     dklen: keyBytes,
     c: iterations,

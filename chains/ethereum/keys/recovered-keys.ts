@@ -4,7 +4,7 @@ import { loadBls, parseSecrets } from './bls.ts';
 import { invalidKeystore } from './find-keystores.ts';
 import { ethereumKey } from './key-format.ts';
 import type { Attempt } from './keystore-files.ts';
-import { sealKeystore } from './keystore.ts';
+import { createPassword, sealKeystore } from './keystore.ts';
 
 /** Reads a decrypted recovery copy: keystores with their passwords, or one secret key a line. */
 
@@ -25,11 +25,14 @@ const readLines = async (file: string, text: string): Promise<Attempt[]> => {
   const bls = await loadBls();
   const secrets = parseSecrets(parsed.plaintext);
   parsed.plaintext.fill(0);
+  const password = createPassword();
   return Promise.all(
     secrets.map(async (secret) => {
       const { publicKey } = bls(secret);
-      const sealed = await sealKeystore({ publicKey, secret }).finally(() => secret.fill(0));
-      return { file, publicKey, text: sealed.keystore, password: sealed.password };
+      const sealed = await sealKeystore({ publicKey, secret, password }).finally(() =>
+        secret.fill(0),
+      );
+      return { file, publicKey, text: sealed.keystore, password };
     }),
   );
 };
