@@ -196,9 +196,8 @@ export const describeNodes = async (context: Context, options: DescribeOptions):
 
   const written: string[] = [];
   for (const steps of nodes) {
-    const path = guardFilePath(file, validator, steps.node);
-    await writeGuardFile(path, steps);
-    written.push(path);
+    await writeGuardFile(file, config, steps);
+    written.push(guardFilePath(file, validator, steps.node));
   }
   if (draft.text !== task.text) {
     await writeAtomically(draft.text, file, { exactly: task.text });

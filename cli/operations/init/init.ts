@@ -120,11 +120,6 @@ const confirmDraft = (
   return promptYesNo(terminal, `Write this to ${out}?`, false);
 };
 
-export const writeGuardFile = async (file: string, { guard }: NodeSteps): Promise<void> => {
-  await mkdir(dirname(file), { recursive: true });
-  await writeAtomically(formatSettings(guard), file, 'anything');
-};
-
 /** A complete file would miss every later edit of the shared file and of validators.yaml. */
 const keepDifferences = (
   guard: GuardSettings,
@@ -137,6 +132,18 @@ const keepDifferences = (
   return subtractSettings(omitSettings(guard, unasked), inherited);
 };
 
+export const writeGuardFile = async (
+  out: string,
+  config: ValidatorConfig,
+  { node, guard }: NodeSteps,
+): Promise<void> => {
+  const file = guardFilePath(out, config.id, node);
+  const shared = await readSettings(sharedGuardFilePath(out, config.id));
+  const settings = shared ? keepDifferences(guard, config, shared) : guard;
+  await mkdir(dirname(file), { recursive: true });
+  await writeAtomically(formatSettings(settings), file, 'anything');
+};
+
 /**
  * An existing file may have been edited by hand, so only `--force` replaces it.
  * @returns a line for each file that was kept.
@@ -147,16 +154,13 @@ const writeGuardFiles = async (
   { out, force }: InitOptions,
 ): Promise<string[]> => {
   const kept: string[] = [];
-  const isJoining = nodes.length < config.nodes.length;
-  const shared = isJoining ? await readSettings(sharedGuardFilePath(out, config.id)) : undefined;
   for (const steps of nodes) {
     const file = guardFilePath(out, config.id, steps.node);
     if (!force && (await readOptionalText(file)) !== undefined) {
       kept.push(`${file} already exists and was not changed.`);
       continue;
     }
-    const guard = shared ? keepDifferences(steps.guard, config, shared) : steps.guard;
-    await writeGuardFile(file, { ...steps, guard });
+    await writeGuardFile(out, config, steps);
   }
   return kept;
 };
