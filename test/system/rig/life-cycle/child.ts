@@ -40,6 +40,7 @@ const live = async (deployment: Deployment): Promise<string[]> => {
     log(`STEP ${name}`);
     const outcome = await run();
     for (const { subject, message } of outcome.messages) log(`MESSAGE ${subject}\n${message}`);
+    for (const fault of outcome.faults) log(`FAULT ${fault}`);
     faults.push(...outcome.faults);
     assert.deepEqual([...station.aws.court.refused], [], 'a policy has refused a call');
   }
