@@ -117,6 +117,18 @@ describe('folders after months of use', () => {
     await expectBothKeys(keystores, passwords);
   });
 
+  test("one password opens all keystores in a wallet's recovery copy", async () => {
+    await writeClientFolders('Prysm', root);
+    const { forImport } = await decrypt('.', 'password.txt');
+    const copy = JSON.parse(forImport) as { keystores: string[]; passwords: [string] };
+    const keys = await Promise.all(
+      copy.keystores.map((text) => openKeystore(text, copy.passwords[0])),
+    );
+    expect(keys.map(({ publicKey }) => publicKey)).toEqual(
+      sorted.map(({ publicKey }) => publicKey),
+    );
+  });
+
   test('eth-docker, with exports and other encrypted files beside the keys', async () => {
     const folder = '.eth/validator_keys';
     const { crypto } = pbkdf2Keystore;
