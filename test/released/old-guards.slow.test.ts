@@ -45,11 +45,10 @@ const upgrade = async (
     stopMs: 4_000,
   });
   await sandbox.systemctl('start', guardUnit);
+  const build = appendProtocols('next', '', { follows: true });
   await until(systemClock, 60_000, `the new guard of ${node}`, async () => {
     const report = await records.readReport(id, node);
-    return (
-      report !== undefined && formatBuild(report.build) === appendProtocols('next') && report.synced
-    );
+    return report !== undefined && formatBuild(report.build) === build && report.synced;
   });
 };
 
