@@ -90,14 +90,14 @@ test('a server that a slow order cuts in quarantine, after its units have starte
 
 test('a daemon whose machine returns from a power cut in time to relinquish needs no readmission', async () => {
   const plan = drawPlan(models.systemd, 9_019);
-  const proofs: string[] = [];
+  let proofs: readonly string[] = [];
   // The returning guard races the fence command, and the seed decides which one wins.
   for (let seed = plan.seed; seed < plan.seed + 30 && !proofs.includes('relinquished'); seed += 1) {
     const outcome = await simulateDriver({ ...plan, seed });
     expect(outcome).toMatchObject({ findings: [], exemption: null });
-    proofs.push(...outcome.proofs);
+    ({ proofs } = outcome);
   }
-  expect(proofs).toContain('relinquished');
+  expect(proofs).toEqual(['relinquished']);
 });
 
 describe('a run that needs an operator', () => {
