@@ -112,7 +112,7 @@ const draftGuards = async (
   const { chain, vantages } = config;
   const guards: Guards = { nodes: [], warnings: [] };
   const described = config.nodes.filter((node) => !nodes.includes(node));
-  const written = await task.fleet.readSibling({ ...config, nodes: described });
+  const written = task.fleet.readSibling({ ...config, nodes: described });
   // The standbys take what only the holder's machine shows.
   const isHolder = ({ name }: NodeConfig): boolean => name === config.holder;
   for (const node of [...nodes.filter(isHolder), ...nodes.filter((one) => !isHolder(one))]) {

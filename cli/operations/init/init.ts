@@ -1,14 +1,12 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Node } from 'yaml';
-import { z } from 'zod';
 import { isRecord } from '../../../core/config/chain-rules.ts';
 import { explainTiming } from '../../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { listRoleApprovers } from '../../../core/config/roles.ts';
 import { listVantageWarnings } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { tryParseJson } from '../../../core/parse.ts';
 import { formatList } from '../../../core/format.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { withAnswers, type InitAnswers } from '../draft/answers.ts';
@@ -35,8 +33,8 @@ import type { CommandResult } from '../../io/output.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import { findEntryIndex, parseYaml, parseYamlDocument } from '../../io/yaml.ts';
 import type { initJson } from './json.ts';
-import { stackSettings } from '../nodes/guard-file.ts';
-import { deriveSettings, subtractSettings } from '../nodes/guard-layers.ts';
+import { generatedFields } from '../nodes/guard-file.ts';
+import { deriveSettings, readLayer, subtractSettings } from '../nodes/guard-layers.ts';
 
 export interface InitOptions {
   /** The path of validators.yaml. */
@@ -67,9 +65,9 @@ const readAnswersFile = async (file: string): Promise<string> => {
   return text;
 };
 
-const readSettings = async (file: string): Promise<GuardSettings | undefined> =>
-  tryParseJson(z.record(z.string(), z.unknown()), (await readOptionalText(file)) ?? '') ??
-  undefined;
+/** @throws BatonError ConfigInvalid. */
+const readShared = (out: string, id: string): GuardSettings | undefined =>
+  readLayer(sharedGuardFilePath(out, id))?.settings;
 
 export const readFleet = (text: string | undefined, out: string): Fleet => {
   const value = text === undefined ? undefined : parseYaml(text, out);
@@ -78,9 +76,9 @@ export const readFleet = (text: string | undefined, out: string): Fleet => {
     monitored = [],
     groups,
   } = text === undefined ? {} : parseDraftText(text, out);
-  const readSibling: Fleet['readSibling'] = async ({ id, nodes }) => {
-    const shared = await readSettings(sharedGuardFilePath(out, id));
-    const own = await readSettings(guardFilePath(out, id, nodes.at(-1)?.name ?? ''));
+  const readSibling: Fleet['readSibling'] = ({ id, nodes }) => {
+    const shared = readShared(out, id);
+    const own = readLayer(guardFilePath(out, id, nodes.at(-1)?.name ?? ''))?.settings;
     return shared ? mergeSettings(shared, own) : own;
   };
   const readEntry = (id: string): Entry =>
@@ -126,8 +124,7 @@ const keepDifferences = (
   config: ValidatorConfig,
   shared: GuardSettings,
 ): GuardSettings => {
-  const unasked = ['node', 'timing', ...Object.keys(stackSettings)];
-  if ('paths' in shared) unasked.push('paths');
+  const unasked = 'paths' in shared ? [...generatedFields, 'paths'] : generatedFields;
   const inherited = mergeSettings(deriveSettings(config), shared);
   return subtractSettings(omitSettings(guard, unasked), inherited);
 };
@@ -136,9 +133,9 @@ export const writeGuardFile = async (
   out: string,
   config: ValidatorConfig,
   { node, guard }: NodeSteps,
+  shared: GuardSettings | undefined = readShared(out, config.id),
 ): Promise<void> => {
   const file = guardFilePath(out, config.id, node);
-  const shared = await readSettings(sharedGuardFilePath(out, config.id));
   const settings = shared ? keepDifferences(guard, config, shared) : guard;
   await mkdir(dirname(file), { recursive: true });
   await writeAtomically(formatSettings(settings), file, 'anything');
@@ -151,6 +148,7 @@ export const writeGuardFile = async (
 const writeGuardFiles = async (
   config: ValidatorConfig,
   nodes: readonly NodeSteps[],
+  shared: GuardSettings | undefined,
   { out, force }: InitOptions,
 ): Promise<string[]> => {
   const kept: string[] = [];
@@ -160,7 +158,7 @@ const writeGuardFiles = async (
       kept.push(`${file} already exists and was not changed.`);
       continue;
     }
-    await writeGuardFile(out, config, steps);
+    await writeGuardFile(out, config, steps, shared);
   }
   return kept;
 };
@@ -217,8 +215,10 @@ const runInit = async (
   }
   const overwrite = !add && force ? 'anything' : { exactly: before ?? null };
   const hasSecret = listVantageWarnings(config).length > 0;
+  // Read first, so that an invalid file leaves nothing half written.
+  const shared = readShared(out, config.id);
   await writeAtomically(draft.text, out, overwrite, hasSecret ? 0o600 : 0o644);
-  const kept = await writeGuardFiles(config, nodes, options);
+  const kept = await writeGuardFiles(config, nodes, shared, options);
   const guardFiles = nodes.map(({ node }) => guardFilePath(out, config.id, node));
   return {
     lines: [

@@ -47,7 +47,7 @@ export interface Fleet {
   readonly groups?: unknown;
   /** A validator's entry as it is written, without defaults. */
   readonly readEntry: (id: string) => Entry;
-  readonly readSibling: (config: ValidatorConfig) => Promise<GuardSubject['sibling']>;
+  readonly readSibling: (config: ValidatorConfig) => GuardSubject['sibling'];
 }
 
 export interface PromptDeps {
@@ -249,7 +249,7 @@ const promptNodeFor = async (
     withNode,
   );
   const attest = await promptAttestation(terminal, withNode(node));
-  const sibling = await fleet.readSibling(config);
+  const sibling = fleet.readSibling(config);
   const subject = { chain, vantages, names: [node.name], sibling };
   return {
     node: { ...node, validator: id },

@@ -15,7 +15,10 @@ export type GuardFile = Readonly<Record<string, unknown>> & { readonly unit: str
 export type GuardEntry = NodeEntry & { readonly guard: GuardFile };
 
 /** `baton node add` replaces these fields, so their values in the file do not matter. */
-export const stackSettings = { region: 'us-east-1', table: 'table', keyId: 'key', build: 'build' };
+const stackSettings = { region: 'us-east-1', table: 'table', keyId: 'key', build: 'build' };
+
+/** The fields of a complete file that come from the stack or from validators.yaml. */
+export const generatedFields: readonly string[] = ['node', 'timing', ...Object.keys(stackSettings)];
 
 /** With the defaults that its guard fills in. @throws FieldError. */
 export const parseGuardFile = (guard: GuardSettings, { node }: NodeEntry): GuardConfig =>

@@ -14,7 +14,7 @@ import {
 } from '../draft/guard-settings.ts';
 import { sharedGuardFilePath } from '../draft/next-steps.ts';
 import type { NodeEntry } from './entries.ts';
-import { parseGuardFile, readGuardFile, stackSettings } from './guard-file.ts';
+import { generatedFields, parseGuardFile, readGuardFile } from './guard-file.ts';
 import {
   deriveSettings,
   listFields,
@@ -42,15 +42,12 @@ const readNodeFile = (validatorsFile: string, entry: NodeEntry): NodeFile[] => {
   const guard = readGuardFile(validatorsFile, entry);
   const { chain, custody, timing, onControlPlaneLoss } = parseGuardFile(guard, entry);
   const derived = Object.keys(deriveSettings(entry.config)['chain'] ?? {});
-  const settings = mergeSettings(
-    omitSettings(guard, ['node', 'timing', ...Object.keys(stackSettings)]),
-    {
-      chain: Object.fromEntries(derived.map((field) => [field, chain[field]])),
-      custody,
-      timing: pickGuardTiming(timing),
-      onControlPlaneLoss,
-    },
-  );
+  const settings = mergeSettings(omitSettings(guard, generatedFields), {
+    chain: Object.fromEntries(derived.map((field) => [field, chain[field]])),
+    custody,
+    timing: pickGuardTiming(timing),
+    onControlPlaneLoss,
+  });
   return [{ complete: isComplete ? layers[0] : undefined, settings }];
 };
 

@@ -307,9 +307,15 @@ test('a node that joins follows later edits of the shared file, and keeps its ow
   for (const config of read().validators) await migrateGuardFiles(out(), config);
   const guard = { rpc: 'http://127.0.0.1:14957' };
   const node = { ...cedar, validator: 'hub-1' };
-  expect(await initFrom(answers({ node, guard, ...install }), '--add')).toBe(0);
-
+  const add = () => initFrom(answers({ node, guard, ...install }), '--add');
   const shared = sharedGuardFilePath(out(), 'hub-1');
+  const [text, before] = [readFileSync(shared, 'utf8'), read()];
+  writeFileSync(shared, '{ "unit": ');
+  expect(await add()).not.toBe(0);
+  expect(read()).toEqual(before);
+  writeFileSync(shared, `# Shared by all nodes.\n${text}`);
+  expect(await add()).toBe(0);
+
   writeFileSync(shared, readFileSync(shared, 'utf8').replace('gaiad.service', 'hub.service'));
   const settings = read().validators.flatMap((config) =>
     config.nodes.map((one) => readGuardFile(out(), { config, node: one })),
