@@ -233,10 +233,15 @@ export const releaseKey = {
   output: z.strictObject({ holder: nodeId, watermark: watermark.nullable(), sentence }),
 };
 
-/** The function ReleaseKey serves two states. */
+export const rehearse = {
+  input: z.strictObject({ rehearse: z.literal(true) }),
+  output: z.strictObject({ sentence }),
+};
+
+/** The function ReleaseKey serves two states and a schedule. */
 export const releaseKeyFunction = {
-  input: z.union([releaseKey.input, checkRelease.input]),
-  output: z.union([releaseKey.output, checkRelease.output]),
+  input: z.union([releaseKey.input, checkRelease.input, rehearse.input]),
+  output: z.union([releaseKey.output, checkRelease.output, rehearse.output]),
 };
 
 const height = z.number().int().min(0).nullable();

@@ -129,10 +129,9 @@ const credentialsEnv = (credentials: {
 export const buildEndpoints = (dynamo: string, aws: AwsServer): Record<string, string> => ({
   AWS_ENDPOINT_URL_DYNAMODB: dynamo,
   ...Object.fromEntries(
-    ['SFN', 'SSM', 'KMS', 'EC2', 'SNS', 'STS', 'CLOUDWATCH', 'CLOUDWATCH_LOGS'].map((service) => [
-      `AWS_ENDPOINT_URL_${service}`,
-      aws.endpoint,
-    ]),
+    ['SFN', 'SSM', 'KMS', 'EC2', 'SNS', 'STS', 'IAM', 'CLOUDWATCH', 'CLOUDWATCH_LOGS'].map(
+      (service) => [`AWS_ENDPOINT_URL_${service}`, aws.endpoint],
+    ),
   ),
 });
 

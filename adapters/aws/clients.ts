@@ -1,5 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { EC2Client } from '@aws-sdk/client-ec2';
+import { IAMClient } from '@aws-sdk/client-iam';
 import { KMSClient } from '@aws-sdk/client-kms';
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { SNSClient } from '@aws-sdk/client-sns';
@@ -71,6 +72,7 @@ export const signingKms = (options: ClientOptions): KMSClient =>
   });
 export const ec2 = (options: ClientOptions = {}): EC2Client =>
   new EC2Client({ ...requestLimits(5_000), ...options });
+export const iam = (): IAMClient => new IAMClient(requestLimits(5_000));
 export const sns = (options: ClientOptions = {}): SNSClient =>
   new SNSClient({ ...requestLimits(5_000), ...options });
 export const sts = (options: ClientOptions = {}): STSClient =>

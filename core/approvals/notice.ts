@@ -48,16 +48,19 @@ export interface Notice {
   readonly scope?: NoticeScope;
   /** True if that request or problem is resolved. */
   readonly over?: boolean;
+  /** The code of the obstacle to a failover that it reports. */
+  readonly cause?: string;
   /** The id of the alert test, for kind `test`. It is not the code that operators type. */
   readonly test?: string;
 }
 
 /** Subscribers route a notice by these attributes, never by parsing its text. */
 export const getNoticeAttributes = (notice: Partial<Notice>): Record<string, string> => {
-  const { kind, severity, validator, execution, test, page, over, stage, update } = notice;
+  const { kind, severity, validator, execution, test, page, over, stage, update, cause } = notice;
   const scope = notice.scope && JSON.stringify(notice.scope);
+  const subject = { validator, execution, test };
   return Object.fromEntries(
-    Object.entries({ kind, severity, validator, execution, test, page, over, stage, update, scope })
+    Object.entries({ kind, severity, ...subject, page, over, stage, update, scope, cause })
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => [name, String(value)]),
   );

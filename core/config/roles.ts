@@ -8,6 +8,8 @@ export type StackRole = (typeof stackRoles)[number];
 export const workingRoles = ['requester', 'approver', 'custodian'] as const;
 export type WorkingRole = (typeof workingRoles)[number];
 
+export const approvingRoles = ['approver', 'operator'] as const;
+
 export const findStackRole = (name: string | undefined, stack: string): StackRole | undefined =>
   stackRoles.find((role) => name === `${stack}-${role}`);
 

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { hashJson } from '../canonical.ts';
 import { reportNotes } from '../guard/report-age.ts';
+import { trackedObstacle } from '../obstacles/obstacle.ts';
 
 /** What one survey stores for the next, and for every view of a validator. */
 
@@ -20,6 +21,9 @@ export const surveyNote = z.object({
       shared: z.literal(true).optional(),
     }),
   ),
+  obstacles: z.array(trackedObstacle).optional(),
+  /** IAM has shown enough approvers at some time. */
+  hadQuorum: z.boolean().optional(),
 });
 export type SurveyNote = z.infer<typeof surveyNote>;
 

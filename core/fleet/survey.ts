@@ -212,7 +212,11 @@ const hasNoReadyStandby = (surveyed: SurveyedValidator, silent: readonly NodeId[
   return standbys.length > 0 && ready.length === 0;
 };
 
-const isUnarmed = ({ config, lease, polls }: SurveyedValidator): boolean => {
+export const isUnarmed = ({
+  config,
+  lease,
+  polls,
+}: Pick<SurveyedValidator, 'config' | 'lease' | 'polls'>): boolean => {
   const report = polls.at(-1)?.[lease.holder];
   if (!report || lease.phase !== 'HELD' || config.policy.onControlPlaneLoss === 'hold') {
     return false;

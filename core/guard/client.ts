@@ -3,7 +3,7 @@ import { toOneLine } from '../safety/text.ts';
 
 const line = (maxLength: number): z.ZodString => z.string().overwrite(toOneLine).max(maxLength);
 
-/** The chain's client on a node, as its guard sees it. Only `baton doctor` reads this. */
+/** The chain's client on a node, as its guard sees it. */
 export const clientInfo = z.strictObject({
   /** Null if the client does not respond. */
   release: z.strictObject({ name: line(40), version: line(40) }).nullable(),
@@ -48,3 +48,12 @@ export const findTestedRelease = (
       client.name.toLowerCase() === name.toLowerCase() &&
       getMinorVersion(client.version) === getMinorVersion(version),
   );
+
+type Release = NonNullable<ClientInfo['release']>;
+
+/** Different clients cannot be compared, and neither can builds of one version. */
+export const isOlderRelease = (release: Release, other: Release): boolean => {
+  const [own, others] = [release, other].map(({ version }) => /\d+(\.\d+)+/.exec(version)?.[0]);
+  if (!own || !others || release.name.toLowerCase() !== other.name.toLowerCase()) return false;
+  return own.localeCompare(others, 'en', { numeric: true }) < 0;
+};

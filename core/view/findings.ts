@@ -59,6 +59,7 @@ export const runbookByConcern = {
   'using its old keys': 'DutyHealthCritical',
   unarmed: 'GuardUnarmed',
   'short of a standby': 'StandbyNotReady',
+  'not ready to fail over': 'StandbyNotReady',
   inactive: 'DutyHealthCritical',
   'in poor duty health': 'DutyHealthCritical',
   'missing a companion service': 'DutyHealthCritical',

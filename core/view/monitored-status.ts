@@ -97,6 +97,7 @@ export const buildMonitoredStatus = (
     away: null,
     last: null,
     lastDownMs: null,
+    obstacles: [],
     remarks,
     level: remarks[0]?.level ?? 'calm',
   };

@@ -9,6 +9,7 @@ import type { PlacementFacts } from '../failover/placement/placement.ts';
 import type { ReportSnapshot } from '../fleet/survey.ts';
 import type { ReportNotes } from '../guard/report-age.ts';
 import type { StoredHealth } from '../health/stored.ts';
+import type { TrackedObstacle } from '../obstacles/obstacle.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId, ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
@@ -50,6 +51,8 @@ export interface ValidatorSnapshot extends PlacementFacts {
   readonly restored: boolean;
   readonly reports: ReportSnapshot;
   readonly companions?: CompanionSnapshot;
+  /** As of the last survey. */
+  readonly obstacles?: readonly TrackedObstacle[] | undefined;
   readonly notes: readonly ReportNotes[];
   /** A height of the holder that predates every live standby's report, or null. */
   readonly head: number | null;

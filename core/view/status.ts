@@ -9,6 +9,12 @@ import { getMoveDowntimeMs } from './downtime.ts';
 import { listDutyFindings } from './duty-findings.ts';
 import { describeInactive, summarizeHealth } from './duty-health.ts';
 import { buildNodeViews } from './nodes.ts';
+import {
+  applyObstacles,
+  listObstacleFindings,
+  listObstacles,
+  type ObstacleView,
+} from './obstacles.ts';
 import { describePendingRequest } from './pending-request.ts';
 import { findAway, type Away } from './preferred.ts';
 import {
@@ -54,6 +60,8 @@ export interface ValidatorStatus extends Evaluation {
   readonly last: { readonly execution: string; readonly atMs: number } | null;
   /** Its downtime. Null if there was none, or if the attempts were not read, as in a fleet view. */
   readonly lastDownMs: number | null;
+  /** Each is among the remarks too. */
+  readonly obstacles: readonly ObstacleView[];
   /** Worst first. */
   readonly remarks: readonly StatusFinding[];
   readonly level: Level;
@@ -109,8 +117,10 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
     waits,
     couldMove: checkCouldMove(snapshot, health, nodes),
   };
+  const obstacles = listObstacles(snapshot);
   const findings = sortFindings([
     ...listFindings(snapshot, evaluation),
+    ...listObstacleFindings(obstacles),
     ...listCompanionFindings(snapshot.companions ?? {}, nodes),
     ...listDutyFindings(duty, health === 'inactive'),
   ]);
@@ -118,6 +128,8 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
   const isUnhealthy = health !== 'healthy' && health !== 'inactive' && health !== 'unknown';
   return {
     ...evaluation,
+    couldMove: applyObstacles(evaluation.couldMove, obstacles),
+    obstacles,
     validator,
     chain: config ? chainLabel(config.chain) : 'not known',
     stage: 'protect',

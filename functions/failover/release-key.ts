@@ -20,6 +20,7 @@ import * as make from '../middleware/make.ts';
 import { checkRelease } from './check-release.ts';
 import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
+import { rehearse } from './rehearse.ts';
 
 type Need = 'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck';
 
@@ -145,8 +146,10 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   };
 };
 
-export const releaseOrCheck: Task<typeof releaseKeyFunction, Need> = (input, ...rest) =>
-  'check' in input ? checkRelease(input, ...rest) : releaseKey(input, ...rest);
+export const releaseOrCheck: Task<typeof releaseKeyFunction, Need> = (input, ...rest) => {
+  if ('rehearse' in input) return rehearse(input, ...rest);
+  return 'check' in input ? checkRelease(input, ...rest) : releaseKey(input, ...rest);
+};
 
 export const handler = createStepHandler(
   { name: 'ReleaseKey', ...releaseKeyFunction, warm: 'config' },

@@ -1,5 +1,6 @@
 import type { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
 import type { Approvals } from '../../adapters/aws/stores/approvals.ts';
+import type { Directory } from '../../adapters/aws/directory.ts';
 import type { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
 import type { Limits } from '../../adapters/aws/stores/hourly-limit.ts';
 import type { Keys } from '../../adapters/aws/kms/keys.ts';
@@ -42,7 +43,11 @@ export interface Deps {
   readonly approvals: Approvals;
   readonly fenceCommand: Pick<Command, 'sendOnce' | 'result'>;
   readonly rejoinCommand: Pick<Command, 'sendOnce' | 'result'>;
-  readonly keys: Pick<Keys, 'keyId' | 'releaseTo' | 'releaseFurther' | 'checkRelease'>;
+  readonly keys: Pick<
+    Keys,
+    'keyId' | 'readState' | 'releaseTo' | 'releaseFurther' | 'checkRelease'
+  >;
+  readonly directory: Pick<Directory, 'read'>;
   readonly power: Pick<Power, 'off' | 'on' | 'describe' | 'state' | 'test'>;
   /** Power switches for machines outside EC2. */
   readonly remotePower: RemoteSwitches;

@@ -50,9 +50,10 @@ export interface HandlerSpec<I extends z.ZodType, O extends z.ZodType> {
  */
 const scheduledFunctions = ['Watch', 'Survey'];
 
-/** Nor does it count the scheduled runs of Rejoin and the relay, which are routine. */
+/** Nor does it count the scheduled runs of Rejoin, ReleaseKey and the relay, which are routine. */
 const routineEvent = z.union([
   z.object({ sweep: z.literal(true) }),
+  z.object({ rehearse: z.literal(true) }),
   z.object({ heartbeat: z.literal(true) }),
 ]);
 

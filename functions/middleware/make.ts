@@ -6,6 +6,7 @@ import * as clients from '../../adapters/aws/clients.ts';
 import { ServerRecords } from '../../adapters/aws/stores/server-records.ts';
 import { createTransport } from '../../adapters/power/providers/api.ts';
 import { ProviderSwitch } from '../../adapters/power/providers/switch.ts';
+import { Directory } from '../../adapters/aws/directory.ts';
 import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
 import { Limits } from '../../adapters/aws/stores/hourly-limit.ts';
 import { surveyMayLag, type Table } from '../../adapters/aws/stores/items.ts';
@@ -102,6 +103,8 @@ export const fenceCommand = (): Command => command(readEnv('BATON_FENCE_DOCUMENT
 export const rejoinCommand = (): Command => command(readEnv('BATON_REJOIN_DOCUMENT'), 'rejoin');
 export const keys = (): Keys =>
   new Keys({ client: clients.kms(), keyId: readEnv('BATON_KMS_KEY') });
+export const directory = (): Directory =>
+  new Directory(clients.iam(), parseHome(readEnv('BATON_STATE_MACHINE'), readEnv('BATON_KMS_KEY')));
 export const throwawayKeys = (): ThrowawayKeys => {
   const keyId = readEnv('BATON_KMS_KEY');
   const { partition, account, stack } = parseHome(readEnv('BATON_STATE_MACHINE'), keyId);

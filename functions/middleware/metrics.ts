@@ -32,6 +32,7 @@ export const metricTable = {
   GuardsSilent: { unit: MetricUnit.Count, calm: true, alarmed: true },
   GuardsUnarmed: { unit: MetricUnit.Count, calm: true, alarmed: true },
   StandbysNotReady: { unit: MetricUnit.Count, calm: true, alarmed: true },
+  CannotFailOver: { unit: MetricUnit.Count, calm: true },
   TwoSigners: { unit: MetricUnit.Count, calm: true, alarmed: true },
   NeedsPerson: { unit: MetricUnit.Count, calm: true, alarmed: true },
   ApprovalWaitingSeconds: { unit: MetricUnit.Seconds, calm: true, alarmed: true },

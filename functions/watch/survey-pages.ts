@@ -24,6 +24,7 @@ import { type FleetFacts, buildSnapshot, type SnapshotSources } from '../queries
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { reportObstacles, type ObstacleDeps } from './survey-obstacles.ts';
 import { maxConcurrentValidators, validatorsPerBatch } from './survey-read.ts';
 
 /**
@@ -33,7 +34,7 @@ import { maxConcurrentValidators, validatorsPerBatch } from './survey-read.ts';
 
 type Notes = ReadonlyMap<string, SurveyNote>;
 
-type PageDeps = SnapshotSources & Pick<Deps, 'notify'>;
+type PageDeps = SnapshotSources & Pick<Deps, ObstacleDeps>;
 
 interface OpenPage {
   readonly validator: string;
@@ -125,20 +126,23 @@ const findOutage = ({ validator, outage, attempts }: ValidatorSnapshot): Pageabl
   return { page: getOutagePage(validator, ongoing), isDenied: wasDenied };
 };
 
-/** Pages before it records, because a duplicate page is better than a lost one. */
+/**
+ * Pages before it records, because a duplicate page is better than a lost one.
+ * @returns the stored notes, or null if the previous ones could not be read.
+ */
 export const recordAndPage = async (
   deps: PageDeps,
   { readings, facts }: { readonly readings: readonly Reading[]; readonly facts: FleetFacts },
   signal: AbortSignal,
-): Promise<void> => {
+): Promise<Notes | null> => {
   const before = facts.notes;
-  if (before === null) return;
+  if (before === null) return null;
   const nowMs = deps.clock.epochMs();
   const after = new Map(before);
   // Clear the problems of retired validators.
   const fleet = new Set<string>(readings.map(({ validator }) => validator));
   for (const [validator, note] of before) {
-    if (!fleet.has(validator)) after.set(validator, { ...note, problems: {} });
+    if (!fleet.has(validator)) after.set(validator, { ...note, problems: {}, obstacles: [] });
   }
   const incidents = await readOpenIncidents(deps, signal).catch(
     logAndReturn('Reading which machines are lost', []),
@@ -163,12 +167,13 @@ export const recordAndPage = async (
     }
     const head = (lease && reports[lease.holder]?.height) ?? null;
     after.set(validator, {
+      ...note,
       reports: noteReports(note?.reports, reports, atMs),
       heads: [head, note?.heads[0] ?? null],
       problems,
     });
     const network = snapshot.config && networkLabel(snapshot.config.chain);
-    return { status, problems, outage, network };
+    return { status, problems, outage, network, snapshot };
   });
 
   await mapConcurrently(
@@ -188,5 +193,8 @@ export const recordAndPage = async (
     },
   );
   await closePages(deps, { before, after, readings }, signal);
+  const snapshots = results.map(({ snapshot }) => snapshot);
+  await reportObstacles(deps, { snapshots, before, after }, signal);
   await deps.records.journal.writeSurvey(after, signal);
+  return after;
 };

@@ -7,6 +7,7 @@ import { survey as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { surveyDutyHealth } from './survey-health.ts';
+import { countUnready, type ObstacleDeps } from './survey-obstacles.ts';
 import { recordAndPage } from './survey-pages.ts';
 import {
   freezeOnTwoSigners,
@@ -38,14 +39,7 @@ const maxPagingMs = 50_000;
  */
 export const survey: Task<
   typeof contract,
-  | SurveyDeps
-  | 'metrics'
-  | 'tableCheck'
-  | 'alertTests'
-  | 'fenceTests'
-  | 'validatorsMeasured'
-  | 'notify'
-  | 'watchShards'
+  SurveyDeps | ObstacleDeps | 'metrics' | 'alertTests' | 'validatorsMeasured' | 'watchShards'
 > = async (input, deps, signal, remainingMs) => {
   const { clock, metrics, records } = deps;
   const { vantage = 'home', shard = 0, shards = 1 } = input;
@@ -65,12 +59,12 @@ export const survey: Task<
     { validators, vantage, notes, summaries: peers.summaries },
     signal,
   );
-  // The metrics and their alarms do not depend on these records.
+  // The alarms do not depend on these records.
   const recording = recordAndPage(deps, { readings, facts }, pagingSignal).then(
-    () => '',
-    (error: Error) => `Its notes were not stored: ${error.message}. `,
+    (stored) => ({ stored, error: '' }),
+    (error: Error) => ({ stored: notes, error: `Its notes were not stored: ${error.message}. ` }),
   );
-  const [recordingError, dutyHealth, fenceTotals] = await Promise.all([
+  const [recorded, dutyHealth, fenceTotals] = await Promise.all([
     recording,
     surveyDutyHealth(deps, { readings, position, facts }, pagingSignal).catch(
       logAndReturn('Surveying duty health', { totals: {}, message: '' }),
@@ -99,6 +93,7 @@ export const survey: Task<
     ...computeTotals(evaluated, fleetStatus),
     AlertTestUnansweredHours: alertTestAge.unansweredHours,
     ...fenceTotals,
+    ...(recorded.stored && { CannotFailOver: countUnready(recorded.stored) }),
   };
   emitTotals(metrics, { position, totals, peers });
   const measured = new Set(fleet.slice(0, deps.validatorsMeasured));
@@ -109,7 +104,7 @@ export const survey: Task<
   await freezeOnTwoSigners(deps, evaluated, signal);
   await storeSummary(deps, { position, totals, readings }, signal);
   const messages = [
-    recordingError,
+    recorded.error,
     formatSilentShards(peers),
     formatSurveySummary(evaluated, fleetStatus),
     dutyHealth.message,
@@ -127,6 +122,9 @@ export const handler = createHandler({ name: 'Survey', ...contract }, survey, {
   alertTests: make.alertTests,
   fenceTests: make.surveyFenceTests,
   validatorsMeasured: make.validatorsMeasured,
+  keys: make.keys,
+  directory: make.directory,
+  settings: make.settings,
   notify: make.notify,
   watchShards: make.watchShards,
   metrics: make.metrics,

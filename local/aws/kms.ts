@@ -74,8 +74,11 @@ const stopIfDryRun = (input: KmsInput): void => {
   throw new ServiceError('DryRunOperationException', 'the request would have succeeded');
 };
 
+const needEnabledKey = ['GenerateDataKey', 'ReEncrypt', 'Decrypt', 'CreateGrant'];
+
 export class LocalKms implements Service {
   readonly target = 'TrentService';
+  keyState: 'Enabled' | 'Disabled' | 'PendingDeletion' = 'Enabled';
   readonly #options: LocalKmsOptions;
   readonly #master: Buffer;
   readonly #grants: Grant[] = [];
@@ -278,12 +281,16 @@ export class LocalKms implements Service {
 
   /** The actions of the custody key. Synchronous, so that the simulator can call them too. */
   serve(action: string, input: KmsInput, caller: Caller): unknown {
+    if (this.keyState !== 'Enabled' && needEnabledKey.includes(action)) {
+      const code = this.keyState === 'Disabled' ? 'DisabledException' : 'KMSInvalidStateException';
+      throw new ServiceError(code, `the key is in the state ${this.keyState}`);
+    }
     switch (action) {
       case 'DescribeKey':
         if (input['KeyId'] !== this.#options.keyId) {
           throw new ServiceError('NotFoundException', 'there is no such key');
         }
-        return { KeyMetadata: { Arn: this.#options.keyId, KeyState: 'Enabled' } };
+        return { KeyMetadata: { Arn: this.#options.keyId, KeyState: this.keyState } };
       case 'GenerateDataKey':
         return this.#generateDataKey(input, caller);
       case 'ReEncrypt':

@@ -18,6 +18,7 @@ import { FakeFences } from './power/remote-power.ts';
 import { FakeSlackClient } from './alerts/fake-slack-client.ts';
 import { respondToStop } from './power/ec2.ts';
 import { StoredWorld } from './stored-world.ts';
+import type { Principals } from '../../core/obstacles/approvers.ts';
 
 /** Every dependency of a handler: the real stores, and fakes of the other services. */
 export class FakeWorld extends StoredWorld {
@@ -65,6 +66,14 @@ export class FakeWorld extends StoredWorld {
   };
   released: { node: string; term: number }[] = [];
   randoms = 0;
+  keyState: string | null = 'Enabled';
+  principals: Principals = {
+    partition: 'aws',
+    account: '123456789012',
+    users: [],
+    roles: ['approver'],
+    unstaffedRoles: [],
+  };
   settings = { dryRun: false, approvalRequired: false };
   singleOperator = false;
   readonly measured = createFakeMetrics();
@@ -119,8 +128,10 @@ export class FakeWorld extends StoredWorld {
         },
         result: async () => this.rejoinResult,
       },
+      directory: { read: async () => this.#give('iam', this.principals) },
       keys: {
         keyId: 'key-1',
+        readState: async () => this.#give('kms', this.keyState),
         checkRelease: async () => {
           if (!this.down.has('kms')) return;
           throw new BatonError('KeyServiceFailed', 'KMS gives no answer', { fix: 'Wait.' });

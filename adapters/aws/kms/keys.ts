@@ -1,6 +1,7 @@
 import {
   CreateGrantCommand,
   DecryptCommand,
+  DescribeKeyCommand,
   GenerateDataKeyCommand,
   ReEncryptCommand,
   type CreateGrantRequest,
@@ -88,6 +89,10 @@ export const isKmsOutage = (error: unknown): boolean =>
   error.cause instanceof Error &&
   !kmsRefusals.includes(error.cause.name);
 
+/** True if KMS refused because the custody key is disabled or scheduled for deletion. */
+export const isKeyUnusable = ({ cause }: BatonError): boolean =>
+  cause instanceof Error && ['DisabledException', 'KMSInvalidStateException'].includes(cause.name);
+
 const requireField = <T>(value: T | undefined, what: string): T => {
   if (value === undefined) throw new Error(`KMS returned no ${what}`);
   return value;
@@ -151,6 +156,18 @@ export class Keys {
 
   get keyId(): string {
     return this.#keyId;
+  }
+
+  /** The custody key's state, or null if it does not exist. Rejects with the error of KMS. */
+  async readState(signal?: AbortSignal): Promise<string | null> {
+    try {
+      const command = new DescribeKeyCommand({ KeyId: this.#keyId });
+      const { KeyMetadata } = await this.#client.send(command, withSignal(signal));
+      return requireField(KeyMetadata?.KeyState, 'key state');
+    } catch (error) {
+      if ((error as Error).name === 'NotFoundException') return null;
+      throw error;
+    }
   }
 
   /**

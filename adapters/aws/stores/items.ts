@@ -110,6 +110,7 @@ export const itemKeys = {
   bell: () => 'bell',
   survey: (shard: string) => `survey#${shard}`,
   surveySummary: (shard: number) => `survey#summary#${shard}`,
+  rehearsal: (validator: string) => `survey#rehearsal#${validator}`,
   alertTest: () => 'alert-test',
   fenceTest: (validator: string) => `fence-test#${validator}`,
   relay: () => 'relay',

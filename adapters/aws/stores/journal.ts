@@ -4,10 +4,10 @@ import { attempt, type Attempt, upsertAttempt } from '../../../core/failover/att
 import {
   getNoteShard,
   shardSummary,
-  surveyNote,
   type ShardSummary,
   type SurveyNote,
 } from '../../../core/fleet/survey-notes.ts';
+import { rehearsal, type Rehearsal } from '../../../core/obstacles/rehearsal.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import {
   toReportRef,
@@ -19,9 +19,9 @@ import {
 import { outage, type Outage } from '../../../core/watch/outage.ts';
 import { fromItem, itemKeys, putItem, readItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
+import { packNotes, surveyItem, unpackNotes } from './survey-item.ts';
 
 const attempts = z.object({ version: z.number(), attempts: z.array(attempt) });
-const surveyShard = z.object({ notes: z.array(surveyNote.extend({ validator: z.string() })) });
 
 /** A malformed item counts as missing, and the next write replaces it. */
 const ignoreInvalid = (error: unknown): undefined => {
@@ -112,14 +112,24 @@ export class Journal {
   ): Promise<Map<string, SurveyNote>> {
     const shards = await Promise.all(
       [...new Set(validators.map(getNoteShard))].map((name) =>
-        readParsed(this.#table, itemKeys.survey(name), surveyShard, signal).catch(ignoreInvalid),
+        readParsed(this.#table, itemKeys.survey(name), surveyItem, signal).catch(ignoreInvalid),
       ),
     );
-    return new Map(
-      shards
-        .flatMap((entry) => entry?.notes ?? [])
-        .map(({ validator, ...note }) => [validator, note]),
+    return new Map(shards.flatMap((item) => (item ? unpackNotes(item) : [])));
+  }
+
+  readRehearsal(validator: ValidatorId, signal?: AbortSignal): Promise<Rehearsal | undefined> {
+    return readParsed(this.#table, itemKeys.rehearsal(validator), rehearsal, signal).catch(
+      ignoreInvalid,
     );
+  }
+
+  async writeRehearsal(
+    validator: ValidatorId,
+    result: Rehearsal,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(this.#table, itemKeys.rehearsal(validator), result, null, signal);
   }
 
   readShardSummary(shard: number, signal?: AbortSignal): Promise<ShardSummary | undefined> {
@@ -136,11 +146,10 @@ export class Journal {
 
   /** @param all the notes of the whole fleet, or of one shard of the survey. */
   async writeSurvey(all: ReadonlyMap<string, SurveyNote>, signal?: AbortSignal): Promise<void> {
-    const entries = [...all].map(([validator, note]) => ({ validator, ...note }));
-    const shards = Map.groupBy(entries, ({ validator }) => getNoteShard(validator));
+    const shards = Map.groupBy(all, ([validator]) => getNoteShard(validator));
     await Promise.all(
       [...shards].map(([name, notes]) =>
-        putItem(this.#table, itemKeys.survey(name), { notes }, null, signal),
+        putItem(this.#table, itemKeys.survey(name), packNotes(notes), null, signal),
       ),
     );
   }

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { policy } from '../../../core/config/config.ts';
 import { pauseRecord } from '../../../core/failover/limits/pause.ts';
 import { plannedMove } from '../../../core/failover/requests/planned-move.ts';
+import { obstacleCodes } from '../../../core/obstacles/obstacle.ts';
 import { approvalRecord } from '../../../core/safety/approval.ts';
 import { evidenceKinds } from '../../../core/safety/evidence.ts';
 import { nodeId, batchId } from '../../../core/safety/ids.ts';
@@ -61,6 +62,19 @@ export const fleetJson = z.object({
       /** Blocks or slots since the last signature. */
       missed: z.number().nullable(),
       remarks,
+      /** The open notices that it cannot fail over, or might not (`blocks` is false). */
+      obstacles: z
+        .array(
+          z.object({
+            code: z.enum(obstacleCodes),
+            node: text.nullable(),
+            blocks: z.boolean(),
+            text,
+            command: text,
+            sinceMs: ms,
+          }),
+        )
+        .optional(),
       /** The result of the latest fence test; null if it cannot be read. */
       fences: z.object({ ok: z.boolean(), sentence: text }).nullable(),
       nodes: z.array(

@@ -85,6 +85,7 @@ const toJson = (
     downSinceMs: view.outage === null ? null : downSince(snapshot.outage),
     missed: view.outage === null ? null : countMissed(snapshot.outage),
     remarks: toRemarksJson(view),
+    ...(view.obstacles.length > 0 && { obstacles: view.obstacles }),
     lease: lease
       ? {
           term: lease.term,

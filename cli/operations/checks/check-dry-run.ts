@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { endDryRunCommand } from '../../../core/obstacles/describe.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
@@ -6,8 +7,6 @@ import type { Observed } from '../../../core/observed.ts';
 import { observe } from './read.ts';
 
 const readMs = durationMs(10_000);
-
-export const endDryRunCommand = 'sam deploy --parameter-overrides DryRun=false';
 
 const diagnoseDryRun = (dryRun: Observed<string | undefined>): Diagnosis => {
   // The roles of the first release may not read the stack.

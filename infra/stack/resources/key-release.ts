@@ -18,7 +18,7 @@ import {
 } from '../helpers/kms.ts';
 import { lambda } from '../helpers/lambda.ts';
 import { describeTable, logVotes, putItems, readItems, writeLease } from '../helpers/statements.ts';
-import { keepWarm } from '../helpers/triggers.ts';
+import { keepWarm, retryPolicy, schedule } from '../helpers/triggers.ts';
 import type { Intrinsic } from '../helpers/values.ts';
 
 // The key policy matches roles by name instead of by reference, so that a recreated role still
@@ -119,7 +119,10 @@ export const keyRelease = {
         'breaker#*',
         'quarantine#*',
         'table',
+        'fleet',
+        'survey#rehearsal#*',
       ]),
+      putItems('NoteRehearsal', ['survey#rehearsal#*']),
       putItems('Quarantine', ['quarantine#*']),
       writeLease(['holder', 'releasedTerm', 'sealed', 'watermark']),
       putItems('NameKeys', ['node##keys#*']),
@@ -128,6 +131,14 @@ export const keyRelease = {
     ],
   }),
   WarmReleaseKey: keepWarm('ReleaseKey'),
+  RehearsalSchedule: schedule({
+    condition: 'Home',
+    description: 'Rehearses the release of each key once a day, as a KMS dry run.',
+    rate: 'rate(1 hour)',
+    retry: retryPolicy(600, 2),
+    target: getArn('ReleaseKeyFunction'),
+    input: '{"rehearse":true}',
+  }),
 
   ...lambda('Reinstate', {
     condition: 'Home',

@@ -35,6 +35,7 @@ export const schedulerRoles = {
           when('HasAlertTest', getArn('AlertTestFunction')),
           when('Home', getArn('RejoinFunction')),
           when('Home', getArn('FenceTestFunction')),
+          when('Home', getArn('ReleaseKeyFunction')),
           when('HasSlack', getArn('AnnounceFunction')),
           when('HasRelay', getArn('RelayFunction')),
           when('HasDrills', getArn('DrillFunction')),

@@ -2,10 +2,19 @@
  * The function that checks leases, guards and approvals every minute, and the alarms on its
  * metrics.
  */
+import { approvingRoles } from '../../../core/config/roles.ts';
 import type { ConditionName } from '../conditions.ts';
 import { alarm, batonMetric, metricMath, missingHeartbeat } from '../helpers/alarms.ts';
-import { getArn, ref, sub, type Resource, type Resources } from '../helpers/cloudformation.ts';
-import { allowItems } from '../helpers/iam.ts';
+import {
+  getArn,
+  iamArn,
+  ref,
+  stack,
+  sub,
+  type Resource,
+  type Resources,
+} from '../helpers/cloudformation.ts';
+import { allow, allowItems } from '../helpers/iam.ts';
 import { dropEvent, lambda } from '../helpers/lambda.ts';
 import {
   describeClaimant,
@@ -76,6 +85,14 @@ export const survey = {
       // Remembers which reports it has seen and which problems it has paged about.
       putItems('KeepNotes', ['survey#*']),
       putItems('NoteNeighbours', ['config#*#neighbours']),
+      allow('SeeCustodyKey', 'kms:DescribeKey', getArn('CustodyKey')),
+      // Shows whether the approvers still exist. These two have no resource-level permissions.
+      allow('SeePrincipals', ['iam:ListRoles', 'iam:ListUsers'], '*'),
+      allow(
+        'SeeApprovers',
+        'iam:GetGroup',
+        approvingRoles.map((role) => iamArn(`group/${stack}-assume-${role}`)),
+      ),
       publishAlerts,
     ],
   }),

@@ -4,6 +4,7 @@ import { hashJson } from '../../../core/canonical.ts';
 import { suspectAfter } from '../../safety/sim/breaker.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/cloud/clients.ts';
 import { functionNames } from '../../safety/sim/cloud/lambda.ts';
+import { runMinutes, skipHours } from '../../safety/sim/decay/schedules.ts';
 import { parsePlannedFault } from '../../safety/sim/faults/faults.ts';
 import { simulate } from '../../safety/sim/simulate.ts';
 import { concurrentRequests, runWithoutRepair } from '../../safety/sim/on-call.ts';
@@ -375,6 +376,15 @@ const recordBackgroundCalls = async (onCall: OnCall): Promise<void> => {
   await runFor(world, 90_000);
 };
 
+/** The rehearsal of the release, and a survey with an inspection. */
+const recordReadinessChecks = async (onCall: OnCall): Promise<void> => {
+  const world = await startFleet({ validators: 1, timing: {}, onCall });
+  await runMinutes(world, 1);
+  skipHours(world, 1);
+  await runMinutes(world, 1);
+  world.scheduler.end();
+};
+
 /** A quiet fleet in which a drill is due. */
 const recordDrill = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: getScenario('switchover'), onCall });
@@ -468,6 +478,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
     200_000,
   );
   await recordBackgroundCalls(recorder.onCall);
+  await recordReadinessChecks(recorder.onCall);
   await recordDrill(recorder.onCall);
   await recordDrainCalls(recorder.onCall);
   for (const name of ['switchover', 'reinstated'])

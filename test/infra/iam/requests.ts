@@ -246,7 +246,16 @@ const lambda = (stack: Stack, { action, input }: Call): AnonymousRequest[] => [
       },
 ];
 
+const iam = (_stack: Stack, { action, input }: Call): AnonymousRequest[] => [
+  {
+    action: `iam:${action}`,
+    resource:
+      action === 'GetGroup' ? `arn:aws:iam::${account}:group/${String(input['GroupName'])}` : '*',
+  },
+];
+
 const translators = {
+  iam,
   dynamo,
   kms,
   ssm,

@@ -22,6 +22,7 @@ const whole = 'a denial covers every resource';
 const wholeResource: Readonly<Record<string, string>> = {
   '* Trace': noResources,
   'FenceRole FollowCommands': noResources,
+  'SurveyRole SeePrincipals': noResources,
   'WatchRole FindPing': noResources,
   'RejoinRole FollowCommands': noResources,
   'FenceTestRole FollowCommands': noResources,

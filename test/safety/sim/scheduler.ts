@@ -37,6 +37,8 @@ const isEarlier = (a: Timer, b: Timer): boolean =>
 
 export class Scheduler {
   nowMs = 0;
+  /** Idle time that only the wall clocks have seen. */
+  skippedMs = 0;
   events = 0;
   /** How many processes may be using real files. Virtual time is stopped while they do. */
   fileUsers = 0;
@@ -50,6 +52,10 @@ export class Scheduler {
    * at the end.
    */
   readonly listening = new Set<() => void>();
+
+  get wallMs(): number {
+    return this.nowMs + this.skippedMs;
+  }
 
   /** Listens to `signal` until the returned function is called, or the run ends. */
   listen(signal: AbortSignal | undefined, onAbort: () => void): () => void {

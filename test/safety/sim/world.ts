@@ -5,6 +5,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../../local/asl/tokens.ts';
+import type { LocalKms } from '../../../local/aws/kms.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { ApprovalLedger } from './checks/approval-ledger.ts';
 import { Chain } from './chain.ts';
@@ -16,6 +17,7 @@ import type { Deployment } from './checks/exemptions.ts';
 import { Faults, type HostFault, type PlannedFault } from './faults/faults.ts';
 import { keyId, type MachineOptions } from './node/guard-run.ts';
 import type { InvariantChecker } from './checks/checker.ts';
+import { SimIam } from './cloud/iam.ts';
 import { createKms } from './cloud/kms.ts';
 import { Lambda, type LambdaOptions } from './cloud/lambda.ts';
 import type { Machine } from './node/machine.ts';
@@ -130,6 +132,9 @@ export class World {
   readonly writeListeners: ((write: TableWrite) => void)[] = [];
   readonly ssm: SimSsm;
   readonly ec2: SimEc2;
+  readonly kms: LocalKms;
+  readonly iam = new SimIam();
+  readonly stoppedSchedules = new Set<'Watch' | 'FenceTest' | 'Rehearsal'>();
   /** The vantages whose Watch runs on its schedule. */
   readonly watchers = new Set<string>();
   /** The faults have ended. */
@@ -174,6 +179,7 @@ export class World {
       }
     });
     const kms = createKms({ seed: options.seed, keyId, custodian: jo });
+    this.kms = kms;
     const draws = Object.keys(options.chances ?? {}).length > 0;
     this.ssm = new SimSsm({
       scheduler,
@@ -453,7 +459,8 @@ export class World {
   startWatch(vantage: string, afterMs: number): void {
     this.watchers.add(vantage);
     this.scheduler.after(afterMs, 'schedule', () => {
-      void this.lambda.invoke('Watch', { vantage }, undefined);
+      if (!this.stoppedSchedules.has('Watch'))
+        void this.lambda.invoke('Watch', { vantage }, undefined);
       if (vantage === homeVantage) void this.lambda.invoke('Rejoin', { sweep: true }, undefined);
       this.startWatch(vantage, 60_000);
     });

@@ -1,5 +1,6 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { EC2Client } from '@aws-sdk/client-ec2';
+import type { IAMClient } from '@aws-sdk/client-iam';
 import type { KMSClient } from '@aws-sdk/client-kms';
 import type { SFNClient } from '@aws-sdk/client-sfn';
 import type { SNSClient } from '@aws-sdk/client-sns';
@@ -26,6 +27,8 @@ export interface Services {
   readonly ec2: Serve;
   readonly sfn: Serve;
   readonly sns: Serve;
+  /** Only Survey calls it. */
+  readonly iam?: Serve;
 }
 
 export interface Call {
@@ -68,6 +71,7 @@ export interface Clients {
   readonly ec2: EC2Client;
   readonly sfn: SFNClient;
   readonly sns: SNSClient;
+  readonly iam: IAMClient;
 }
 
 const kinds: Record<string, SiteKind> = {

@@ -1,4 +1,5 @@
 import { serveInstances, type Instances, type InstanceState } from '../../../../local/aws/ec2.ts';
+import { ServiceError } from '../../../../local/aws/server.ts';
 import type { Input } from './clients.ts';
 import type { Faults } from '../faults/faults.ts';
 import type { Power } from '../node/host.ts';
@@ -30,6 +31,7 @@ export interface SimEc2Options {
  * hibernation and are hibernated, and others are started again after a stop.
  */
 export class SimEc2 {
+  deniesStops = false;
   readonly #options: SimEc2Options;
   readonly #random: Prng;
   /** Decided once, at launch. */
@@ -113,6 +115,10 @@ export class SimEc2 {
   }
 
   serve(action: string, input: Input, staleMs: number): unknown {
+    if (action === 'StopInstances' && this.deniesStops) {
+      throw new ServiceError('UnauthorizedOperation', 'You are not authorized to do this.');
+    }
+    if (action === 'DescribeInstanceAttribute') return { DisableApiStop: { Value: false } };
     const machines = this.#options.machines;
     const instances: Instances = {
       has: (id) => machines.has(id),

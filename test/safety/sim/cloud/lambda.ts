@@ -4,6 +4,8 @@ import { Approvals } from '../../../../adapters/aws/stores/approvals.ts';
 import { BatchReads } from '../../../../adapters/aws/stores/batch.ts';
 import { createRecords } from '../../../../adapters/aws/stores/records.ts';
 import { Command } from '../../../../adapters/aws/fencing/ssm-command.ts';
+import { Directory } from '../../../../adapters/aws/directory.ts';
+import { parseHome } from '../../../../adapters/aws/reach.ts';
 import { FenceTests } from '../../../../adapters/aws/stores/fence-tests.ts';
 import { Keys } from '../../../../adapters/aws/kms/keys.ts';
 import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
@@ -146,6 +148,7 @@ export class Lambda {
   provider: FakeProvider | null = null;
   /** The last value of each metric. No alarm reads them here. */
   readonly metrics = new Map<string, number>();
+  readonly settings = { dryRun: false, approvalRequired: false };
   readonly #options: LambdaOptions;
   /** One function for each running invocation, which ends it. */
   readonly #running = new Set<() => void>();
@@ -183,7 +186,7 @@ export class Lambda {
       runbooks: '',
       taskCanceller: new TaskCanceller(clients.sfn),
       lastHeads: new LastHeads(),
-      settings: { dryRun: false, approvalRequired: false },
+      settings: { ...this.settings },
       singleOperator: false,
       metrics: { ...noMetrics, add: (metric, value) => void this.metrics.set(metric, value) },
       lease: new LeaseStore(read),
@@ -193,6 +196,7 @@ export class Lambda {
       fenceCommand: command('baton-fence'),
       rejoinCommand: command('baton-rejoin'),
       keys: new Keys({ client: clients.kms, keyId }),
+      directory: new Directory(clients.iam, parseHome(stateMachine, keyId)),
       power: new Power({ client: clients.ec2 }),
       remotePower: { ...noRemotePower(), ...(provider && { provider }) },
       inspectCommand: command('baton-inspect'),

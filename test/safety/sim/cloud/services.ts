@@ -33,5 +33,6 @@ export const createServices = (world: World, kms: LocalKms, ssm: SimSsm): Servic
     if (action === 'SendTaskSuccess' && caller.actor !== 'Answer') throw denied(caller, action);
     return world.states.serve(action, input, staleMs);
   },
+  iam: (action, input) => world.iam.serve(action, input),
   sns: (_action, input) => world.topic.publish(input),
 });

@@ -37,6 +37,8 @@ export class SimSsm {
   readonly #commands: CommandLog;
   /** For how long a busy agent keeps a fence command waiting after it has accepted it. */
   getQueueMs = (): number => 0;
+  /** The machines whose agent accepts no command. */
+  readonly deadAgents = new Set<string>();
   #sentCount = 0;
   readonly #scheduler: Scheduler;
   readonly #machines: ReadonlyMap<string, Machine>;
@@ -112,7 +114,7 @@ export class SimSsm {
     };
     const deliver = (): void => {
       if (scheduler.nowMs - command.sentMs > deliveryMs) commands.end(command, 'DeliveryTimedOut');
-      else if (machine.reachable) accept();
+      else if (machine.reachable && !this.deadAgents.has(machine.id)) accept();
       else scheduler.after(retryMs, 'ssm delivery', deliver);
     };
     if (fault === 'twice') scheduler.after(againMs, 'ssm agent, once more', runUnreported);

@@ -4,7 +4,7 @@ import type { Scheduler } from '../scheduler.ts';
 /** Outages of a whole service, for all of its callers. faults.ts fails single calls instead. */
 
 export type ServiceName =
-  'dynamo' | 'kms' | 'sts' | 'ssm' | 'ec2' | 'sfn' | 'sns' | 'lambda' | `vantage ${string}`;
+  'dynamo' | 'kms' | 'sts' | 'ssm' | 'ec2' | 'sfn' | 'sns' | 'iam' | 'lambda' | `vantage ${string}`;
 
 /**
  * - `down`: no request arrives, so each caller waits for its timeout.
@@ -35,8 +35,13 @@ export class ServiceOutages {
     this.#random = random;
   }
 
-  begin(service: ServiceName, lengthMs: number, kind: OutageKind): void {
-    this.#outages.push({ service, kind, untilMs: this.#scheduler.nowMs + lengthMs });
+  /** @returns a function that ends it early. */
+  begin(service: ServiceName, lengthMs: number, kind: OutageKind): () => void {
+    const outage = { service, kind, untilMs: this.#scheduler.nowMs + lengthMs };
+    this.#outages.push(outage);
+    return () => {
+      this.#outages = this.#outages.filter((other) => other !== outage);
+    };
   }
 
   endAll(): void {

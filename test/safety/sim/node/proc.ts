@@ -30,7 +30,8 @@ export class Proc {
     this.name = name;
     const localMs = (): number => scheduler.nowMs * options.rate;
     this.clock = {
-      epochMs: () => epochMs(Math.round(epochAtStartMs + options.aheadMs + localMs())),
+      epochMs: () =>
+        epochMs(Math.round(epochAtStartMs + options.aheadMs + scheduler.skippedMs + localMs())),
       monotonicMs: () => monotonicMs(localMs()),
       sleep: (length, signal) => this.#sleep(length / options.rate, signal),
       timeout: (length: DurationMs) => {

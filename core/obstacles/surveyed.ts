@@ -1,0 +1,93 @@
+import { nodeName, type NodeConfig, type ValidatorConfig } from '../config/config.ts';
+import { awaitsHandOver, findReleaseObstacle } from '../failover/readiness/own-key.ts';
+import { canProve, predictEvidence, uncheckedFences } from '../failover/readiness/proof-outlook.ts';
+import { getReadiness, moveKinds } from '../failover/readiness/standby.ts';
+import { isUnarmed } from '../fleet/survey.ts';
+import type { Lease } from '../safety/lease.ts';
+import { toValidatorState } from '../view/nodes.ts';
+import { describePause } from '../view/pause.ts';
+import type { ValidatorSnapshot } from '../view/snapshot.ts';
+import { sightIf, type Sighting, type Sightings } from './obstacle.ts';
+
+/**
+ * The obstacles that a validator's snapshot shows. Assess stops at its first refusal. This applies
+ * its rules one by one, so that no obstacle hides another.
+ */
+
+export type LeasedSnapshot = ValidatorSnapshot & {
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+};
+
+export const isLeased = (snapshot: ValidatorSnapshot): snapshot is LeasedSnapshot =>
+  snapshot.config?.custody === 'release' && snapshot.lease !== undefined;
+
+/** During a pause or a move, nodes are expected to be down. */
+export const canJudgeNodes = ({ pause, running, drains }: LeasedSnapshot): boolean =>
+  !pause && running.length === 0 && drains !== null;
+
+/** A drain has a reminder of its own. */
+export const listNodesInService = ({ config, lease, drains }: LeasedSnapshot): NodeConfig[] =>
+  config.nodes.filter(({ id }) => id === lease.holder || !drains?.[id]);
+
+export const listStandbys = (snapshot: LeasedSnapshot): NodeConfig[] =>
+  listNodesInService(snapshot).filter(({ id }) => id !== snapshot.lease.holder);
+
+const checkStandbys = (snapshot: LeasedSnapshot): Sighting[] => {
+  const state = toValidatorState(snapshot, snapshot.config);
+  const standbys = listStandbys(snapshot).map((node) => ({
+    ...node,
+    ...getReadiness(state, node.id, { ...moveKinds.outage, ignoresKeys: true }),
+  }));
+  const hasSpare = standbys.some(({ reason }) => reason === null);
+  return standbys.flatMap(({ id, name, reason, unavailable }) => {
+    // A full machine is a fault only if no other node could take over.
+    if (reason === null || (unavailable && hasSpare)) return [];
+    const report = snapshot.reports[id];
+    const isBeingAdded = !report || (hasSpare && awaitsHandOver(report));
+    return { node: name, detail: reason, hasSpare, isExpected: isBeingAdded };
+  });
+};
+
+const checkNodes = (snapshot: LeasedSnapshot): Sightings => {
+  const { config, lease, reports } = snapshot;
+  const state = { ...toValidatorState(snapshot, config), lease, fences: uncheckedFences };
+  const holder = { node: nodeName(config, lease.holder) };
+  const ownKey = findReleaseObstacle({ config, lease, reports: Object.values(reports) });
+  const proofs = listStandbys(snapshot).map(({ id }) => predictEvidence({ ...state, to: id }));
+  return {
+    StandbyNotReady: checkStandbys(snapshot),
+    OwnKey: sightIf(ownKey !== null, { detail: ownKey?.message }),
+    GuardUnarmed: sightIf(isUnarmed({ config, lease, polls: [reports] }), holder),
+    NoProof: sightIf(
+      lease.phase !== 'FENCED' && proofs.length > 0 && !proofs.some(canProve),
+      holder,
+    ),
+  };
+};
+
+const checkVantages = ({ config, verdict, dutyHealth }: LeasedSnapshot): Sighting[] => {
+  if (verdict === 'unobservable') return [{}];
+  const names = config.vantages.map(({ name }) => name);
+  const down = Object.keys(dutyHealth?.record.vantagesDown ?? {}).filter((name) =>
+    names.includes(name),
+  );
+  const isShort = down.length > 0 && names.length - down.length < config.policy.verdict.vantages;
+  return sightIf(isShort, { detail: `repair or replace ${down.join(', ')}` });
+};
+
+export const checkSnapshot = (
+  snapshot: LeasedSnapshot,
+  { dryRun }: { readonly dryRun: boolean },
+): Sightings => {
+  const { frozen, pause, history, watchAlive } = snapshot;
+  return {
+    FleetFrozen: sightIf(frozen !== null, { detail: frozen?.sentence }),
+    // A set-up ends the dry run just before its first move.
+    DryRun: sightIf(dryRun, { isExpected: history.length === 0 }),
+    Paused: pause ? [{ detail: describePause(pause), isExpected: true }] : [],
+    ...(watchAlive !== null && { WatchStopped: sightIf(!watchAlive) }),
+    ...(watchAlive && !pause && { VantagesLost: checkVantages(snapshot) }),
+    ...(canJudgeNodes(snapshot) && checkNodes(snapshot)),
+  };
+};

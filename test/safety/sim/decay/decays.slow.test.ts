@@ -1,0 +1,134 @@
+import { expect, test } from 'vitest';
+import { buildValidatorStatus, type ValidatorStatus } from '../../../../core/view/status.ts';
+import { readSnapshot } from '../../../../functions/queries/snapshot.ts';
+import { amber } from '../../../support/core.ts';
+import { never } from '../../../support/deps.ts';
+import type { Published } from '../cloud/topic.ts';
+import { listHolders, startFleet } from '../fleet.ts';
+import { startDrain } from '../machines/commands.ts';
+import { robin } from '../operators.ts';
+import { advance } from '../unattended.ts';
+import type { World } from '../world.ts';
+import {
+  continuousMs,
+  decays,
+  findNotices,
+  prepareDecays,
+  type Decay,
+  type Repair,
+} from './decays.ts';
+import { hourMs, runMinutes, skipHours } from './schedules.ts';
+
+const start = async (validators = 1): Promise<World> => {
+  const world = await startFleet({ validators, timing: {}, switches: { drift: 0 } });
+  prepareDecays(world);
+  await runMinutes(world, 1);
+  return world;
+};
+
+const getDecay = (cause: Decay['cause']): Decay =>
+  decays.find((decay) => decay.cause === cause) as Decay;
+
+const listCauses = (messages: readonly Published[]): string[] =>
+  messages.flatMap(({ attributes }) => attributes['cause'] ?? []).sort();
+
+const readStatus = async (world: World): Promise<ValidatorStatus> => {
+  const sources = { ...world.operators.createContext(robin), watchShards: 1 };
+  const snapshot = readSnapshot(sources, world.config.id, never);
+  await advance(world, 2_000);
+  return buildValidatorStatus(await snapshot);
+};
+
+/** Runs the first and the last quarter of an hour of the decay's reporting time. */
+const expectReported = async (world: World, { begin, cause, withinMs }: Decay): Promise<Repair> => {
+  const deadlineMs = world.scheduler.wallMs + withinMs;
+  const repair = begin(world);
+  const isReported = (): boolean => findNotices(world, cause).length > 0;
+  await runMinutes(world, 15, isReported);
+  if (withinMs > continuousMs) {
+    skipHours(world, (deadlineMs - continuousMs - world.scheduler.wallMs) / hourMs);
+    await runMinutes(world, 15, isReported);
+  }
+  expect(findNotices(world, cause)).toHaveLength(1);
+  return repair;
+};
+
+/** The rehearsal's next run is up to an hour away. */
+const applyRepair = async (world: World, repair: Repair): Promise<void> => {
+  repair();
+  skipHours(world, 1);
+  await runMinutes(world, 3);
+};
+
+test.each(decays)('$name: is reported in time, shown, and resolved', async (decay) => {
+  const world = await start();
+  const repair = await expectReported(world, decay);
+  expect(listCauses(world.published)).toEqual([decay.cause]);
+  const [{ message, attributes }] = findNotices(world, decay.cause) as [Published];
+  expect(attributes['severity']).toBe(decay.cause === 'CustodyKeyDeleted' ? 'critical' : 'warning');
+  expect(message.replaceAll(/^Seen since.*\n/gm, '')).toMatchSnapshot();
+
+  const { obstacles, remarks, couldMove } = await readStatus(world);
+  expect(obstacles[0]?.code).toBe(decay.cause);
+  for (const { text, command, blocks } of obstacles) {
+    expect(message).toContain(text);
+    expect(remarks).toContainEqual(expect.objectContaining({ text, command }));
+    expect(blocks && couldMove.answer !== 'no').toBe(false);
+  }
+  expect(world.lambda.metrics.get('CannotFailOver')).toBe(1);
+
+  await applyRepair(world, repair);
+  expect(listCauses(world.topic.listOpenPages())).toEqual([]);
+  expect(await readStatus(world)).toMatchObject({ obstacles: [], couldMove: { answer: 'yes' } });
+  expect(world.lambda.metrics.get('CannotFailOver')).toBe(0);
+  expect(world.violations).toEqual([]);
+});
+
+test.each(decays)('$name: is reported in time while others are unresolved', async (decay) => {
+  const world = await start();
+  const others = (['FleetFrozen', 'NoApprover', 'StandbyNotReady'] as const).filter(
+    (cause) => cause !== decay.cause,
+  );
+  for (const cause of others) getDecay(cause).begin(world);
+  await runMinutes(world, 13);
+  expect(listCauses(world.published)).toEqual(others);
+  await applyRepair(world, await expectReported(world, decay));
+  expect([...new Set(listCauses(world.topic.listOpenPages()))]).toEqual(others);
+});
+
+test('a custody key that stays disabled is one message a day for the whole fleet', async () => {
+  const world = await start(3);
+  const repair = await expectReported(world, getDecay('CustodyKeyDisabled'));
+  for (let halfDay = 0; halfDay < 4; halfDay += 1) {
+    skipHours(world, 12);
+    await runMinutes(world, 4);
+  }
+  expect(findNotices(world, 'CustodyKeyDisabled', 'hub-3')).toHaveLength(3);
+  repair();
+  await runMinutes(world, 15);
+  expect(listCauses(world.published)).toHaveLength(4);
+  expect(listCauses(world.topic.listOpenPages())).toEqual([]);
+});
+
+test('a healthy fleet and a drain stay quiet, and a rehearsal creates no grant', async () => {
+  const world = await start(2);
+  const { length: grants } = world.kms.grants;
+  const passDay = async (): Promise<void> => {
+    skipHours(world, 24);
+    await runMinutes(world, 15);
+  };
+  await passDay();
+  expect(world.published).toEqual([]);
+  expect(world.kms.grants).toHaveLength(grants);
+
+  const drain = startDrain(world, ['amber']);
+  await runMinutes(world, 15, () => drain.isOver);
+  expect(listHolders(world)).toEqual(['birch', 'birch']);
+  world.injectFault(amber, 'crash', 0);
+  await passDay();
+  await passDay();
+  world.machine(amber).boot();
+  startDrain(world, ['amber'], { undo: true });
+  await runMinutes(world, 20);
+  expect(listCauses(world.published)).toEqual([]);
+});
