@@ -127,7 +127,10 @@ export class SurveyTable {
     this.counts.requests += 1;
     const [body] = await Promise.all([text(request), clock.sleep(latencyMs)]);
     const [, action] = String(request.headers['x-amz-target']).split('.');
-    if (action === undefined) return '<PublishResponse><PublishResult/></PublishResponse>';
+    if (action === undefined) {
+      const name = new URLSearchParams(body).get('Action');
+      return `<${name}Response><${name}Result/></${name}Response>`;
+    }
     return JSON.stringify(this.#handle(action, JSON.parse(body) as Request));
   }
 
@@ -137,7 +140,9 @@ export class SurveyTable {
   ): object {
     switch (action) {
       case 'DescribeTable':
-        return { Table: { TableName: 'baton' } };
+        return { Table: { TableName: 'baton', TableId: 'table-1' } };
+      case 'DescribeKey':
+        return { KeyMetadata: { KeyState: 'Enabled' } };
       case 'GetItem':
         return { Item: this.#read(key) };
       case 'PutItem':

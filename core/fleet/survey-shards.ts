@@ -25,6 +25,18 @@ export const selectShard = <Id extends string>(
   { shard, shards }: SurveyShard,
 ): Id[] => validators.filter((id) => Number.parseInt(getNoteShard(id), 16) % shards === shard);
 
+/** The items of notes that this shard owns, and that none of its validators is stored in. */
+export const listVacantNoteShards = (
+  validators: readonly string[],
+  { shard, shards }: SurveyShard,
+): string[] => {
+  const used = new Set(validators.map(getNoteShard));
+  return [...Array(maxSurveyShards).keys()]
+    .filter((index) => index % shards === shard)
+    .map((index) => index.toString(16))
+    .filter((name) => !used.has(name));
+};
+
 export type ShardTotals = ShardSummary['totals'];
 
 /** The worst shard stands for the fleet in these metrics. The others are counts, which add up. */

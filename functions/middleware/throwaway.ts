@@ -42,6 +42,7 @@ const requireFixedConfig = (records: Deps['records']): Deps['records'] => ({
 /** Lets the self-test delete its grants without the right to delete those of real nodes. */
 const withRetirableGrants = (keys: Deps['keys']): Deps['keys'] => ({
   keyId: keys.keyId,
+  readState: (signal) => keys.readState(signal),
   checkRelease: (request, signal) => keys.checkRelease({ ...request, isRetirable: true }, signal),
   releaseFurther: (...args) => keys.releaseFurther(...args),
   releaseTo: (request, signal) => keys.releaseTo({ ...request, isRetirable: true }, signal),

@@ -3,6 +3,7 @@ import { networkLabel } from '../../core/config/networks.ts';
 import { isDenied } from '../../core/failover/attempts.ts';
 import { isStartedFor } from '../../core/failover/endings.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
+import { listVacantNoteShards, type SurveyShard } from '../../core/fleet/survey-shards.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
 import { listCoveredConcerns } from '../../core/view/incident.ts';
 import { buildOutageResolution } from '../../core/view/outage-end.ts';
@@ -126,24 +127,51 @@ const findOutage = ({ validator, outage, attempts }: ValidatorSnapshot): Pageabl
   return { page: getOutagePage(validator, ongoing), isDenied: wasDenied };
 };
 
+const vacantReadMinutes = 10;
+
+/** A retired validator may have been the last of its item, which no survey reads otherwise. */
+const readVacantNotes = (
+  { records, clock }: PageDeps,
+  { fleet, position }: { readonly fleet: ReadonlySet<string>; readonly position: SurveyShard },
+  signal: AbortSignal,
+): Promise<Notes> => {
+  const isDue = Math.ceil(clock.epochMs() / 60_000) % vacantReadMinutes === 0;
+  return records.journal
+    .readNoteShards(isDue ? listVacantNoteShards([...fleet], position) : [], signal)
+    .catch(logAndReturn('Reading the notes of retired validators', new Map()));
+};
+
+/** A retired validator's note is emptied, which resolves its pages, and dropped by the next survey. */
+const clearRetired = (before: Notes, fleet: ReadonlySet<string>): Map<string, SurveyNote> => {
+  const after = new Map(before);
+  for (const [validator, note] of before) {
+    if (fleet.has(validator)) continue;
+    const isEmpty = Object.keys(note.problems).length === 0 && !note.obstacles?.length;
+    if (isEmpty) after.delete(validator);
+    else after.set(validator, { ...note, problems: {}, obstacles: [] });
+  }
+  return after;
+};
+
 /**
  * Pages before it records, because a duplicate page is better than a lost one.
  * @returns the stored notes, or null if the previous ones could not be read.
  */
 export const recordAndPage = async (
   deps: PageDeps,
-  { readings, facts }: { readonly readings: readonly Reading[]; readonly facts: FleetFacts },
+  {
+    readings,
+    facts,
+    position,
+  }: { readings: readonly Reading[]; facts: FleetFacts; position: SurveyShard },
   signal: AbortSignal,
 ): Promise<Notes | null> => {
-  const before = facts.notes;
-  if (before === null) return null;
-  const nowMs = deps.clock.epochMs();
-  const after = new Map(before);
-  // Clear the problems of retired validators.
+  if (facts.notes === null) return null;
   const fleet = new Set<string>(readings.map(({ validator }) => validator));
-  for (const [validator, note] of before) {
-    if (!fleet.has(validator)) after.set(validator, { ...note, problems: {}, obstacles: [] });
-  }
+  const vacant = await readVacantNotes(deps, { fleet, position }, signal);
+  const before = new Map([...facts.notes, ...vacant]);
+  const after = clearRetired(before, fleet);
+  const nowMs = deps.clock.epochMs();
   const incidents = await readOpenIncidents(deps, signal).catch(
     logAndReturn('Reading which machines are lost', []),
   );

@@ -53,6 +53,7 @@ test('a healthy fleet produces every metric', async () => {
     'AlertTestUnansweredHours 0',
     'FencesFailed 0',
     'FenceTestAgeHours 9999',
+    'CannotFailOver 0',
     'LeaseTerm/hub-1 1',
     'LeasePhase/hub-1 0',
     'Verdict/hub-1 0',

@@ -60,7 +60,7 @@ export const survey: Task<
     signal,
   );
   // The alarms do not depend on these records.
-  const recording = recordAndPage(deps, { readings, facts }, pagingSignal).then(
+  const recording = recordAndPage(deps, { readings, facts, position }, pagingSignal).then(
     (stored) => ({ stored, error: '' }),
     (error: Error) => ({ stored: notes, error: `Its notes were not stored: ${error.message}. ` }),
   );

@@ -106,12 +106,19 @@ export class Journal {
   }
 
   /** By validator. The result may include validators that were not requested. */
-  async readSurvey(
+  readSurvey(
     validators: readonly ValidatorId[],
     signal?: AbortSignal,
   ): Promise<Map<string, SurveyNote>> {
+    return this.readNoteShards([...new Set(validators.map(getNoteShard))], signal);
+  }
+
+  async readNoteShards(
+    names: readonly string[],
+    signal?: AbortSignal,
+  ): Promise<Map<string, SurveyNote>> {
     const shards = await Promise.all(
-      [...new Set(validators.map(getNoteShard))].map((name) =>
+      names.map((name) =>
         readParsed(this.#table, itemKeys.survey(name), surveyItem, signal).catch(ignoreInvalid),
       ),
     );

@@ -59,6 +59,7 @@ export const countNoteShardUnits = (
     },
     heads: [23_456_789, 23_456_789],
     problems: {},
+    hadQuorum: true,
   });
   const shards = [...Map.groupBy(configs, ({ id }) => getNoteShard(id)).values()];
   return shards.reduce(

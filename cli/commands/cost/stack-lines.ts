@@ -11,6 +11,7 @@ import {
 } from './overhead.ts';
 import type { Line } from './prices.ts';
 import { countAlarmMetrics, countSchedules, getMemoryGb, listResources } from './resources.ts';
+import { itemizeStackReadiness } from './readiness.ts';
 
 /** The part of the bill that all validators share. */
 
@@ -88,6 +89,7 @@ export const listStackLines = (
         dynamodbWriteMillion: toMonthlyMillions(minute.stackWrites),
       },
     },
+    itemizeStackReadiness(resolved),
     ...listStackOverhead(resolved, minute),
   ];
   return lines.filter(({ usage }) => Object.values(usage).some((units) => units > 0));

@@ -9,6 +9,7 @@ import { pluralize } from '../../../core/format.ts';
 import { countGuardUnits, type ValidatorMinute } from './minute.ts';
 import { hoursPerMonth, listNodeOverhead, toMonthlyMillions } from './overhead.ts';
 import type { Line } from './prices.ts';
+import { itemizeReadiness } from './readiness.ts';
 
 /** The part of the bill that one validator causes. */
 
@@ -76,6 +77,7 @@ export const listValidatorLines = (
     writes('the guards report', guards.writes),
     reads('watch, survey and Rejoin read', watchReads),
     health,
+    ...(config.custody === 'release' ? [itemizeReadiness(config)] : []),
     ...listNodeOverhead(config),
     ...listArbiterLines(config, blockMs),
   ];

@@ -14,6 +14,7 @@ import { checkDeployment } from './check-stack.ts';
 import { readDeployed, observe } from './read.ts';
 import { checkEndpoints } from './check-endpoints.ts';
 import { checkMonitored } from './check-monitored.ts';
+import { checkObstacles } from './check-obstacles.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
 import { checkPlacement } from './check-placement.ts';
 import { checkSharedMachines } from './check-shared-machines.ts';
@@ -109,6 +110,11 @@ export const examine = async (
     ...fleetFindings,
     ...dryRun,
     ...validators.findings,
+    ...(await checkObstacles(
+      context,
+      enrolled.map(({ id }) => id),
+      context.clock.timeout(readMs),
+    )),
     ...monitored.findings,
     ...(await checkEndpoints(context, allConfigs)),
   ];

@@ -107,6 +107,7 @@
         ["Baton", "NeedsPerson", "service", "${AWS::StackName}", { "stat": "Maximum" }],
         ["Baton", "GuardsSilent", "service", "${AWS::StackName}", { "stat": "Maximum" }],
         ["Baton", "GuardsUnarmed", "service", "${AWS::StackName}", { "stat": "Maximum" }],
+        ["Baton", "CannotFailOver", "service", "${AWS::StackName}", { "stat": "Maximum" }],
         ["Baton", "StandbysNotReady", "service", "${AWS::StackName}", { "stat": "Maximum" }],
         ["Baton", "ValidatorsPaused", "service", "${AWS::StackName}", { "stat": "Maximum" }]
       ]

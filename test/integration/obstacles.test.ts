@@ -1,0 +1,126 @@
+import { expect, test } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
+import { checkObstacles } from '../../cli/operations/checks/check-obstacles.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { amber, birch, makeReport, robin, v } from '../support/core.ts';
+import { never, type FakeWorld } from '../support/deps.ts';
+import { makeFleetDeps, makeHealthyWorld, remaining } from '../support/survey.ts';
+import { rehearse } from '../../functions/failover/rehearse.ts';
+import { survey } from '../../functions/watch/survey.ts';
+
+/** The table of decays is in test/safety/sim/decay/. */
+
+const runMinutes = async (world: FakeWorld, minutes: number, isSnsUp = true): Promise<Notice[]> => {
+  const sent: Notice[] = [];
+  const notify = { send: async (notice: Notice) => isSnsUp && sent.push(notice) > 0 };
+  for (let minute = 0; minute < minutes; minute += 1) {
+    await world.recordRound();
+    const surveying = survey({}, { ...world.deps(), notify }, never, remaining);
+    await world.clock.run(Promise.all([surveying, world.clock.sleep(durationMs(60_000))]));
+  }
+  return sent.filter(({ cause }) => cause !== undefined);
+};
+
+const setPolicy = (world: FakeWorld, policy: Partial<FakeWorld['config']['policy']>): void => {
+  world.config = { ...world.config, policy: { ...world.config.policy, ...policy } };
+};
+
+test.each<[string, (world: FakeWorld) => unknown]>([
+  [
+    'OwnKey',
+    ({ records }) => records.writeReport(makeReport({ distress: 'OwnKey: it has its own key' })),
+  ],
+  ['GuardUnarmed', ({ records }) => records.writeReport(makeReport({ armed: false }))],
+  [
+    'NoProof',
+    (world) => {
+      setPolicy(world, { evidence: ['relinquished'] });
+      world.silent.add(amber);
+    },
+  ],
+  [
+    'NoApprover',
+    (world) => {
+      setPolicy(world, { mode: 'auto', approvers: [] });
+      world.settings.approvalRequired = true;
+    },
+  ],
+  ['CustodyKeyDeleted', (world) => (world.keyState = null)],
+])('%s is reported within 15 minutes', async (cause, begin) => {
+  const world = makeHealthyWorld();
+  await begin(world);
+  expect(await runMinutes(world, 15)).toMatchObject([{ cause, validator: v }]);
+});
+
+test('a set-up is quiet, until it has been left for a day', async () => {
+  const world = makeHealthyWorld();
+  world.settings.dryRun = true;
+  world.table.put(itemKeys.history(v), { failovers: [] });
+  expect(await runMinutes(world, 30)).toEqual([]);
+  await world.clock.run(world.clock.sleep(durationMs(23 * 3_600_000)));
+  expect((await runMinutes(world, 1)).map(({ cause }) => cause)).toContain('DryRun');
+});
+
+test('a restart of the standby is quiet, and so is work on it during a pause', async () => {
+  const world = makeHealthyWorld();
+  for (const minutes of [7, 7]) {
+    world.silent.add(birch);
+    expect(await runMinutes(world, minutes)).toEqual([]);
+    world.silent.clear();
+    expect(await runMinutes(world, 2)).toEqual([]);
+  }
+  world.paused = { by: robin, reason: 'Work.', atMs: world.clock.epochMs() };
+  world.silent.add(birch);
+  expect(await runMinutes(world, 30)).toEqual([]);
+});
+
+test('neither a failed check nor a failed delivery loses a notice or its resolution', async () => {
+  const world = makeHealthyWorld();
+  world.keyState = 'Disabled';
+  await runMinutes(world, 15, false);
+  const [notice] = await runMinutes(world, 1);
+  expect(notice).toMatchObject({ cause: 'CustodyKeyDisabled' });
+  world.down.add('kms');
+  expect(await runMinutes(world, 15)).toEqual([]);
+  world.down.clear();
+  world.keyState = 'Enabled';
+  await runMinutes(world, 2, false);
+  expect(await runMinutes(world, 2)).toMatchObject([{ page: notice?.page, over: true }]);
+});
+
+test('a shared cause is one notice, which ends with its last validator and hides no later one', async () => {
+  const world = makeHealthyWorld();
+  makeFleetDeps(world, 6);
+  for (const id of ['hub-0', 'hub-1']) world.silent.add(`${id}/${birch}`);
+  await runMinutes(world, 1);
+  world.silent.add(`hub-2/${birch}`);
+  const shared = await runMinutes(world, 15);
+  expect(shared).toMatchObject([{ scope: { validators: ['hub-0', 'hub-1', 'hub-2'] } }]);
+  world.silent.clear();
+  for (const id of ['hub-1', 'hub-5']) world.silent.add(`${id}/${birch}`);
+  expect(await runMinutes(world, 15)).toMatchObject([{ validator: 'hub-5' }]);
+  world.silent.delete(`hub-1/${birch}`);
+  expect(await runMinutes(world, 2)).toMatchObject([{ page: shared[0]?.page, over: true }]);
+});
+
+test('a rehearsal that the table interrupts records nothing, and the doctor shows a refusal', async () => {
+  const world = makeHealthyWorld();
+  const run = () => world.clock.run(rehearse({ rehearse: true }, world.deps(), never, remaining));
+  world.down.add(itemKeys.vault(v));
+  await run();
+  expect(await world.records.journal.readRehearsal(v)).toBeUndefined();
+  world.down.clear();
+  world.table.put(itemKeys.vault(v), { box: 7 });
+  await run();
+  expect(await runMinutes(world, 15)).toMatchObject([{ cause: 'ReleaseRefused' }]);
+  expect(await checkObstacles(world, [v], never)).toMatchObject([{ state: 'fail', node: 'birch' }]);
+});
+
+test('the notice of the last validator resolves when it is retired', async () => {
+  const world = makeHealthyWorld();
+  world.silent.add(birch);
+  expect(await runMinutes(world, 15)).toHaveLength(1);
+  await world.records.dropFromFleet(v);
+  expect(await runMinutes(world, 12)).toMatchObject([{ cause: 'StandbyNotReady', over: true }]);
+});
