@@ -2505,7 +2505,24 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#*, vault#*, breaker#*, quarantine#*, table ]
+                    dynamodb:LeadingKeys:
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - signed#*
+                      - vault#*
+                      - breaker#*
+                      - quarantine#*
+                      - table
+                      - fleet
+                      - survey#rehearsal#*
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: NoteRehearsal
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ survey#rehearsal#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: Quarantine
                 Effect: Allow
@@ -2631,6 +2648,20 @@ Resources:
         RoleArn: !GetAtt WarmRole.Arn
         Input: '{"warm":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+
+  RehearsalSchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Rehearses the release of each key once a day, as a KMS dry run.
+      ScheduleExpression: rate(1 hour)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt ReleaseKeyFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{"rehearse":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 600, MaximumRetryAttempts: 2 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
 
   ReinstateFunction:
     Type: AWS::Serverless::Function
@@ -3530,6 +3561,17 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config#*#neighbours ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: SeeCustodyKey
+                Effect: Allow
+                Action: kms:DescribeKey
+                Resource: !GetAtt CustodyKey.Arn
+              - { Sid: SeePrincipals, Effect: Allow, Action: [ iam:ListRoles, iam:ListUsers ], Resource: '*' }
+              - Sid: SeeApprovers
+                Effect: Allow
+                Action: iam:GetGroup
+                Resource:
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:group/${AWS::StackName}-assume-approver
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:group/${AWS::StackName}-assume-operator
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: OwnLog
                 Effect: Allow
@@ -5396,6 +5438,7 @@ Resources:
                   - !If [ HasAlertTest, !GetAtt AlertTestFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt RejoinFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt FenceTestFunction.Arn, !Ref AWS::NoValue ]
+                  - !If [ Home, !GetAtt ReleaseKeyFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasSlack, !GetAtt AnnounceFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasRelay, !GetAtt RelayFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasDrills, !GetAtt DrillFunction.Arn, !Ref AWS::NoValue ]
@@ -7436,6 +7479,7 @@ Resources:
                 ["Baton", "NeedsPerson", "service", "${AWS::StackName}", { "stat": "Maximum" }],
                 ["Baton", "GuardsSilent", "service", "${AWS::StackName}", { "stat": "Maximum" }],
                 ["Baton", "GuardsUnarmed", "service", "${AWS::StackName}", { "stat": "Maximum" }],
+                ["Baton", "CannotFailOver", "service", "${AWS::StackName}", { "stat": "Maximum" }],
                 ["Baton", "StandbysNotReady", "service", "${AWS::StackName}", { "stat": "Maximum" }],
                 ["Baton", "ValidatorsPaused", "service", "${AWS::StackName}", { "stat": "Maximum" }]
               ]
