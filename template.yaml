@@ -865,6 +865,14 @@ Resources:
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
+  AssessErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref AssessLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
+
   AssessRole:
     Type: AWS::IAM::Role
     Condition: Home
@@ -1064,6 +1072,14 @@ Resources:
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
+  RequestApprovalErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref RequestApprovalLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
+
   RequestApprovalRole:
     Type: AWS::IAM::Role
     Condition: Home
@@ -1207,6 +1223,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  TakeTermErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref TakeTermLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   TakeTermRole:
     Type: AWS::IAM::Role
@@ -1371,6 +1395,14 @@ Resources:
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
+  VerifyErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref VerifyLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
+
   VerifyRole:
     Type: AWS::IAM::Role
     Condition: Home
@@ -1486,6 +1518,14 @@ Resources:
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
+  SettleErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref SettleLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
+
   SettleRole:
     Type: AWS::IAM::Role
     Condition: Home
@@ -1568,6 +1608,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  ConcludeErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref ConcludeLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   ConcludeRole:
     Type: AWS::IAM::Role
@@ -1718,6 +1766,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  FenceErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref FenceLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   FenceRole:
     Type: AWS::IAM::Role
@@ -1884,6 +1940,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  RejoinErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref RejoinLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   RejoinRole:
     Type: AWS::IAM::Role
@@ -2485,6 +2549,14 @@ Resources:
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
+  ReleaseKeyErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref ReleaseKeyLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
+
   ReleaseKeyRole:
     Type: AWS::IAM::Role
     Condition: Home
@@ -2700,6 +2772,14 @@ Resources:
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
+  ReinstateErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref ReinstateLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
+
   ReinstateRole:
     Type: AWS::IAM::Role
     Condition: Home
@@ -2881,6 +2961,13 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  WatchErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Properties:
+      LogGroupName: !Ref WatchLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   WatchRole:
     Type: AWS::IAM::Role
@@ -3465,6 +3552,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  SurveyErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref SurveyLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   SurveyRole:
     Type: AWS::IAM::Role
@@ -4171,7 +4266,7 @@ Resources:
 
   DrillOverdue:
     Type: AWS::CloudWatch::Alarm
-    Condition: FullAtHome
+    Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-DrillOverdue
       AlarmDescription: !Join
@@ -4187,7 +4282,8 @@ Resources:
       DatapointsToAlarm: 5
       Threshold: !Ref DrillOverdueDays
       ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
+      TreatMissingData: !If [ FullMonitoring, ignore, notBreaching ]
+      AlarmActions: [ !Ref Topic ]
 
   SelfTestFunction:
     Type: AWS::Serverless::Function
@@ -4438,6 +4534,14 @@ Resources:
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
+  AnswerErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref AnswerLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
+
   AnswerRole:
     Type: AWS::IAM::Role
     Condition: Home
@@ -4540,6 +4644,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  TakeRequestErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref TakeRequestLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   TakeRequestRole:
     Type: AWS::IAM::Role
@@ -4852,7 +4964,7 @@ Resources:
 
   AlertDeliveryUntested:
     Type: AWS::CloudWatch::Alarm
-    Condition: FullAtHome
+    Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-AlertDeliveryUntested
       AlarmDescription: !Join
@@ -4862,34 +4974,46 @@ Resources:
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}AlertDeliveryUntested.md'
             - 'Runbook: docs/runbooks/AlertDeliveryUntested.md'
-      Metrics:
-        - Id: m1
-          ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: Baton
-              MetricName: AlertTestAgeDays
-              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
-            Period: 60
-            Stat: Maximum
-        - Id: m2
-          ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: Baton
-              MetricName: AlertTestUnansweredHours
-              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
-            Period: 60
-            Stat: Maximum
-        - Id: 'e1'
-          Expression: !Sub (m1 >= ${AlertTestOverdueDays}) || (m2 >= ${AlertTestAnswerHours})
-          Label: untested
-          ReturnData: true
+      Metrics: !If
+        - FullMonitoring
+        - - Id: m1
+            ReturnData: false
+            MetricStat:
+              Metric:
+                Namespace: Baton
+                MetricName: AlertTestAgeDays
+                Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+              Period: 60
+              Stat: Maximum
+          - Id: m2
+            ReturnData: false
+            MetricStat:
+              Metric:
+                Namespace: Baton
+                MetricName: AlertTestUnansweredHours
+                Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+              Period: 60
+              Stat: Maximum
+          - Id: 'e1'
+            Expression: !Sub (m1 >= ${AlertTestOverdueDays}) || (m2 >= ${AlertTestAnswerHours})
+            Label: untested
+            ReturnData: true
+        - - Id: m1
+            ReturnData: false
+            MetricStat:
+              Metric:
+                Namespace: Baton
+                MetricName: AlertTestDue
+                Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+              Period: 60
+              Stat: Maximum
+          - { Id: 'e1', Expression: 'FILL(m1, 0)', Label: untested, ReturnData: true }
       EvaluationPeriods: 5
       DatapointsToAlarm: 5
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
+      TreatMissingData: !If [ FullMonitoring, ignore, notBreaching ]
+      AlarmActions: [ !Ref Topic ]
 
   DeadLetterQueue:
     Type: AWS::SQS::Queue
@@ -4991,6 +5115,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  SlackErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: HasSlack
+    Properties:
+      LogGroupName: !Ref SlackLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-SlackErrors', MetricValue: '1' } ]
 
   SlackRole:
     Type: AWS::IAM::Role
@@ -5116,6 +5248,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  AnnounceErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: HasSlack
+    Properties:
+      LogGroupName: !Ref AnnounceLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-SlackErrors', MetricValue: '1' } ]
 
   AnnounceRole:
     Type: AWS::IAM::Role
@@ -5262,25 +5402,22 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-SlackFailing
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - The Slack functions failed or were throttled in 3 of 5 minutes, or Slack refuses their messages. Buttons may not work, and messages may be missing. Answer with baton approve instead. Risk of two signers: no.'
+        - - 'baton status - The Slack functions failed or were throttled in 3 of 5 minutes, or Slack refuses their token or messages. Buttons may not work, and messages may be missing. Answer with baton approve instead. Risk of two signers: no.'
           - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}SlackFailing.md', 'Runbook: docs/runbooks/SlackFailing.md' ]
       Metrics:
         - Id: m1
           ReturnData: false
           MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [ { Name: FunctionName, Value: !Ref SlackFunction } ]
+            Metric: { Namespace: Baton, MetricName: !Sub '${AWS::StackName}-SlackErrors', Dimensions: [] }
             Period: 60
             Stat: Sum
         - Id: m2
           ReturnData: false
           MetricStat:
             Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [ { Name: FunctionName, Value: !Ref AnnounceFunction } ]
+              Namespace: Baton
+              MetricName: SlackRefused
+              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
             Period: 60
             Stat: Sum
         - Id: m3
@@ -6997,118 +7134,14 @@ Resources:
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}FunctionFailing.md'
             - 'Runbook: docs/runbooks/FunctionFailing.md'
-      Metrics: !If
-        - Home
-        - !If
-          - FullMonitoring
-          - - Id: m1
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref AssessFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m2
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref RequestApprovalFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m3
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref TakeTermFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m4
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref FenceFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m5
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref ReleaseKeyFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m6
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref VerifyFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m7
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref SettleFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m8
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref ReinstateFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m9
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref WatchFunction } ]
-                Period: 60
-                Stat: Sum
-            - Id: m10
-              ReturnData: false
-              MetricStat:
-                Metric:
-                  Namespace: AWS/Lambda
-                  MetricName: Errors
-                  Dimensions: [ { Name: FunctionName, Value: !Ref AnswerFunction } ]
-                Period: 60
-                Stat: Sum
-            - { Id: 'e1', Expression: SUM(METRICS()), Label: errors, ReturnData: true }
-          - - Id: m1
-              ReturnData: false
-              MetricStat:
-                Metric: { Namespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', Dimensions: [] }
-                Period: 60
-                Stat: Sum
-            - { Id: 'e1', Expression: 'FILL(m1, 0)', Label: errors, ReturnData: true }
-        - - Id: m1
-            ReturnData: false
-            MetricStat:
-              Metric:
-                Namespace: AWS/Lambda
-                MetricName: Errors
-                Dimensions: [ { Name: FunctionName, Value: !Ref WatchFunction } ]
-              Period: 60
-              Stat: Sum
-          - { Id: 'e1', Expression: SUM(METRICS()), Label: errors, ReturnData: true }
+      Metrics:
+        - Id: m1
+          ReturnData: false
+          MetricStat:
+            Metric: { Namespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', Dimensions: [] }
+            Period: 60
+            Stat: Sum
+        - { Id: 'e1', Expression: 'FILL(m1, 0)', Label: errors, ReturnData: true }
       EvaluationPeriods: 5
       DatapointsToAlarm: 3
       Threshold: 1
@@ -7116,86 +7149,6 @@ Resources:
       TreatMissingData: notBreaching
       AlarmActions: [ !Ref Topic ]
       OKActions: [ !Ref Topic ]
-
-  AssessErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref AssessLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  RequestApprovalErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref RequestApprovalLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  TakeTermErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref TakeTermLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  FenceErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref FenceLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  ReleaseKeyErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref ReleaseKeyLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  VerifyErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref VerifyLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  SettleErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref SettleLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  ReinstateErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref ReinstateLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  WatchErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref WatchLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
-
-  AnswerErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: EssentialAtHome
-    Properties:
-      LogGroupName: !Ref AnswerLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   ValidatorNeedsHuman:
     Type: AWS::CloudWatch::CompositeAlarm
@@ -7223,12 +7176,12 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-FleetNeedsCare
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no.'
+        - - 'baton status - A standby, a guard or a fence needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no.'
           - !If
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}FleetNeedsCare.md'
             - 'Runbook: docs/runbooks/FleetNeedsCare.md'
-      AlarmRule: !Sub ALARM("${GuardUnarmed}") OR ALARM("${StandbyNotReady}") OR ALARM("${DrillOverdue}") OR ALARM("${FenceTestFailed}") OR ALARM("${AlertDeliveryUntested}")
+      AlarmRule: !Sub ALARM("${GuardUnarmed}") OR ALARM("${StandbyNotReady}") OR ALARM("${FenceTestFailed}")
       AlarmActions: [ !Ref Topic ]
 
   MaintenanceDue:
@@ -7238,7 +7191,7 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-MaintenanceDue
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no.'
+        - - 'baton status - A standby, a guard or a fence needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no.'
           - !If
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}MaintenanceDue.md'
@@ -7287,6 +7240,14 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  ConsoleErrorFilter:
+    Type: AWS::Logs::MetricFilter
+    Condition: Home
+    Properties:
+      LogGroupName: !Ref ConsoleLogs
+      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
+      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   ConsoleRole:
     Type: AWS::IAM::Role

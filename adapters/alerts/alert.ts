@@ -7,7 +7,7 @@ import {
   type NoticeKind,
   type NoticeScope,
 } from '../../core/approvals/notice.ts';
-import { validatorAlarms } from '../../core/fleet/alarms.ts';
+import { choreAlarms, validatorAlarms } from '../../core/fleet/alarms.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { toPrintable } from '../../core/safety/text.ts';
 
@@ -104,7 +104,7 @@ export const getRoutingSeverity = ({ kind, severity }: Alert): Severity =>
 export const isMoveReport = ({ kind, over }: Alert): boolean => kind === 'ended' && over;
 
 /** These can wait until morning. */
-const nonUrgentAlarms = ['FleetNeedsCare', 'MaintenanceDue'];
+const nonUrgentAlarms = ['FleetNeedsCare', 'MaintenanceDue', ...choreAlarms];
 const pagingAlarms = [
   'ValidatorNeedsHuman',
   ...validatorAlarms,

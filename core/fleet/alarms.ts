@@ -16,10 +16,11 @@ export const validatorAlarms: readonly string[] = [
 export const maintenanceAlarms: readonly string[] = [
   'GuardUnarmed',
   'StandbyNotReady',
-  'DrillOverdue',
   'FenceTestFailed',
-  'AlertDeliveryUntested',
 ];
+
+/** A chore may stay undone for months, and a firing alarm hides its next cause, so these share none. */
+export const choreAlarms: readonly string[] = ['DrillOverdue', 'AlertDeliveryUntested'];
 
 /** The alarms that a stack lacks, by the value of its parameter Monitoring. */
 export const omittedAlarms: Readonly<Record<'essential' | 'full', readonly string[]>> = {

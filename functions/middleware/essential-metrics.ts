@@ -20,6 +20,7 @@ const heartbeatsAndEvents: readonly PlainMetric[] = [
   'SurveyDone',
   'FailoversFailed',
   'SelfTest',
+  'SlackRefused',
 ];
 
 /** Their alarms take the average over all rounds and shards. */
@@ -34,6 +35,16 @@ const pagingGauges: readonly PlainMetric[] = [
   'ApprovalWaitingSeconds',
   'DutyHealthSilent',
 ];
+
+/** Several metrics share one alarm through a gauge that is 1 while any is at its threshold. */
+const sharedGauges: Partial<Record<PlainMetric, PlainMetric>> = {
+  GuardsUnarmed: 'MaintenanceDue',
+  StandbysNotReady: 'MaintenanceDue',
+  FencesFailed: 'MaintenanceDue',
+  FenceTestAgeHours: 'MaintenanceDue',
+  AlertTestAgeDays: 'AlertTestDue',
+  AlertTestUnansweredHours: 'AlertTestDue',
+};
 
 const minuteMs = 60_000;
 /** CloudWatch bridges a gap with older data points, so only zeros separate two short problems. */
@@ -75,7 +86,7 @@ export const keepEssential = (
 ): MetricsRecorder => {
   // A healthy shard cannot know when another shard's average needs its zeros.
   const unfiltered = [...heartbeatsAndEvents, ...(settings.watchShards > 1 ? averagedGauges : [])];
-  const maintenanceThresholds: Partial<Record<PlainMetric, number>> = {
+  const thresholds: Partial<Record<PlainMetric, number>> = {
     GuardsUnarmed: 1,
     StandbysNotReady: 1,
     FencesFailed: 1,
@@ -87,14 +98,14 @@ export const keepEssential = (
   const writeGauge = createGaugeWriter(metrics, clock);
   return {
     add: (name, value) => {
-      const threshold = maintenanceThresholds[name];
+      const threshold = thresholds[name];
       if (unfiltered.includes(name)) {
         metrics.add(name, value);
       } else if (pagingGauges.includes(name)) {
         writeGauge(name, value);
       } else if (threshold !== undefined) {
-        writeGauge('MaintenanceDue', value >= threshold ? 1 : 0);
-        // Tells the operator why the alarm fires.
+        const shared = sharedGauges[name];
+        if (shared) writeGauge(shared, value >= threshold ? 1 : 0);
         if (value >= threshold) metrics.add(name, value);
       }
     },

@@ -42,6 +42,7 @@ export const metricTable = {
   FencesFailed: { unit: MetricUnit.Count },
   FenceTestAgeHours: { unit: MetricUnit.Count },
   MaintenanceDue: { unit: MetricUnit.Count },
+  AlertTestDue: { unit: MetricUnit.Count },
   TableUnsafe: { unit: MetricUnit.Count, calm: true, alarmed: true },
   DutyHealthCritical: { unit: MetricUnit.Count, calm: true, alarmed: true },
   DutyHealthWarning: { unit: MetricUnit.Count, calm: true },
@@ -51,6 +52,7 @@ export const metricTable = {
   LeasePhase: { unit: MetricUnit.Count, by: 'Validator', calm: true },
   Verdict: { unit: MetricUnit.Count, by: 'Validator', calm: true },
   SelfTest: { unit: MetricUnit.Count },
+  SlackRefused: { unit: MetricUnit.Count },
   RelaySent: { unit: MetricUnit.Count, by: 'Destination' },
   RelayFailed: { unit: MetricUnit.Count, by: 'Destination' },
 } as const satisfies Record<

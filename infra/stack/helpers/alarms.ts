@@ -7,7 +7,7 @@ import type { Intrinsic, Properties, Text } from './values.ts';
 
 type Statistic = 'Sum' | 'Average' | 'Minimum' | 'Maximum';
 
-type Metric = {
+export type Metric = {
   readonly Namespace: string;
   readonly MetricName: Text;
   readonly Dimensions: readonly Properties[];

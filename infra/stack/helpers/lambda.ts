@@ -11,6 +11,7 @@ import {
   type Resource,
 } from './cloudformation.ts';
 import { allow, deny, inlinePolicy, role, trust, type Statements } from './iam.ts';
+import { errorFilter, type ErrorMetric } from './logged-errors.ts';
 import type { FunctionId } from './logical-ids.ts';
 import { readVantageSecrets } from './statements.ts';
 import type { Intrinsic, Properties } from './values.ts';
@@ -31,6 +32,11 @@ interface LambdaOptions {
   readonly variables?: Properties;
   /** What Lambda does when an asynchronous invocation fails. */
   readonly onFailure?: Properties;
+  /**
+   * Counts the function's errors. The default fires FunctionFailing, unless `onFailure` fires
+   * DeadLetters. Null for a function that only shows something to an operator, who sees its errors.
+   */
+  readonly errorMetric?: ErrorMetric | null;
   /** Runs in PowerSubnetIds, if that parameter is set. */
   readonly inPowerNetwork?: true;
   /** Sends requests to vantages: reads their credentials, and runs in VantageSubnetIds if set. */
@@ -117,6 +123,8 @@ export const lambda = <Id extends FunctionId>(
   const { condition, entry, routes, variables, inPowerNetwork, probes } = options;
   const network = (inPowerNetwork && 'Power') ?? (probes && 'Vantage');
   const name = basename(entry, '.ts');
+  const hasDeadLetters = options.onFailure?.['DestinationConfig'] !== undefined;
+  const { errorMetric = hasDeadLetters ? null : 'FunctionErrors' } = options;
   const handler: Resource = {
     Type: 'AWS::Serverless::Function',
     Condition: condition,
@@ -145,6 +153,7 @@ export const lambda = <Id extends FunctionId>(
   return {
     [`${id}Function`]: handler,
     [`${id}Logs`]: logGroup(`/aws/lambda/${stack}-${name}`, condition),
+    ...(errorMetric && { [`${id}ErrorFilter`]: errorFilter(id, errorMetric, condition) }),
     [`${id}Role`]: role({
       condition,
       name: options.namedRole && name,

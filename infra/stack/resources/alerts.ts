@@ -149,13 +149,19 @@ export const alerts = {
       'baton alert-test --status - No alert test was acknowledged for AlertTestOverdueDays ' +
       'days, or a test has gone unanswered for AlertTestAnswerHours hours. A real page might ' +
       'not arrive. Risk of two signers: no.',
-    math: metricMath(
-      'untested',
-      sub('(m1 >= ${AlertTestOverdueDays}) || (m2 >= ${AlertTestAnswerHours})'),
-      [batonMetric('AlertTestAgeDays'), batonMetric('AlertTestUnansweredHours')],
+    // An alarm is billed for each of its metrics, so essential monitoring joins the two in one.
+    math: when(
+      'FullMonitoring',
+      metricMath(
+        'untested',
+        sub('(m1 >= ${AlertTestOverdueDays}) || (m2 >= ${AlertTestAnswerHours})'),
+        [batonMetric('AlertTestAgeDays'), batonMetric('AlertTestUnansweredHours')],
+      ),
+      metricMath('untested', 'FILL(m1, 0)', [batonMetric('AlertTestDue')]),
     ),
     minutes: 5,
     missingData: 'ignore',
+    notify: 'onAlarm',
   }),
 
   DeadLetterQueue: {

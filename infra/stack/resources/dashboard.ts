@@ -18,6 +18,7 @@ export const dashboard = {
     description: 'A page for the dashboard, who signs and what waits. Changes nothing.',
     timeoutSeconds: 25,
     memoryMb: 512,
+    errorMetric: null,
     statements: [
       readItems([
         'lease#*',

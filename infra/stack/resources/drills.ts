@@ -56,5 +56,6 @@ export const drills = {
     minutes: 5,
     threshold: ref('DrillOverdueDays'),
     missingData: 'ignore',
+    notify: 'onAlarm',
   }),
 } satisfies Resources;

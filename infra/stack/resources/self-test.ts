@@ -12,6 +12,7 @@ export const selfTest = {
     description: 'Tests the deployed stack with a throwaway validator and key.',
     timeoutSeconds: 110,
     memoryMb: 512,
+    errorMetric: null,
     namedRole: true,
     probes: true,
     variables: { BATON_APPROVALS_URL: sub(approvalsUrl) },

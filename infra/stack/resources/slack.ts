@@ -1,5 +1,5 @@
 /** The Slack integration: one function receives decisions, and another posts messages. */
-import { alarm, lambdaMetrics, sumMetrics } from '../helpers/alarms.ts';
+import { alarm, batonMetric, lambdaMetrics, sumMetrics } from '../helpers/alarms.ts';
 import {
   executionArns,
   getArn,
@@ -9,6 +9,7 @@ import {
 } from '../helpers/cloudformation.ts';
 import { allow, allowItems } from '../helpers/iam.ts';
 import { lambda, retryThenDeadLetter } from '../helpers/lambda.ts';
+import { loggedErrors } from '../helpers/logged-errors.ts';
 import {
   putItems,
   readApprovals,
@@ -36,6 +37,7 @@ export const slack = {
       'signature identifies it.',
     timeoutSeconds: 15,
     memoryMb: 512,
+    errorMetric: 'SlackErrors',
     // Slack cannot sign with IAM credentials. The function verifies Slack's signature over the raw
     // body before it parses anything.
     routes: { Post: { Path: '/slack', Auth: { Authorizer: 'NONE' } } },
@@ -63,6 +65,7 @@ export const slack = {
     description: 'Tells in Slack what happens, and keeps the messages there true.',
     timeoutSeconds: 45,
     memoryMb: 256,
+    errorMetric: 'SlackErrors',
     onFailure: retryThenDeadLetter(300),
     statements: [
       readItems(['approvals#*', 'slack#*', 'config#*', 'lease#*', 'watch#*', 'outbox#slack']),
@@ -103,17 +106,17 @@ export const slack = {
     input: '{"refresh":true}',
   }),
 
-  // A separate alarm, because FunctionFailing and FunctionThrottled already have the maximum of ten
-  // metrics each.
+  // Separate from FunctionFailing, because failovers continue without Slack.
   ...alarm('SlackFailing', {
     condition: 'HasSlack',
     description:
       'baton status - The Slack functions failed or were throttled in 3 of 5 minutes, or Slack ' +
-      'refuses their messages. Buttons may not work, and messages may be missing.' +
+      'refuses their token or messages. Buttons may not work, and messages may be missing.' +
       ' Answer with baton approve instead. Risk ' +
       'of two signers: no.',
     math: sumMetrics('troubles', [
-      ...lambdaMetrics('Errors', ['Slack', 'Announce']),
+      loggedErrors('SlackErrors'),
+      batonMetric('SlackRefused', 'Sum'),
       ...lambdaMetrics('Throttles', ['Slack', 'Announce']),
     ]),
     minutes: 5,

@@ -10,14 +10,8 @@ import {
   sumMetrics,
   withRunbook,
 } from '../helpers/alarms.ts';
-import {
-  prefixed,
-  ref,
-  sub,
-  when,
-  type Resource,
-  type Resources,
-} from '../helpers/cloudformation.ts';
+import { prefixed, ref, sub, when, type Resources } from '../helpers/cloudformation.ts';
+import { loggedErrors } from '../helpers/logged-errors.ts';
 import type { FunctionId } from '../helpers/logical-ids.ts';
 import type { Intrinsic } from '../helpers/values.ts';
 
@@ -35,50 +29,11 @@ const criticalFunctions: readonly FunctionId[] = [
   'Answer',
 ];
 
-/**
- * An alarm is billed for each of its metrics, so essential monitoring counts the errors of all ten
- * functions in one. A filter on plain text cannot set dimensions, so the name holds the stack.
- */
-const loggedErrors = metric('Baton', prefixed('FunctionErrors'), {}, 'Sum');
-
-/** Lambda logs these itself, so they also cover a function that can no longer report anything. */
-const errorPhrases = [
-  'Invoke Error',
-  'Init Error',
-  'Uncaught Exception',
-  'Unhandled Promise Rejection',
-  'Runtime exited',
-  'Task timed out',
-  'Status: error',
-  'Status: timeout',
-];
-
-const errorFilter = (id: FunctionId): Resource => ({
-  Type: 'AWS::Logs::MetricFilter',
-  Condition: 'EssentialAtHome',
-  Properties: {
-    LogGroupName: ref(`${id}Logs`),
-    FilterPattern: errorPhrases.map((phrase) => `?"${phrase}"`).join(' '),
-    // Without a default value, the metric is billed only for hours with errors.
-    MetricTransformations: [
-      {
-        MetricNamespace: loggedErrors.Namespace,
-        MetricName: loggedErrors.MetricName,
-        MetricValue: '1',
-      },
-    ],
-  },
-});
-
-const errorFilters = Object.fromEntries(
-  criticalFunctions.map((id) => [`${id}ErrorFilter`, errorFilter(id)]),
-) as Record<`${string}ErrorFilter`, Resource>;
-
 /** A throttled call logs nothing. This metric misses none, but also counts other applications. */
 const regionThrottles = metric('AWS/Lambda', 'Throttles', {}, 'Sum');
 
 const maintenanceDescription =
-  'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. ' +
+  'baton status - A standby, a guard or a fence needs attention. ' +
   'Nothing is down yet, so this can wait for working hours. Risk of two signers: no.';
 
 const anyAlarm = (ids: readonly string[]): Intrinsic =>
@@ -107,21 +62,12 @@ export const stackAlarms = {
       'baton status - Functions ended with an error in 3 of 5 minutes. One failed failover ' +
       'causes fewer errors, so suspect a missing permission, a defect or an AWS outage. Risk ' +
       'of two signers: no. Baton never releases a key after an error.',
-    math: when(
-      'Home',
-      when(
-        'FullMonitoring',
-        sumMetrics('errors', lambdaMetrics('Errors', criticalFunctions)),
-        metricMath('errors', 'FILL(m1, 0)', [loggedErrors]),
-      ),
-      sumMetrics('errors', lambdaMetrics('Errors', ['Watch'])),
-    ),
+    math: metricMath('errors', 'FILL(m1, 0)', [loggedErrors('FunctionErrors')]),
     minutes: 5,
     breachingMinutes: 3,
     missingData: 'notBreaching',
     notify: 'onAlarmAndOk',
   }),
-  ...errorFilters,
 
   // Pages the operator on call. Its children send no notifications themselves.
   ValidatorNeedsHuman: {
@@ -144,8 +90,8 @@ export const stackAlarms = {
       ...alarmActions('onAlarmAndOk'),
     },
   },
-  // Problems that can wait until morning. They have their own composite, because an overdue drill
-  // would keep ValidatorNeedsHuman in alarm for weeks, during which it could not page again.
+  // Problems that can wait until morning. They have their own composite, because a lagging standby
+  // would keep ValidatorNeedsHuman in alarm for days, during which it could not page again.
   FleetNeedsCare: {
     Type: 'AWS::CloudWatch::CompositeAlarm',
     Condition: 'FullAtHome',

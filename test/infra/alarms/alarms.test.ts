@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { choreAlarms } from '../../../core/fleet/alarms.ts';
 import { play, type Notification } from './evaluator.ts';
 import { listMutants, findSurvivors } from './mutants.ts';
 import { checkAlarms, toFeed, formatStates, playSeries } from './run.ts';
@@ -98,7 +99,6 @@ const healthyFeed = (
     'FleetFailing',
     'FleetUnobservable',
     'Throttles:watch',
-    'Errors:watch',
   ];
   const steady = (value: number): number[] => Array.from({ length: minutes }, () => value);
   const base = Object.fromEntries([...zero, ...more].map((name) => [name, steady(0)]));
@@ -155,7 +155,7 @@ describe('notifications', () => {
     ['DeadLetters', { ApproximateNumberOfMessagesVisible: after(4, 1) }, 4],
     ['FunctionThrottled', { 'Throttles:fence': after(4, 1, 1) }, 5],
     ['TableThrottled', { WriteThrottleEvents: after(4, 1, 1) }, 5],
-    ['FunctionFailing', { 'Errors:watch': after(4, 1, 1, 1) }, 6],
+    ['FunctionFailing', { FunctionErrors: after(4, 1, 1, 1) }, 6],
     ['ValidatorFailing', { FleetFailing: after(4, 1, 1) }, 5],
     ['ChainUnobservable', { FleetUnobservable: after(4, 1, 1, 1) }, 6],
     ['TableUnsafe', { TableUnsafe: after(4, 1) }, 4],
@@ -180,10 +180,10 @@ describe('notifications', () => {
     ['AlertDeliveryUntested', { AlertTestUnansweredHours: after(4, 72, 72, 72, 72, 72) }, 8],
     ['FenceTestFailed', { FencesFailed: after(4, ...ones(16)) }, 8],
     ['FenceTestFailed', { FenceTestAgeHours: after(4, 26, 26, 26, 26, 26) }, 8],
-  ])('%s notifies without paging', (_id, over, minute) => {
+  ])('%s notifies without paging', (id, over, minute) => {
     expect(
       notificationsIn(home, 20, over).filter((notification) => notification !== initialOk),
-    ).toEqual([`${minute} FleetNeedsCare ALARM`]);
+    ).toEqual([`${minute} ${choreAlarms.includes(id) ? id : 'FleetNeedsCare'} ALARM`]);
   });
   test('a dead watcher pages even though a silent guard has already paged', () => {
     expect(
@@ -197,13 +197,13 @@ describe('notifications', () => {
     });
     expect(notifications).toEqual([
       initialOk,
-      '4 FleetNeedsCare ALARM',
+      '4 DrillOverdue ALARM',
       '11 ValidatorNeedsHuman ALARM',
       '14 ValidatorNeedsHuman OK',
     ]);
   });
   test('a Slack failure notifies directly, without paging', () => {
-    expect(notificationsIn(home, 12, { 'Errors:announce': after(4, 1, 1, 1) })).toEqual([
+    expect(notificationsIn(home, 12, { SlackErrors: after(4, 1, 1, 1) })).toEqual([
       initialOk,
       '6 SlackFailing ALARM',
     ]);
@@ -227,6 +227,8 @@ describe('notifications', () => {
     ).toEqual([
       ['TwoSignersSuspected', [topic], []],
       ['DutyHealthSilent', [topic], [topic]],
+      ['DrillOverdue', [topic], []],
+      ['AlertDeliveryUntested', [topic], []],
       ['SlackFailing', [topic], []],
       ['ValidatorNeedsHuman', [topic], [topic]],
       ['FleetNeedsCare', [topic], []],
@@ -288,7 +290,7 @@ describe('a vantage', () => {
     expect(notificationsIn(vantageStack, 8, { WatchRounds: [12, 12] })).toEqual([
       '4 WatcherSilent ALARM',
     ]);
-    expect(notificationsIn(vantageStack, 8, { 'Errors:watch': after(3, 1, 1, 1) })).toContain(
+    expect(notificationsIn(vantageStack, 8, { FunctionErrors: after(3, 1, 1, 1) })).toContain(
       '5 FunctionFailing ALARM',
     );
     expect(

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { omittedAlarms } from '../../../core/fleet/alarms.ts';
+import { choreAlarms, omittedAlarms } from '../../../core/fleet/alarms.ts';
 import { play } from './evaluator.ts';
 import { listNotices, recordIncident, startMinute, type Fault, type Notice } from './incident.ts';
 import { allAssumptions } from './run.ts';
@@ -80,13 +80,18 @@ const failures: readonly Failure[] = [
     'FunctionFailing',
   ]),
   ['Slack refuses messages', failedCall('announce'), 'SlackFailing'],
+  ['a button fails', failedCall('slack'), 'SlackFailing'],
   ['a guard is unarmed', { survey: { GuardsUnarmed: 1 } }, 'MaintenanceDue'],
   ['no standby is ready', { survey: { StandbysNotReady: 1 } }, 'MaintenanceDue'],
-  ['a drill is overdue', { survey: { DrillAgeDays: 90 } }, 'MaintenanceDue'],
+  ['a drill is overdue', { survey: { DrillAgeDays: 90 } }, 'DrillOverdue'],
   ['a fence fails its test', { survey: { FencesFailed: 1 } }, 'MaintenanceDue'],
   ['a fence is untested', { survey: { FenceTestAgeHours: 26 } }, 'MaintenanceDue'],
-  ['alerts are untested', { survey: { AlertTestAgeDays: 30 } }, 'MaintenanceDue'],
-  ['an alert test is unanswered', { survey: { AlertTestUnansweredHours: 72 } }, 'MaintenanceDue'],
+  ['alerts are untested', { survey: { AlertTestAgeDays: 30 } }, 'AlertDeliveryUntested'],
+  [
+    'an alert test is unanswered',
+    { survey: { AlertTestUnansweredHours: 72 } },
+    'AlertDeliveryUntested',
+  ],
 ];
 
 const lasting = (fault: Fault, minutes = 16): Fault[] =>
@@ -122,6 +127,37 @@ describe('both settings notify and resolve alike, and essential pages no later',
       for (const [id, { name }] of quiet) if (states.get(name)?.includes('ALARM')) quiet.delete(id);
     }
     expect([...quiet.keys()].sort()).toEqual(['DutyHealthCritical', 'FleetPaused']);
+  });
+});
+
+describe.for([
+  ['full', home],
+  ['essential', essential],
+] as const)('with %s monitoring', ([, stack]) => {
+  const chores = failures.filter(([, , alarm]) => choreAlarms.includes(alarm));
+  test.for(chores)('whatever else the survey finds notifies while %s', ([, chore, choreAlarm]) => {
+    const addChore = (fault: Fault): Fault =>
+      fault.survey === 'silent'
+        ? fault
+        : { ...fault, survey: Object.assign({}, chore.survey, fault.survey) };
+    for (const [what, fault] of failures.filter(
+      ([, { survey }, alarm]) => survey && alarm !== choreAlarm,
+    )) {
+      const faults = [...lasting({}), ...lasting(fault)];
+      const [first, ...later] = noticesOf(stack, faults.map(addChore));
+      expect(first, what).toMatchObject({ alarm: choreAlarm, severity: 'warning' });
+      expect(later, what).not.toEqual([]);
+      expect(later, what).toEqual(noticesOf(stack, faults));
+    }
+  });
+
+  test('lasting errors notify, unless they leave a dead letter or their caller sees them', () => {
+    const unnoticed = Object.values(stack.resolved.resources)
+      .filter(({ Type }) => Type === 'AWS::Serverless::Function')
+      .filter(({ Properties }) => !JSON.stringify(Properties).includes('"OnFailure"'))
+      .map(({ Properties }) => String(Properties['FunctionName']).replace('baton-', ''))
+      .filter((name) => noticesOf(stack, lasting(failedCall(name))).length === 0);
+    expect(unnoticed.sort()).toEqual(['console', 'self-test']);
   });
 });
 
@@ -165,12 +201,12 @@ describe('essential monitoring', () => {
   });
 
   test.each([
-    { DrillOverdueDays: '89' },
-    { AlertTestOverdueDays: '29' },
-    { AlertTestAnswerHours: '71' },
-  ])('follows %j', (parameter) => {
+    [{ DrillOverdueDays: '89' }, 'DrillOverdue'],
+    [{ AlertTestOverdueDays: '29' }, 'AlertDeliveryUntested'],
+    [{ AlertTestAnswerHours: '71' }, 'AlertDeliveryUntested'],
+  ])('follows %j', (parameter, alarm) => {
     const stack = homeWith({ Monitoring: 'essential', ...parameter });
-    expect(noticesOf(stack, [])).toMatchObject([{ alarm: 'MaintenanceDue' }]);
+    expect(noticesOf(stack, [])).toMatchObject([{ alarm }]);
   });
 
   test('writes only the two heartbeats before and after an incident', () => {
@@ -193,7 +229,7 @@ describe('essential monitoring', () => {
   test('changes no table, key, log group or role', () => {
     const others = ({ resolved }: Stack): unknown[] =>
       Object.entries(resolved.resources).filter(
-        ([, { Type }]) => !/CloudWatch|MetricFilter|::Function/.test(Type),
+        ([, { Type }]) => !/CloudWatch|::Function/.test(Type),
       );
     expect(others(essential)).toEqual(others(home));
   });

@@ -24,6 +24,13 @@ const values: Readonly<Record<string, readonly string[]>> = {
   Evidence: ['relinquished', 'stopped', 'powered-off', 'lapsed', 'attested'],
 };
 
+const listFilteredMetrics = ({ resolved }: Stack): string[] =>
+  Object.values(resolved.resources)
+    .flatMap(
+      ({ Properties }) => (Properties['MetricTransformations'] ?? []) as { MetricName: string }[],
+    )
+    .map(({ MetricName }) => MetricName);
+
 /** Reports a metric that nothing publishes, or that is published under other dimensions. */
 const findMetricErrors = (
   stack: Stack,
@@ -46,6 +53,7 @@ const findMetricErrors = (
         ]
       : [`${namespace} ${name} is not known`];
   }
+  if (listFilteredMetrics(stack).includes(name)) return wrong([]);
   if (!Object.hasOwn(metricTable, name)) return [`Baton ${name} is never published`];
   const dimension = (metricTable[name as MetricName] as { by?: string }).by;
   const value = dimension === undefined ? undefined : dimensions[dimension];
@@ -81,7 +89,7 @@ const resourceNames = ({ resolved }: Stack): ReadonlySet<string> => {
 
 describe('the metrics of the alarms', () => {
   test.each([
-    ['home', home, 49],
+    ['home', home, 40],
     ['vantage', vantageStack, 3],
   ] as const)('%s: each is published, under exactly these dimensions', (_mode, stack, count) => {
     const metrics = [...listAlarms(stack).values()].flatMap((alarm) =>

@@ -104,7 +104,7 @@ test('the first test is sent after a week, and fires the alarm if nobody acknowl
   expect(stack.notices).toMatchObject([{ kind: 'test' }]);
   expect(listFiring(await measure(stack))).toEqual([]);
   await skipDays(stack, 3);
-  expect(listFiring(await measure(stack))).toEqual(['AlertDeliveryUntested', 'FleetNeedsCare']);
+  expect(listFiring(await measure(stack))).toEqual(['AlertDeliveryUntested']);
 });
 
 test.each([

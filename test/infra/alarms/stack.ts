@@ -78,6 +78,9 @@ export const metricKey = ({ resolved }: Stack, name: string): string => {
       dimensions: { FunctionName: `baton-${item}` },
     });
   }
+  if (name.endsWith('Errors')) {
+    return toMetricKey({ namespace: 'Baton', name: `baton-${name}`, dimensions: {} });
+  }
   if (name.startsWith('Executions')) {
     const StateMachineArn = 'arn:aws:states:eu-central-1:111122223333:stateMachine:baton-failover';
     return toMetricKey({ namespace: 'AWS/States', name, dimensions: { StateMachineArn } });

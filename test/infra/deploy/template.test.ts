@@ -408,7 +408,7 @@ describe('each deployment', () => {
       'TableKey',
       'Topic',
       'TopicPolicy',
-
+      'WatchErrorFilter',
       'WatchFunction',
       'WatchLogs',
       'WatchRole',
@@ -436,7 +436,7 @@ describe('each deployment', () => {
     const on = { SlackEnabled: 'true' };
     expect(slackIn(resolve(home))).toEqual([[], false, '']);
     expect(slackIn(resolve(home, on))).toEqual([
-      ['SlackFailing', 'SlackFunction', 'SlackLogs', 'SlackRole', 'WarmSlack'],
+      ['SlackErrorFilter', 'SlackFailing', 'SlackFunction', 'SlackLogs', 'SlackRole', 'WarmSlack'],
       true,
       '/baton/slack',
     ]);
@@ -446,7 +446,7 @@ describe('each deployment', () => {
       announcing(resolve(home)),
       announcing(resolve(vantage, on)),
       announcing(resolve(home, on)).length,
-    ]).toEqual([[], [], 8]);
+    ]).toEqual([[], [], 9]);
     expect(slackIn(resolve(vantage, on))).toEqual([[], false, '']);
   });
   test('the relay and the alert test exist only if enabled, and never in a vantage', () => {
