@@ -53,8 +53,8 @@ export interface HealthMonitorDeps {
   ) => Promise<boolean>;
   /** The key of the failover's incident, while a validator with nodes is down. */
   readonly getOutagePage?: (validator: ValidatorId) => string | undefined;
-  /** Whether the failover's verdict is `inactive`, for a validator with nodes. */
-  readonly isInactive?: (validator: ValidatorId) => boolean;
+  /** The failover's verdict, for a validator with nodes. */
+  readonly getVerdict?: (validator: ValidatorId) => VerdictState | undefined;
   /** Whether it has nodes, but is not enrolled yet. */
   readonly isPrepared?: (validator: ValidatorId) => boolean;
   /** The record that the previous watcher saved, if any. After an error, the next round tries again. */
@@ -296,9 +296,8 @@ export class HealthMonitor {
 
   async #read(entry: Entry, round: RoundCache, signal: AbortSignal): Promise<void> {
     const { config, record } = entry;
-    const isInactive =
-      record.probe?.state === 'inactive' || this.#deps.isInactive?.(config.id) === true;
-    const update = await readHealth(this.#deps, { config, record, round, isInactive }, signal);
+    const verdict = this.#deps.getVerdict?.(config.id) ?? record.probe?.state;
+    const update = await readHealth(this.#deps, { config, record, round, verdict }, signal);
     entry.record = update(entry.record);
     const { reading } = entry.record;
     entry.readMs =

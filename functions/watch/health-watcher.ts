@@ -93,7 +93,7 @@ export class HealthWatcher {
       chains,
       notify,
       scheduler: options.scheduler,
-      isInactive: (id) => this.#probed.get(id)?.state === 'inactive',
+      getVerdict: (id) => this.#probed.get(id)?.state,
       isPrepared: (id) => this.#prepared.has(id),
       load: (id) => this.#load(id),
       isHeld: (id, { type }) => this.#isHeld(id, type),

@@ -96,6 +96,6 @@ test('a check that cannot run keeps its condition', async () => {
 test('an absence from the set is critical if its cause cannot be read', async () => {
   const { readUntil } = setUp({ east: /validators/, west: /./ });
   expect((await readUntil(5, true)).conditions).toMatchObject([
-    { type: 'HealthUnknown', severity: 'critical' },
+    { type: 'NotInSet', severity: 'critical' },
   ]);
 });

@@ -14,6 +14,7 @@ import {
   type Findings,
   type HealthReport,
 } from '../../core/health/checks.ts';
+import { checkSeat, hasReadAbsence } from '../../core/health/lost-seat.ts';
 import type { Condition, DutyKind } from '../../core/health/reading.ts';
 import {
   applyConditions,
@@ -23,6 +24,7 @@ import {
 } from '../../core/health/record.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import type { Clock } from '../../core/safety/time.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
 
 /** Reads a validator's duty health from as few vantages as can run all of its checks. */
 
@@ -34,18 +36,6 @@ const maxLagMs = 10 * 60_000;
 const retryOthersMs = 5 * 60_000;
 /** How often the configured order returns, in which the validators of a chain share requests. */
 const resetOrderMs = 30 * 60_000;
-
-/**
- * The verdict `inactive` alerts nobody and resolves the alerts of an outage, because duty health is
- * expected to name the cause. This takes its place if it cannot.
- */
-const unexplainedAbsence: Condition = {
-  severity: 'critical',
-  message: 'It is not in the active set, and no vantage shows why. It may be jailed.',
-  action:
-    'Check its status in a block explorer. Then check that a vantage allows the queries of duty health: see docs/guides/watch.md.',
-  forMs: 5 * 60_000,
-};
 
 interface HealthDeps {
   readonly chains: Chains;
@@ -60,8 +50,8 @@ interface HealthRequest {
   readonly config: MonitoredConfig;
   readonly record: HealthRecord;
   readonly round: RoundCache;
-  /** The verdict is `inactive`. */
-  readonly isInactive: boolean;
+  /** Undefined before the first probe. */
+  readonly verdict: VerdictState | undefined;
 }
 
 export const findMonitor = ({ chain }: MonitoredConfig): ChainMonitor | undefined =>
@@ -106,10 +96,10 @@ const mergeReports = (reports: readonly VantageReport[]): VantageReport | undefi
 
 const needsAnotherVantage = (
   reports: readonly VantageReport[],
-  { config, record, isInactive }: HealthRequest,
+  { config, record, verdict }: HealthRequest,
   nowMs: number,
 ): boolean => {
-  const mayRetry = isInactive || isNewPeriod(record, retryOthersMs, nowMs);
+  const mayRetry = verdict === 'inactive' || isNewPeriod(record, retryOthersMs, nowMs);
   return listMissing(mergeReports(reports)?.checks ?? {}, config).some(
     (name) => mayRetry || record.checks?.[name]?.unknown === undefined,
   );
@@ -123,6 +113,7 @@ const askVantages = async (
   const { config, record, round } = request;
   const { reading: previous, duties, probe } = record;
   const open = new Set(record.conditions.filter(isActive).map(({ type }) => type));
+  if (!hasReadAbsence(record)) open.delete('NotInSet');
   const query = { config, memory: previous?.memory ?? {}, open, duties, probe };
   const reports: VantageReport[] = [];
   const errors: string[] = [];
@@ -171,16 +162,16 @@ const warnOfChecks = ({ checks }: HealthReport, config: MonitoredConfig): Condit
 /** When no vantage was usable, no check ran. Every monitor has the check `status`. */
 const applyFailure = (
   record: HealthRecord,
-  { reason, isInactive, nowMs }: { reason: string; isInactive: boolean; nowMs: number },
+  { reason, verdict, nowMs }: { reason: string; verdict: VerdictState | undefined; nowMs: number },
 ): HealthRecord => {
   const names = record.checks ? Object.keys(record.checks) : ['status'];
   const checks = Object.fromEntries(names.map((name) => [name, { unknown: reason }]));
   if (record.conditions.some(({ type }) => type === 'Unobservable')) return { ...record, checks };
-  const HealthUnknown =
-    isInactive && record.reading?.status === 'active'
-      ? unexplainedAbsence
-      : warnUnknown(`Its duty health cannot be read (${reason}).`);
-  return applyConditions({ ...record, checks }, { HealthUnknown }, nowMs);
+  const conditions = {
+    HealthUnknown: warnUnknown(`Its duty health cannot be read (${reason}).`),
+    ...checkSeat(record, verdict, null),
+  };
+  return applyConditions({ ...record, checks }, conditions, nowMs);
 };
 
 /** @returns how the result changes the record, which may itself have changed meanwhile. */
@@ -189,21 +180,20 @@ export const readHealth = async (
   request: HealthRequest,
   signal: AbortSignal,
 ): Promise<(record: HealthRecord) => HealthRecord> => {
-  const { config, record, isInactive } = request;
+  const { config, record, verdict } = request;
   const monitor = findMonitor(config);
   if (!monitor || !chains.openVantage) return (current) => current;
   const { reports, errors } = await askVantages({ chains, clock, monitor }, request, signal);
   const nowMs = clock.epochMs();
   const report = mergeReports(reports);
   if (!report) {
-    return (current) => applyFailure(current, { reason: errors.join('; '), isInactive, nowMs });
+    return (current) => applyFailure(current, { reason: errors.join('; '), verdict, nowMs });
   }
   const reading = combineChecks(report, record.reading?.memory ?? {});
-  const lastStatus = reading.status ?? record.reading?.status ?? 'active';
   const conditions = {
-    HealthUnknown:
-      isInactive && lastStatus === 'active' ? unexplainedAbsence : warnOfChecks(report, config),
+    HealthUnknown: warnOfChecks(report, config),
     ...reading.conditions,
+    ...checkSeat(record, verdict, reading.status),
   };
   const options = { vantage: report.vantage, mainDuty: monitor.mainDuty, nowMs };
   return (current) => applyReading(current, { ...reading, conditions }, options);

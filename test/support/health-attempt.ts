@@ -30,6 +30,7 @@ export const readThrough = async (
     vantages: Object.keys(vantages).map((name) => ({ name, url: `http://${name}.invalid` })),
   };
   const chains = createChains(({ name }) => vantages[name] as HttpRequest);
-  const request = { config, record, round: new RoundCache(), isInactive };
+  const verdict = isInactive ? ('inactive' as const) : undefined;
+  const request = { config, record, round: new RoundCache(), verdict };
   return (await readHealth({ chains, clock }, request, signal))(record);
 };

@@ -378,7 +378,7 @@ describe('a failing query', () => {
   test.each([
     ['Query/Validators', 'Jailed', []],
     ['SigningInfos', 'Jailed', []],
-    ['abci_query', 'HealthUnknown', ['warning MissingDuties']],
+    ['abci_query', 'NotInSet', ['warning MissingDuties']],
   ])('to %s does not hide that the validator has left the set', async (query, type, others) => {
     const missRate = missing([minutes(1), minutes(3), 1]);
     const watcher = watch({ blockMs: 1_000, window: 120, missRate });
