@@ -4809,7 +4809,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ relay, outbox#relay#*, watcher#home, watcher#home#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ relay, outbox#relay#*, outbox#slack, watcher#home, watcher#home#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: NoteTaken
                 Effect: Allow
@@ -4831,6 +4831,7 @@ Resources:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ alert-test ] }
                   ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, id, relays ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - { Sid: SeeSubscribers, Effect: Allow, Action: sns:ListSubscriptionsByTopic, Resource: !Ref Topic }
               - Sid: ReadRelay
                 Effect: Allow
                 Action: ssm:GetParameter
@@ -7240,14 +7241,6 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
-
-  ConsoleErrorFilter:
-    Type: AWS::Logs::MetricFilter
-    Condition: Home
-    Properties:
-      LogGroupName: !Ref ConsoleLogs
-      FilterPattern: '?"Invoke Error" ?"Init Error" ?"Uncaught Exception" ?"Unhandled Promise Rejection" ?"Runtime exited" ?"Task timed out" ?"Status: error" ?"Status: timeout"'
-      MetricTransformations: [ { MetricNamespace: Baton, MetricName: !Sub '${AWS::StackName}-FunctionErrors', MetricValue: '1' } ]
 
   ConsoleRole:
     Type: AWS::IAM::Role

@@ -29,6 +29,15 @@ export interface DestinationReply {
   readonly body: string;
 }
 
+/** A request that needs valid credentials, and notifies nobody. */
+export interface DestinationProbe {
+  readonly request: DestinationRequest;
+  readonly isPassed: (reply: DestinationReply) => boolean;
+}
+
+/** A pager is probed by closing the alert with this key, which is never opened. */
+export const probeKey = 'baton-probe';
+
 export interface DestinationKind<S> {
   /** For chats: the time between two messages that keeps within the service's rate limit. */
   readonly intervalMs?: DurationMs;
@@ -40,6 +49,7 @@ export interface DestinationKind<S> {
     settings: S,
     context: { readonly hosts: Hosts; readonly nowSeconds: number },
   ) => DestinationRequest;
+  readonly buildProbe?: (settings: S, hosts: Hosts) => DestinationProbe;
   /** Whether the service accepted the alert. */
   readonly isAccepted: (reply: DestinationReply) => boolean;
   /**

@@ -66,6 +66,10 @@ export const discord: DestinationKind<{ readonly url: string }> = {
     });
     return { url: url.href, headers: { ...headers, 'user-agent': userAgent }, body };
   },
+  buildProbe: ({ url }) => ({
+    request: { method: 'GET', url, headers: { 'user-agent': userAgent }, body: '' },
+    isPassed: discord.isAccepted,
+  }),
   isAccepted: ({ status }) => status === 200 || status === 204,
   getRetryAfter: ({ body }) => tryParseJson(rateLimitReply, body)?.retry_after,
   getReason: ({ body }) => errorNames[tryParseJson(errorReply, body)?.code ?? 0],

@@ -5,6 +5,7 @@ import type {
   DestinationReply,
   Hosts,
   DestinationKind,
+  DestinationProbe,
   DestinationRequest,
 } from './destination.ts';
 import { discord, discordSettings } from './discord.ts';
@@ -102,6 +103,7 @@ export interface BoundDestination {
     alert: Alert,
     context: { readonly hosts: Hosts; readonly nowSeconds: number },
   ) => DestinationRequest;
+  readonly buildProbe: (hosts: Hosts) => DestinationProbe | undefined;
   readonly isAccepted: (reply: DestinationReply) => boolean;
   readonly getRetryAfter: (reply: DestinationReply) => number | undefined;
   readonly getReason: (reply: DestinationReply) => string | undefined;
@@ -114,6 +116,7 @@ export interface BoundDestination {
 const bind = <S>(kind: DestinationKind<S>, settings: S): BoundDestination => ({
   listEvents: (alert) => kind.listEvents?.(alert, settings) ?? [alert],
   buildRequest: (alert, context) => kind.buildRequest(alert, settings, context),
+  buildProbe: (hosts) => kind.buildProbe?.(settings, hosts),
   isAccepted: kind.isAccepted,
   getRetryAfter: (reply) => kind.getRetryAfter?.(reply),
   getReason: (reply) => kind.getReason?.(reply),

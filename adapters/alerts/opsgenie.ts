@@ -1,6 +1,13 @@
 import * as z from 'zod';
 import { isMoveReport, truncate, type Alert, type Severity } from './alert.ts';
-import { commonSettings, jsonBody, type DestinationKind } from './destination.ts';
+import {
+  commonSettings,
+  jsonBody,
+  probeKey,
+  type DestinationKind,
+  type DestinationRequest,
+  type Hosts,
+} from './destination.ts';
 import { listPagerEvents } from './pager-events.ts';
 
 /**
@@ -46,6 +53,29 @@ const buildCreateBody = (alert: Alert): Record<string, unknown> => ({
   priority: priorities[alert.severity],
 });
 
+interface Call {
+  readonly path: string;
+  readonly fields: Record<string, unknown>;
+}
+
+const buildClose = (alias: string, note: string): Call => ({
+  path: `/${encodeURIComponent(alias)}/close?identifierType=alias`,
+  fields: { source, note: truncate(note, maxLength.note) },
+});
+
+const toRequest = (
+  { path, fields }: Call,
+  { apiKey, region }: z.output<typeof opsgenieSettings>,
+  hosts: Hosts,
+): DestinationRequest => {
+  const { headers, body } = jsonBody(fields);
+  return {
+    url: `${hosts.opsgenie[region]}/v2/alerts${path}`,
+    headers: { ...headers, authorization: `GenieKey ${apiKey}` },
+    body,
+  };
+};
+
 /** Opsgenie has no event that is not an alert, so a report is one of the lowest priority. */
 const listReportEvents = (alert: Alert): Alert[] =>
   [false, true].map((over) => ({ ...alert, key: `${alert.key}:moved`, severity: 'info', over }));
@@ -55,18 +85,15 @@ export const opsgenie: DestinationKind<z.output<typeof opsgenieSettings>> = {
     ...listPagerEvents(alert),
     ...(isMoveReport(alert) && minSeverity === 'info' ? listReportEvents(alert) : []),
   ],
-  buildRequest: (alert, { apiKey, region }, { hosts }) => {
-    const alerts = `${hosts.opsgenie[region]}/v2/alerts`;
-    const { headers, body } = jsonBody(
-      alert.over ? { source, note: truncate(alert.text, maxLength.note) } : buildCreateBody(alert),
-    );
-    return {
-      url: alert.over
-        ? `${alerts}/${encodeURIComponent(alert.key)}/close?identifierType=alias`
-        : alerts,
-      headers: { ...headers, authorization: `GenieKey ${apiKey}` },
-      body,
-    };
-  },
+  buildRequest: (alert, settings, { hosts }) =>
+    toRequest(
+      alert.over ? buildClose(alert.key, alert.text) : { path: '', fields: buildCreateBody(alert) },
+      settings,
+      hosts,
+    ),
+  buildProbe: (settings, hosts) => ({
+    request: toRequest(buildClose(probeKey, 'Baton checks its API key.'), settings, hosts),
+    isPassed: opsgenie.isAccepted,
+  }),
   isAccepted: ({ status }) => status === 202,
 };

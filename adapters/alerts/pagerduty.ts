@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isMoveReport, truncate, type Alert } from './alert.ts';
-import { commonSettings, jsonBody, type DestinationKind } from './destination.ts';
+import { commonSettings, jsonBody, probeKey, type DestinationKind } from './destination.ts';
 import { listPagerEvents } from './pager-events.ts';
 
 /**
@@ -67,5 +67,12 @@ export const pagerduty: DestinationKind<z.output<typeof pagerdutySettings>> = {
       ...jsonBody({ routing_key: routingKey, ...event }),
     };
   },
+  buildProbe: ({ routingKey, region }, hosts) => ({
+    request: {
+      url: `${hosts.pagerduty[region]}/v2/enqueue`,
+      ...jsonBody({ routing_key: routingKey, event_action: 'resolve', dedup_key: probeKey }),
+    },
+    isPassed: pagerduty.isAccepted,
+  }),
   isAccepted: ({ status }) => status === 202,
 };

@@ -17,6 +17,12 @@ export const slackSettings = (url: z.ZodType<string>) =>
 /** A channel takes one message a second. */
 export const slackIntervalMs = durationMs(1_100);
 const maxPreviewLength = 300;
+/** Slack objects to an empty message only after it has accepted the webhook's token. */
+const emptyMessageErrors = [
+  'no_text',
+  'invalid_payload',
+  'missing_text_or_fallback_or_attachments',
+];
 
 export const slack: DestinationKind<{ readonly url: string }> = {
   intervalMs: slackIntervalMs,
@@ -40,6 +46,10 @@ export const slack: DestinationKind<{ readonly url: string }> = {
       }),
     };
   },
+  buildProbe: ({ url }) => ({
+    request: { url, ...jsonBody({}) },
+    isPassed: ({ body }) => emptyMessageErrors.includes(body.trim()),
+  }),
   isAccepted: ({ status, body }) => status === 200 && body.trim() === 'ok',
   getReason: ({ body }) => /^[a-z]+(_[a-z]+){1,6}$/.exec(body.trim())?.[0],
 };

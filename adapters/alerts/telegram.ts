@@ -63,6 +63,11 @@ export const telegram: DestinationKind<z.output<typeof telegramSettings>> = {
       }),
     };
   },
+  buildProbe: ({ token, chat }, hosts) => ({
+    request: { url: `${hosts.telegram}/bot${token}/getChat`, ...jsonBody({ chat_id: chat }) },
+    isPassed: (reply) =>
+      telegram.isAccepted(reply) || tryParseJson(migrationReply, reply.body) !== undefined,
+  }),
   isAccepted: ({ status, body }) =>
     status === 200 && okReply.safeParse(tryParseAnyJson(body)).success,
   getRetryAfter: ({ body }) => tryParseJson(rateLimitReply, body)?.parameters.retry_after,

@@ -1,3 +1,4 @@
+import type { Subscription } from '@aws-sdk/client-sns';
 import type { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
 import type { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import type { Directory } from '../../adapters/aws/directory.ts';
@@ -64,7 +65,7 @@ export interface Deps {
   /** Ends an execution whose approval request was replaced. */
   readonly taskCanceller: Pick<TaskCanceller, 'sendReplaced' | 'sendWithdrawn'>;
   readonly notify: Pick<Notify, 'send'>;
-  readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open' | 'lastError'>;
+  readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open' | 'checkToken' | 'lastError'>;
   readonly slackSettings: Pick<SlackParameter, 'read'>;
   readonly slackThreads: Pick<SlackThreads, 'read' | 'add' | 'close' | 'claim' | 'forget'>;
   /** ARN of the failover state machine. */
@@ -75,7 +76,7 @@ export interface Deps {
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;
   readonly alertTests: Pick<AlertTests, 'read' | 'begin' | 'recordRelayResults'>;
   readonly relay: Relay;
-  readonly outbox: Pick<Outbox, 'read' | 'add' | 'lock' | 'unlock' | 'remove'>;
+  readonly outbox: Pick<Outbox, keyof Outbox>;
   readonly relayLog: Pick<RelayLog, 'takenBy' | 'listPaged' | 'note'>;
   /** An alarm that may start a failover is named with this prefix followed by the validator id. */
   readonly alarmPrefix: string;
@@ -95,6 +96,8 @@ export interface Relay {
   readonly reach: AlertScope;
   /** @throws BatonError ConfigInvalid or WorkflowFailed. */
   readonly settings: (signal: AbortSignal) => Promise<RelaySettings>;
+  /** Those of the stack's topic. */
+  readonly subscriptions: (signal: AbortSignal) => Promise<readonly Subscription[]>;
 }
 
 /** Stack-wide settings, which override each validator's policy. */

@@ -13,6 +13,7 @@ import { surveyMayLag, type Table } from '../../adapters/aws/stores/items.ts';
 import { Keys } from '../../adapters/aws/kms/keys.ts';
 import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
 import { Notify } from '../../adapters/aws/messaging/notify.ts';
+import { listSubscriptions } from '../../adapters/aws/messaging/subscriptions.ts';
 import { Outbox } from '../../adapters/aws/stores/outbox.ts';
 import { SecretParameter } from '../../adapters/aws/secrets/parameter.ts';
 import { Power } from '../../adapters/aws/fencing/power.ts';
@@ -220,6 +221,7 @@ export const relay = (): Relay => {
   });
   return {
     stack: name.split('/')[1] ?? '',
+    subscriptions: (signal) => listSubscriptions(clients.sns(), readEnv('BATON_TOPIC'), signal),
     hosts: destinations.publicHosts,
     reach,
     settings: (signal) => secrets.read(signal),

@@ -82,6 +82,7 @@ const listExceptions = (
     update: async () => false,
     reply: async () => false,
     open: async () => false,
+    checkToken: async () => false,
   },
   // Its timings would distort those of real failovers.
   metrics: { add: () => undefined, split: () => undefined, flush: () => undefined },

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { toAlert, type Alert } from '../../adapters/alerts/alert.ts';
 import { slackIntervalMs } from '../../adapters/alerts/slack.ts';
+import { slackOutbox } from '../../adapters/aws/stores/outbox.ts';
 import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { noticeKinds } from '../../core/approvals/notice.ts';
@@ -10,6 +11,7 @@ import type { NoticeEvent } from '../contract.ts';
 import { buildDigestMessage, buildNoticeMessage, type NoticeContent } from './announce-text.ts';
 import {
   refreshMessages,
+  postAndRecord,
   postOnce,
   findExecutionThread,
   toPostFailure,
@@ -73,11 +75,12 @@ const postPaced = async (
   const alert = toAlert({ ...sns, TopicArn: '', Timestamp }, 'Baton');
   let posted = 0;
   const send = async ({ subject, text }: Alert): Promise<Delivery> => {
-    const taken = (await deps.slack.post(buildDigestMessage({ subject, text }), signal)) !== null;
+    const message = buildDigestMessage({ subject, text });
+    const taken = await postAndRecord({ message }, deps, signal);
     if (taken) posted += 1;
     return { taken, how: deps.slack.lastError ?? 'no valid response' };
   };
-  const chat = { name: 'slack', intervalMs: slackIntervalMs, send, remainingMs };
+  const chat = { name: slackOutbox, intervalMs: slackIntervalMs, send, remainingMs };
   const { taken, how } = await sendPaced(deps, { chat, alert }, signal);
   if (!taken) throw toPostFailure(deps, how);
   return { posted, edited: 0, sentence: `${alert.subject}: ${how === 'queued' ? how : 'posted'}.` };

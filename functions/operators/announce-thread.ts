@@ -1,3 +1,5 @@
+import { slackOutbox } from '../../adapters/aws/stores/outbox.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/decision.ts';
@@ -43,6 +45,22 @@ export const toPostFailure = (
   );
 };
 
+/** @returns whether Slack accepted the message, which is also recorded for the heartbeat. */
+export const postAndRecord = async (
+  {
+    message,
+    thread,
+  }: { readonly message: SlackMessage; readonly thread?: SlackMessageRef | undefined },
+  { slack, outbox }: AnnounceDeps,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const isTaken = (await slack.post(message, signal, thread)) !== null;
+  await outbox
+    .noteDelivery(slackOutbox, isTaken, signal)
+    .catch(logAndReturn('Recording the delivery to Slack', undefined));
+  return isTaken;
+};
+
 /** The first Slack message of an execution, which is the root of its thread. */
 export const findExecutionThread = async (
   execution: string,
@@ -69,9 +87,9 @@ export const postOnce = async (
   deps: AnnounceDeps,
   signal: AbortSignal,
 ): Promise<'posted' | 'duplicate'> => {
-  const { slack, slackThreads } = deps;
+  const { slackThreads } = deps;
   if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'duplicate';
-  if ((await slack.post(post.message, signal, post.thread)) !== null) return 'posted';
+  if (await postAndRecord(post, deps, signal)) return 'posted';
   await slackThreads.forget(post.execution, post.dedupeKey, signal);
   throw toPostFailure(deps);
 };

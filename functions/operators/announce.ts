@@ -1,10 +1,12 @@
 import type { z } from 'zod';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { announce as contract, type EndedEvent } from '../contract.ts';
 import { createHandler, type Action } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { announceEnd } from './announce-end.ts';
 import { announceNotice, type AnnounceResult } from './announce-notice.ts';
 import { refreshMessages, type AnnounceDeps, postMissing } from './announce-thread.ts';
+import { checkSlackToken } from './slack-health.ts';
 
 /**
  * The time that one more edit may need when Slack rate-limits: three attempts of 2 s and two pauses
@@ -56,7 +58,10 @@ export const announce: Action<
   z.input<typeof contract.output>,
   keyof AnnounceDeps
 > = async (input, deps, signal, remainingMs) => {
-  if (isRefresh(input)) return refreshRunning(deps, signal, remainingMs);
+  if (isRefresh(input)) {
+    await checkSlackToken(deps, signal).catch(logAndReturn("Checking Slack's token", undefined));
+    return refreshRunning(deps, signal, remainingMs);
+  }
   if (isEnded(input)) return announceEnd(input, deps, signal);
   const results: AnnounceResult[] = [];
   for (const { Sns: sns } of input.Records)

@@ -1,5 +1,6 @@
 import { severityRanks } from '../../adapters/alerts/alert.ts';
 import type { RelayResult } from '../../adapters/aws/stores/alert-test.ts';
+import { getRelayOutbox } from '../../adapters/aws/stores/outbox.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
@@ -80,10 +81,13 @@ const deliver = async (
     const outcome = await sendTo(destination, message, sendDeps, sendSignal);
     deps.metrics.split(outcome.taken ? 'RelaySent' : 'RelayFailed', kind, 1);
     if (outcome.advice !== undefined) logFailure(`Reaching ${name} as configured`, outcome.advice);
+    await deps.outbox
+      .noteDelivery(getRelayOutbox(name), outcome.taken, signal)
+      .catch(logAndReturn(`Recording the delivery to ${name}`, undefined));
     return outcome;
   };
   if (!isPaced) return isDelivered ? { name, kind, taken: true, how: 'taken before' } : send(alert);
-  const chat = { name: `relay#${name}`, intervalMs, send, remainingMs };
+  const chat = { name: getRelayOutbox(name), intervalMs, send, remainingMs };
   return { name, kind, ...(await sendPaced(deps, { chat, alert, isDelivered }, signal)) };
 };
 

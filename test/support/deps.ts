@@ -15,6 +15,7 @@ import type { Deps, Factories } from '../../functions/middleware/deps.ts';
 import { run, v } from './core.ts';
 import { createFakeMetrics } from './aws/fake-metrics.ts';
 import { FakeFences } from './power/remote-power.ts';
+import { subscriptions } from './aws/sns.ts';
 import { FakeSlackClient } from './alerts/fake-slack-client.ts';
 import { respondToStop } from './power/ec2.ts';
 import { StoredWorld } from './stored-world.ts';
@@ -55,6 +56,7 @@ export class FakeWorld extends StoredWorld {
   listed: ExecutionSummary[] = [];
   notices: string[] = [];
   readonly slack = new FakeSlackClient();
+  subscriptions = [subscriptions.email];
   /** Decisions that were sent to the workflow, with their task tokens. */
   sentDecisions: { token: string; answer: Record<string, unknown> }[] = [];
   /** Errors that the next attempts to send a decision throw, one each. */
@@ -208,6 +210,7 @@ export class FakeWorld extends StoredWorld {
       relay: {
         stack: 'baton',
         hosts: this.relay.hosts,
+        subscriptions: async () => this.#give('sns', this.subscriptions),
         reach: 'loopback',
         settings: async () => this.#give('relay', this.relay.settings),
       },

@@ -72,6 +72,10 @@ export class Slack {
     return parsed.success ? { channel: parsed.data.channel, ts: parsed.data.ts } : null;
   }
 
+  async checkToken(signal: AbortSignal): Promise<boolean> {
+    return okResponse.safeParse(await this.#call('auth.test', () => ({}), signal, [])).success;
+  }
+
   /** Replaces one of Baton's messages. */
   async update(at: SlackMessageRef, message: SlackMessage, signal: AbortSignal): Promise<boolean> {
     return okResponse.safeParse(

@@ -5,8 +5,11 @@ import { conditionParts, itemKeys, readParsed, updateItem, type Table } from './
 /**
  * The alerts that wait for one chat, and the lock of the invocation that sends them. Each alert is
  * an attribute of its own, so that a burst of writers does not contend, and a repeated write changes
- * nothing.
+ * nothing. The item also records whether its destination works, for pagers and webhooks too.
  */
+
+export const slackOutbox = 'slack';
+export const getRelayOutbox = (destination: string): string => `relay#${destination}`;
 
 const prefix = 'alert:';
 
@@ -16,6 +19,14 @@ const item = z.looseObject({
   /** The ids of the newest alerts that were sent. */
   sent: z.array(z.string()).default([]),
 });
+
+const health = z.looseObject({
+  /** The last message was not accepted. */
+  isFailing: z.boolean().default(false),
+  /** When the service last confirmed the credentials. */
+  verifiedMs: z.number().default(0),
+});
+export type DeliveryHealth = z.infer<typeof health>;
 
 export interface OutboxState {
   /** The encoded alerts, by id. */
@@ -83,6 +94,21 @@ export class Outbox {
     const names = ids.map((_, index) => `#a${index}`).join(', ');
     const text = `SET #sent = :sent, #sentMs = :sentMs REMOVE ${names}`;
     await this.#update(chat, { text, values: { ':sent': sent, ':sentMs': sentMs }, ids }, signal);
+  }
+
+  async readHealth(chat: string, signal: AbortSignal): Promise<DeliveryHealth> {
+    return (
+      (await readParsed(this.#table, itemKeys.outbox(chat), health, signal)) ?? health.parse({})
+    );
+  }
+
+  async noteDelivery(chat: string, isTaken: boolean, signal: AbortSignal): Promise<void> {
+    const values = { ':isFailing': !isTaken };
+    await this.#update(chat, { text: 'SET #isFailing = :isFailing', values }, signal);
+  }
+
+  async noteVerified(chat: string, atMs: number, signal: AbortSignal): Promise<void> {
+    await this.#update(chat, { text: 'SET #verifiedMs = :at', values: { ':at': atMs } }, signal);
   }
 
   async #update(

@@ -16,6 +16,7 @@ import {
 import { GetCallerIdentityCommand, type STSClient } from '@aws-sdk/client-sts';
 import { GetAccountSettingsCommand, type LambdaClient } from '@aws-sdk/client-lambda';
 import type { RemoteClients } from '../../../adapters/aws/reach.ts';
+import { isConfirmed } from '../../../adapters/aws/messaging/subscriptions.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Clock } from '../../../core/safety/time.ts';
@@ -131,7 +132,7 @@ const readSubscriptions = async (
     );
     return { items: response.Subscriptions ?? [], next: response.NextToken };
   });
-  const confirmed = all.filter(({ SubscriptionArn: arn }) => arn?.startsWith('arn:')).length;
+  const confirmed = all.filter(isConfirmed).length;
   return { confirmed, pending: all.length - confirmed };
 };
 

@@ -101,11 +101,13 @@ export const alerts = {
     onFailure: retryThenDeadLetter(3600),
     statements: [
       // Tracks which destination has accepted which message.
-      readItems(['relay', 'outbox#relay#*', 'watcher#home', 'watcher#home#*']),
+      readItems(['relay', 'outbox#relay#*', 'outbox#slack', 'watcher#home', 'watcher#home#*']),
       putItems('NoteTaken', ['relay']),
       allowItems('Queue', 'dynamodb:UpdateItem', ['outbox#relay#*']),
       // Records the delivery of an alert test, without access to its code or acknowledgement.
       allowItems('NoteTest', 'dynamodb:UpdateItem', ['alert-test'], ['pk', 'id', 'relays']),
+      // The heartbeat stops if nobody would receive an alert.
+      allow('SeeSubscribers', 'sns:ListSubscriptionsByTopic', ref('Topic')),
       readSecret('ReadRelay', 'relay'),
       sendDeadLetters,
     ],

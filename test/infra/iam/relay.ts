@@ -1,5 +1,7 @@
 import { AlertTests } from '../../../adapters/aws/stores/alert-test.ts';
 import { Notify } from '../../../adapters/aws/messaging/notify.ts';
+import { listSubscriptions } from '../../../adapters/aws/messaging/subscriptions.ts';
+import { canDeliverAlerts } from '../../../functions/operators/alert-paths.ts';
 import { Outbox } from '../../../adapters/aws/stores/outbox.ts';
 import { SecretParameter } from '../../../adapters/aws/secrets/parameter.ts';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
@@ -16,7 +18,7 @@ import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { noMetrics } from '../../support/aws/fake-metrics.ts';
 import { Receivers } from '../../support/alerts/relay.ts';
-import { makeSnsMessage } from '../../support/aws/sns.ts';
+import { makeSnsMessage, subscriptions } from '../../support/aws/sns.ts';
 import { directWire, nobody, clientsOfFunction } from './operators.ts';
 
 /**
@@ -45,7 +47,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
       }
       throw new Error(`the relay needs no ${action}`);
     },
-    sns: () => ({}),
+    sns: () => ({ Subscriptions: [subscriptions.relay, subscriptions.announce] }),
   };
   const buildDependencies = (name: 'AlertTest' | 'Relay') => {
     const clients = clientsOfFunction(name, services, onCall);
@@ -74,6 +76,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
         hosts: receivers.hosts(),
         reach: 'loopback' as const,
         settings: (signal: AbortSignal) => settings.read(signal),
+        subscriptions: (signal: AbortSignal) => listSubscriptions(clients.sns, topic, signal),
       },
     };
   };
@@ -89,6 +92,8 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
     for (const event of [{ Records }, { heartbeat: true }]) {
       await relay(event as never, buildDependencies('Relay'), never, () => 20_000);
     }
+    // No watcher runs here, so the heartbeat did not get this far.
+    await canDeliverAlerts(receivers.settings().destinations, buildDependencies('Relay'), never);
     const deliveries = Object.values((await stored.read())?.relays ?? {});
     if (deliveries.length !== 4 || !deliveries.every(({ taken }) => taken)) {
       throw new Error('the relay passed nothing on');

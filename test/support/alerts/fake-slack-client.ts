@@ -26,6 +26,7 @@ export class FakeSlackClient {
           this.under.push(under);
           return this.up ? { channel: 'C0BATON', ts: '1700000000.000100' } : null;
         },
+        checkToken: async () => this.up,
         update: async (at, message) => {
           this.updated.push({ at, message });
           this.editing?.();

@@ -250,7 +250,9 @@ export class Receivers {
       request.method === 'POST' && request.headers['content-type'] === 'application/json';
     const isPing = request.method === 'GET' && path === '/ping/pingSECRET';
     if (isPing && !scripted) this.pings += 1;
-    const reply = scripted ?? (isJson ? this.#respond(item) : { status: isPing ? 200 : 415 });
+    const isLookUp = request.method === 'GET' && path.startsWith('/discord/');
+    const reply =
+      scripted ?? (isJson || isLookUp ? this.#respond(item) : { status: isPing ? 200 : 415 });
     response
       .writeHead(reply.status, { 'content-type': 'application/json', ...reply.headers })
       .end(reply.body ?? '');
@@ -352,6 +354,11 @@ export class Receivers {
       jsonResponse(status, { ok: false, error_code: status, description, parameters });
     const [, token = '', method = ''] = /^bot([^/]+)\/(\w+)$/.exec(path) ?? [];
     if (token !== botToken) return refused(401, 'Unauthorized');
+    if (method === 'getChat') {
+      return (JSON.parse(body) as { chat_id?: string }).chat_id === chat
+        ? jsonResponse(200, { ok: true, result: { id: Number(chat), type: 'group' } })
+        : refused(400, 'Bad Request: chat not found');
+    }
     if (method !== 'sendMessage') return refused(404, 'Not Found: method not found');
     const found = message.safeParse(JSON.parse(body));
     if (!found.success) return refused(400, `Bad Request: ${listIssues(found.error).join(', ')}`);
@@ -389,6 +396,7 @@ export class Receivers {
     if (pathname.replace(`/v${version}/`, '/') !== '/discord/api/webhooks/1/discordSECRET') {
       return jsonResponse(401, { message: 'Invalid Webhook Token', code: 50_027 });
     }
+    if (body === '') return jsonResponse(200, { id: '1', type: 1 });
     const found = discordMessage.safeParse(JSON.parse(body));
     if (!found.success) return jsonResponse(400, { message: 'Invalid Form Body', code: 50_035 });
     const seconds = this.limits.admit('discord');
@@ -406,6 +414,7 @@ export class Receivers {
 
   #slack({ path, body }: Received): Scripted {
     if (path !== '/slack/services/T1/B1/slackSECRET') return { status: 403, body: 'invalid_token' };
+    if (body === '{}') return { status: 400, body: 'no_text' };
     const found = slackMessage.safeParse(JSON.parse(body));
     if (!found.success) return { status: 400, body: 'invalid_blocks' };
     const seconds = this.limits.admit('slack');

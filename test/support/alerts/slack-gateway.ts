@@ -114,6 +114,7 @@ export class SlackGateway {
         update: real.update.bind(real),
         open: real.open.bind(real),
         // A click's response URL must be on Slack's own host, so redirect the reply to the fake.
+        checkToken: (signal) => real.checkToken(signal),
         reply: (_, text, signal) => real.reply(`${this.fakeSlack.url}/actions`, text, signal),
       },
     };

@@ -58,3 +58,16 @@ export const makeAlarmMessage = (
       AlarmRule: 'ALARM("baton-DeadLetters")',
     }),
   });
+
+const subscribe = (Protocol: string, Endpoint: string) => ({
+  SubscriptionArn: 'arn:aws:sns:us-east-1:123456789012:baton:1a2b',
+  Protocol,
+  Endpoint,
+});
+
+/** As SNS lists them once they are confirmed. */
+export const subscriptions = {
+  email: subscribe('email', 'ops@example.com'),
+  relay: subscribe('lambda', 'arn:aws:lambda:us-east-1:123456789012:function:baton-relay'),
+  announce: subscribe('lambda', 'arn:aws:lambda:us-east-1:123456789012:function:baton-announce'),
+};

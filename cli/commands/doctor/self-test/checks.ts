@@ -1,5 +1,9 @@
 import { DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
-import { paginateListSubscriptionsByTopic, type Subscription } from '@aws-sdk/client-sns';
+import type { Subscription } from '@aws-sdk/client-sns';
+import {
+  isConfirmed,
+  listSubscriptions,
+} from '../../../../adapters/aws/messaging/subscriptions.ts';
 import { CloudWatch } from '../../../../adapters/aws/cloudwatch.ts';
 import { poll, retry } from '../../../../adapters/aws/poll.ts';
 import { logAndReturn } from '../../../../adapters/os/failure-log.ts';
@@ -97,15 +101,9 @@ export const checkSubscribers = async (
   if (topic === undefined) {
     return unknown('TopicUnknown', 'The stack’s topic could not be read.', 'export BATON_TOPIC=…');
   }
-  const all: Subscription[] = [];
-  const pages = paginateListSubscriptionsByTopic(
-    { client: clients.sns },
-    { TopicArn: topic },
-    { abortSignal },
-  );
-  for await (const { Subscriptions = [] } of pages) all.push(...Subscriptions);
+  const all = await listSubscriptions(clients.sns, topic, abortSignal);
   const pending = all.filter(({ SubscriptionArn }) => SubscriptionArn === 'PendingConfirmation');
-  const confirmed = all.filter(({ SubscriptionArn }) => SubscriptionArn?.startsWith('arn:'));
+  const confirmed = all.filter(isConfirmed);
   if (pending.length > 0) {
     return failed(
       'SubscriptionUnconfirmed',
