@@ -26,7 +26,7 @@ const heartbeatsAndEvents: readonly PlainMetric[] = [
 /** Their alarms take the average over all rounds and shards. */
 const averagedGauges: readonly PlainMetric[] = ['FleetFailing', 'FleetUnobservable'];
 
-const pagingGauges: readonly PlainMetric[] = [
+const problemGauges: readonly PlainMetric[] = [
   ...averagedGauges,
   'TwoSigners',
   'TableUnsafe',
@@ -34,6 +34,7 @@ const pagingGauges: readonly PlainMetric[] = [
   'GuardsSilent',
   'ApprovalWaitingSeconds',
   'DutyHealthSilent',
+  'CannotFailOver',
 ];
 
 /** Several metrics share one alarm through a gauge that is 1 while any is at its threshold. */
@@ -101,7 +102,7 @@ export const keepEssential = (
       const threshold = thresholds[name];
       if (unfiltered.includes(name)) {
         metrics.add(name, value);
-      } else if (pagingGauges.includes(name)) {
+      } else if (problemGauges.includes(name)) {
         writeGauge(name, value);
       } else if (threshold !== undefined) {
         const shared = sharedGauges[name];
