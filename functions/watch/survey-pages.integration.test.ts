@@ -14,7 +14,7 @@ const createHarness = async () => {
   const fleet = await deps.records.readFleet();
   const state = { silent: new Set<string>(), down: new Set<string>(), takes: true };
   const failing = { samples: [], state: 'failing' as const, episode: 'e', paged: false };
-  /** Returns the notices sent during the next minutes. */
+  /** Returns the pages of the next minutes. test/integration/obstacles.test.ts has the other notices. */
   const runForMinutes = async (count: number): Promise<Notice[]> => {
     const sent: Notice[] = [];
     const notify = { send: async (notice: Notice) => state.takes && sent.push(notice) > 0 };
@@ -31,7 +31,7 @@ const createHarness = async () => {
         ]),
       );
     }
-    return sent;
+    return sent.filter(({ cause }) => cause === undefined);
   };
   return { world, deps, fleet, state, minutes: runForMinutes };
 };

@@ -53,15 +53,6 @@ test.each<[string, (world: FakeWorld) => unknown]>([
   expect(await runMinutes(world, 15)).toMatchObject([{ cause, validator: v }]);
 });
 
-test('a set-up is quiet, until it has been left for a day', async () => {
-  const world = makeHealthyWorld();
-  world.settings.dryRun = true;
-  world.table.put(itemKeys.history(v), { failovers: [] });
-  expect(await runMinutes(world, 30)).toEqual([]);
-  await world.clock.run(world.clock.sleep(durationMs(23 * 3_600_000)));
-  expect((await runMinutes(world, 1)).map(({ cause }) => cause)).toContain('DryRun');
-});
-
 test('a restart of the standby is quiet, and so is work on it during a pause', async () => {
   const world = makeHealthyWorld();
   for (const minutes of [7, 7]) {

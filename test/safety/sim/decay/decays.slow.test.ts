@@ -132,3 +132,15 @@ test('a healthy fleet and a drain stay quiet, and a rehearsal creates no grant',
   await runMinutes(world, 20);
   expect(listCauses(world.published)).toEqual([]);
 });
+
+test('the set-up of a fleet is quiet, until it has been left for a day', async () => {
+  const world = await startFleet({ validators: 1, timing: {}, switches: { drift: 0 } });
+  world.lambda.settings.dryRun = true;
+  world.stoppedSchedules.add('FenceTest').add('Rehearsal');
+  await runMinutes(world, 20);
+  expect(world.published).toEqual([]);
+  world.stoppedSchedules.clear();
+  skipHours(world, 24);
+  await runMinutes(world, 2);
+  expect(listCauses(world.published)).toEqual(['DryRun']);
+});
