@@ -75,6 +75,8 @@ test.each(decays)('$name: is reported in time, shown, and resolved', async (deca
     expect(remarks).toContainEqual(expect.objectContaining({ text, command }));
     expect(blocks && couldMove.answer !== 'no').toBe(false);
   }
+  // After a skip, the survey polls the guards before it writes its metrics.
+  await advance(world, 20_000);
   expect(world.lambda.metrics.get('CannotFailOver')).toBe(1);
 
   await applyRepair(world, repair);

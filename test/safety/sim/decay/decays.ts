@@ -122,10 +122,13 @@ export const decays: readonly Decay[] = [
     },
   },
   {
-    name: 'the record of a power order is damaged',
+    name: 'the record of a fence command is damaged',
     cause: 'OrderUnreadable',
     withinMs: continuousMs,
-    begin: (world) => replaceItem(world, itemKeys.powerOrder(getStandby(world).id), { purpose: 7 }),
+    begin: (world) =>
+      replaceItem(world, itemKeys.lastFenceCommand(world.config.id, getStandby(world).id), {
+        term: 'x',
+      }),
   },
   {
     name: 'the custody key is disabled',

@@ -32,6 +32,8 @@ export const runMinutes = async (
   isOver: () => boolean = () => false,
 ): Promise<void> => {
   for (let minute = 0; minute < minutes && !isOver(); minute += 1) {
+    // A replica that keeps flipping between two versions would keep the guards alert.
+    world.table.converge();
     invokeDue(world);
     await advance(world, 40_000);
     void world.lambda.invoke('Survey', {}, undefined);
