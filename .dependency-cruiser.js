@@ -29,6 +29,7 @@ const subfolders = {
     'admission',
     'drain',
     'reconcile',
+    'obstacles',
     'fleet',
     'view',
   ],

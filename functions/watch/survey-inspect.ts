@@ -6,9 +6,13 @@ import {
   checkFenceTest,
   checkRehearsal,
   checkStoredFacts,
-} from '../../core/obstacles/inspected.ts';
+} from '../../core/view/inspected-obstacles.ts';
 import { sightIf, type Sightings } from '../../core/obstacles/obstacle.ts';
-import { canJudgeNodes, isLeased, type LeasedSnapshot } from '../../core/obstacles/surveyed.ts';
+import {
+  canJudgeNodes,
+  isLeased,
+  type LeasedSnapshot,
+} from '../../core/view/surveyed-obstacles.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';

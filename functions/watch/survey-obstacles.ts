@@ -3,7 +3,7 @@ import { networkLabel } from '../../core/config/networks.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { findDueNotices, findResolutions, type Affected } from '../../core/obstacles/notices.ts';
 import { isInspectionDue, trackObstacles } from '../../core/obstacles/obstacle.ts';
-import { checkSnapshot, isLeased } from '../../core/obstacles/surveyed.ts';
+import { checkSnapshot, isLeased } from '../../core/view/surveyed-obstacles.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';

@@ -9,9 +9,9 @@ import {
 } from '../fleet/fence-test.ts';
 import { isOlderRelease, type ClientInfo } from '../guard/client.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
-import { sightIf, type Sighting, type Sightings } from './obstacle.ts';
-import type { Rehearsal } from './rehearsal.ts';
-import { listNodesInService, listStandbys, type LeasedSnapshot } from './surveyed.ts';
+import { sightIf, type Sighting, type Sightings } from '../obstacles/obstacle.ts';
+import type { Rehearsal } from '../obstacles/rehearsal.ts';
+import { listNodesInService, listStandbys, type LeasedSnapshot } from './surveyed-obstacles.ts';
 
 /** The obstacles that an inspection finds. Each function judges what one of its requests returned. */
 

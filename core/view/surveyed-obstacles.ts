@@ -4,10 +4,10 @@ import { canProve, predictEvidence, uncheckedFences } from '../failover/readines
 import { getReadiness, moveKinds } from '../failover/readiness/standby.ts';
 import { isUnarmed } from '../fleet/survey.ts';
 import type { Lease } from '../safety/lease.ts';
-import { toValidatorState } from '../view/nodes.ts';
-import { describePause } from '../view/pause.ts';
-import type { ValidatorSnapshot } from '../view/snapshot.ts';
-import { sightIf, type Sighting, type Sightings } from './obstacle.ts';
+import { toValidatorState } from './nodes.ts';
+import { describePause } from './pause.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+import { sightIf, type Sighting, type Sightings } from '../obstacles/obstacle.ts';
 
 /**
  * The obstacles that a validator's snapshot shows. Assess stops at its first refusal. This applies
