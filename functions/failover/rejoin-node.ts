@@ -33,6 +33,8 @@ export interface RejoinAttempt {
   readonly node: NodeId;
   /** Attempts with the same id share one command. */
   readonly id: string;
+  /** A lost node gets no second command when that one fails. */
+  readonly isLost?: boolean;
   readonly remainingMs: () => number;
 }
 
@@ -89,7 +91,7 @@ const tryRestorePower = (
 /** Runs the rejoin document. A command that cannot be sent is a failure without a code. */
 export const startUnits = async (
   deps: RejoinDeps,
-  { config, lease, node, id, remainingMs }: RejoinAttempt,
+  { config, lease, node, id, isLost = false, remainingMs }: RejoinAttempt,
   signal: AbortSignal,
 ): Promise<CommandResult> => {
   const { validator, term } = lease;
@@ -115,7 +117,8 @@ export const startUnits = async (
       ),
     result: (commandId) => deps.rejoinCommand.result({ commandId, node, site }, signal),
     // A node that refuses because of its record or the term would refuse every retry too.
-    isFinal: (outcome) => outcome.outcome === 'failed' && (outcome.code ?? 'Refused') !== 'Refused',
+    isFinal: (outcome) =>
+      isLost || (outcome.outcome === 'failed' && (outcome.code ?? 'Refused') !== 'Refused'),
     limitMs: Math.min(commandLimitMs, remainingMs()),
     signal,
   }).catch((error: Error): CommandResult => ({ outcome: 'failed', reason: error.message }));

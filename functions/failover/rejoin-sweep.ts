@@ -19,6 +19,7 @@ import {
   tryEndQuarantine,
   type RejoinNeed,
 } from './rejoin-node.ts';
+import { planResend } from './resend.ts';
 import { undoLateFence } from './undo-late-fence.ts';
 
 /**
@@ -29,8 +30,6 @@ import { undoLateFence } from './undo-late-fence.ts';
 const maxConcurrent = 50;
 /** Leaves the first attempt to the execution that fenced the node. */
 const graceMs = 30_000;
-/** A command that failed is sent again after this time, or as soon as a new guard reports. */
-const resendMs = 180_000;
 /** Later than this after a readmission, units that are stopped may be so on purpose. */
 const readmissionMs = 10 * 60_000;
 
@@ -71,8 +70,21 @@ const retryNode = async (
   if (frozen || getActivePause(pause, nowMs)) return false;
   const isValidatorDown =
     lease.phase === 'FENCING' || lease.phase === 'FENCED' || watchRecord?.state === 'failing';
-  const id = `sweep/${Math.floor(nowMs / resendMs)}/${report?.writer ?? ''}`;
-  const attempt = { config, lease, node, id, remainingMs, record, isRetry: true, isValidatorDown };
+  const sinceMs = (record.ended ?? record).atMs;
+  const { period, isLost } = await planResend(deps, { report, sinceMs }, signal);
+  // A new guard gets its command at once.
+  const id = `sweep/${period}/${report?.writer ?? ''}`;
+  const attempt = {
+    config,
+    lease,
+    node,
+    id,
+    isLost,
+    remainingMs,
+    record,
+    isRetry: true,
+    isValidatorDown,
+  };
   if (record.ended) return startReadmitted(deps, attempt, signal);
   return (await tryEndQuarantine(deps, attempt, signal)) === null;
 };
@@ -82,11 +94,10 @@ const followOrders = async (
   config: ValidatorConfig,
   node: NodeConfig,
 ): Promise<void> => {
-  const id = `late/${Math.floor(deps.clock.epochMs() / resendMs)}`;
   const log = (action: string) => logAndReturn(`${action} ${node.name} of ${config.id}`, undefined);
   await noteGuardStart(deps, config.id, node, signal).catch(log('Noting the guard on'));
   await followPowerOrder(deps, config, node, signal).catch(log('Following the power order to'));
-  await undoLateFence(deps, { config, node: node.id, id, remainingMs }, signal).catch(
+  await undoLateFence(deps, { config, node: node.id, remainingMs }, signal).catch(
     log('Undoing a late fence on'),
   );
 };

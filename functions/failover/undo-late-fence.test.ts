@@ -22,7 +22,7 @@ test.each([
     hasSent = true;
     return 'c-1';
   };
-  const attempt = { config, node: amber, id: 'late', remainingMs: () => 1_000 };
+  const attempt = { config, node: amber, remainingMs: () => 1_000 };
   for (const sequence of sequences) {
     const report = makeReport({ sequence, signing: true, armedTerm: t(term) });
     const records = { ...deps.records, readReport: async () => report };

@@ -6,6 +6,7 @@ import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readVerdict } from '../queries/reading.ts';
 import { startUnits, type RejoinAttempt, type RejoinNeed } from './rejoin-node.ts';
+import { planResend } from './resend.ts';
 
 /**
  * Starts the units of a holder that does not sign, if a fence command may be why. That gives it no
@@ -13,7 +14,7 @@ import { startUnits, type RejoinAttempt, type RejoinNeed } from './rejoin-node.t
  */
 export const undoLateFence = async (
   deps: Pick<Deps, RejoinNeed>,
-  attempt: Omit<RejoinAttempt, 'lease'>,
+  attempt: Omit<RejoinAttempt, 'lease' | 'id'>,
   signal: AbortSignal,
 ): Promise<void> => {
   const { records, clock } = deps;
@@ -38,5 +39,7 @@ export const undoLateFence = async (
   if (decision.action === 'record')
     await records.orders.updateCommand(key, decision.command, signal);
   if (decision.action !== 'start-units' || frozen || getActivePause(pause, nowMs)) return;
-  await startUnits(deps, { ...attempt, lease }, signal);
+  const sinceMs = command.dueMs ?? 0;
+  const { period, isLost } = await planResend(deps, { report, sinceMs }, signal);
+  await startUnits(deps, { ...attempt, lease, id: `late/${period}`, isLost }, signal);
 };

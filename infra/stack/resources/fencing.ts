@@ -123,6 +123,7 @@ export const fencing = {
         'breaker#*',
         'watch#*',
         'history#*#attempts',
+        'survey#*',
       ]),
       wakeGuards,
       putItems('Quarantine', ['quarantine#*']),
