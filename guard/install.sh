@@ -106,6 +106,7 @@ umask 022
 show() { systemctl show -p "$2" --value "$1" 2>/dev/null; }
 is_down() { case "$(show "$1" ActiveState)" in inactive | failed) return 0 ;; *) return 1 ;; esac; }
 read_release() { if [ -L "$home/$1" ]; then readlink "$home/$1"; fi; }
+sum_of() { sha256sum <"$1" | cut -d ' ' -f 1; }
 
 # Replaces a file atomically.
 place() { # FROM TO MODE
@@ -225,10 +226,13 @@ read_replaced_release() {
 }
 
 compare_file() { [ "$(cat "$1" 2>&1)" = "$(cat "$2" 2>&1)" ] || log "$2 is missing or changed"; } # FROM TO
+# An executable guard, and one of an earlier release, has no Node of its own.
+is_node_intact() { [ ! -e "$1/installed/node.sum" ] || (cd "$1" && sha256sum -c --status installed/node.sum 2>/dev/null); } # FOLDER
 # Prints a line for each flaw that installing again repairs. Operators may edit the guard's file.
 list_flaws() {
   ! is_switching || log 'the last installation did not finish'
   (cd "$home/current" && sha256sum -c --status --strict SHA256SUMS) 2>/dev/null || log "the files in $home/current do not match SHA256SUMS"
+  is_node_intact "$home/current" || log "$home/current/node is missing or changed"
   for_each_file current compare_file
   for entry in "$home/current/run" "$fence_file" "$needrestart_file" "/etc/baton/$validator.json"; do
     [ -s "$entry" ] || log "$entry is missing"
@@ -447,6 +451,7 @@ if [ "$act" = rollback ]; then
   require_unmasked
   [ "$keeps_key" = no ] || grep -qs -- --hand-over "$home/$before/install.sh" || fail "release $before would not leave a validator with its own key alone" 4
   (cd "$home/$before" && sha256sum -c --quiet --strict SHA256SUMS) || fail "the files of release $before have changed since it was installed"
+  is_node_intact "$home/$before" || fail "the Node of release $before has changed since it was installed"
   "$home/$before/run" --check-config "$home/$before/installed/guard.json" >/dev/null || fail "the guard of release $before would not run here"
   stop_for "$now" "$before" || fail "$unit or $guard did not stop, so nothing was changed" 3
   log "$before $now" >"$switch_file"
@@ -472,7 +477,7 @@ fi
 [ -r "$config" ] || fail "--config '$config' cannot be read"
 [ -r "$here/SHA256SUMS" ] || fail "SHA256SUMS is not beside this script; build it with: npm run bundle:guard"
 (cd "$here" && sha256sum -c --quiet --strict SHA256SUMS >&2) || fail 'a file beside this script does not match SHA256SUMS: copy dist/guard again'
-own_sum=$(sha256sum <"$here/SHA256SUMS" | cut -d ' ' -f 1)
+own_sum=$(sum_of "$here/SHA256SUMS")
 [ -z "$sums" ] || [ "$sums" = "$own_sum" ] || fail "SHA256SUMS has the sum $own_sum: expected $sums"
 for entry in install.sh fence.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/guard-of-client.conf systemd/after-guard.sh systemd/validator-signer.conf systemd/run-baton.mount; do
   grep -qF "  $entry" "$here/SHA256SUMS" || fail "SHA256SUMS does not name $entry"
@@ -485,17 +490,28 @@ require_root_only() { # PATH
   [ -z "$open" ] || fail "root runs $1, and another user may change $open. Give it to root alone (chown root:root, chmod go-w); see namei -l $1"
 }
 require_root_only "$home"
+# A distribution's Node needs libraries that come and go with its package, so a copy is of no use.
+is_shared() { ldd "$1" 2>/dev/null | grep -Eq 'lib(node|uv|ssl|icu)'; } # NODE
+# The checksum of the Node that the release keeps a copy of.
+node_sum=''
 if grep -q '  baton-guard$' "$here/SHA256SUMS"; then
-  program=baton-guard
   command="$home/current/baton-guard"
   check() { "$here/baton-guard" "$@"; }
 else
   grep -q '  guard\.mjs$' "$here/SHA256SUMS" || fail 'SHA256SUMS names neither guard.mjs nor baton-guard'
-  program=guard.mjs
-  node=$(command -v node) || fail 'node 22 or later is needed, or the executable: npm run bundle:guard -- --executable'
+  node=$(command -v node) || node="$home/current/node"
+  [ -x "$node" ] || fail 'node 22 or later is needed, or the executable: npm run bundle:guard -- --executable'
   require_root_only "$node"
   case "$("$node" --version)" in v2[2-9].* | v[3-9][0-9].*) ;; *) fail "$node is $("$node" --version): expected v22 or later" ;; esac
-  command="$node $home/current/guard.mjs"
+  # A version manager puts a script on the PATH.
+  node_binary=$("$node" -p process.execPath) || node_binary=$node
+  if is_shared "$node_binary"; then
+    log "Warning: the guard cannot start once $node is removed. To give it a Node of its own, install it again with the one from nodejs.org first on the PATH."
+    command="$node $home/current/guard.mjs"
+  else
+    node_sum=$(sum_of "$node_binary")
+    command="$home/current/node $home/current/guard.mjs"
+  fi
   check() { "$node" "$here/guard.mjs" "$@"; }
 fi
 facts=$(with_places check --check-config "$config") || fail "the guard would not run with '$config' on this machine: ${facts:-it printed no reason}"
@@ -535,7 +551,7 @@ case "$client" in
 esac
 
 # --- Staging. Files are written, but none of them runs yet.
-release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; fact adminWrites; } | sha256sum | cut -c 1-12)
+release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command$node_sum"; fact adminWrites; } | sha256sum | cut -c 1-12)
 now=$(read_release current)
 store_places() { [ -z "$key_files$node_home" ] || with_places run_hand places || true; }
 is_repair=no
@@ -563,7 +579,7 @@ if [ "$(planned checksUpgrade)" = true ]; then
 fi
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
-rm -rf "$stage"
+rm -rf "$home"/.*.new
 install -d -m 0755 "$stage/systemd" "$stage/installed"
 while read -r _ name; do
   mode=0644
@@ -575,7 +591,21 @@ install -m 0644 "$here/SHA256SUMS" "$stage/SHA256SUMS"
 printf '%s  SHA256SUMS\n' "$own_sum" >"$stage/.own"
 (cd "$stage" && sha256sum -c --quiet --strict .own SHA256SUMS >&2) || fail 'the copied files do not match SHA256SUMS. Check that the disk is not full' 3
 rm -f "$stage/.own"
-printf '#!/bin/sh\nexec %s "$@"\n' "$(printf '%s' "$command" | sed "s|/current/|/$release/|")" >"$stage/run"
+# Releases and validators share one copy, through hard links.
+stage_node() {
+  for entry in /opt/baton/*/current/node /opt/baton/.node-*/node; do
+    if [ -x "$entry" ] && [ "$(sum_of "$entry")" = "$node_sum" ] && ln "$entry" "$stage/node" 2>/dev/null; then return 0; fi
+  done
+  install -m 0755 "$node_binary" "$stage/node" && sync "$stage/node"
+}
+if [ -n "$node_sum" ]; then
+  printf '%s  node\n' "$node_sum" >"$stage/installed/node.sum"
+  if ! stage_node || ! is_node_intact "$stage"; then
+    rm -rf "$stage"
+    fail "$node_binary could not be copied to $home. Check that the disk is not full" 3
+  fi
+fi
+printf '#!/bin/sh\nexec %s "$@"\n' "$(printf '%s' "$command" | sed "s|$home/current/|$home/$release/|g")" >"$stage/run"
 chmod 0755 "$stage/run"
 install -m 0600 "$config" "$stage/installed/guard.json"
 printf '%s\n' "$facts" >"$stage/installed/facts"

@@ -65,6 +65,10 @@ install_guard() {
   if [ "$(job bind)" = yes ]; then set -- --stop; else set --; fi
   try sh "$work/release/install.sh" --validator "$SSM_Validator" --config "$work/config" --unit "$unit" "$@"
   read_warning
+  # A guard has its own link to its Node, but one of an earlier release runs it from here.
+  for entry in /opt/baton/.node-*; do
+    [ "$entry" = "$runtime" ] || grep -qsF "$entry/" /opt/baton/*/*/run || rm -rf "$entry"
+  done
 }
 
 install_client() {
@@ -116,6 +120,8 @@ esac
 sync
 
 case "$(node --version 2>/dev/null)" in v2[2-9].* | v[3-9][0-9].*) has_node=true ;; *) has_node=false ;; esac
+# The guard's installer cannot copy such a Node (guard/install.sh).
+if ldd "$(command -v node)" 2>/dev/null | grep -Eq 'lib(node|uv|ssl|icu)'; then is_shared=true; else is_shared=false; fi
 # The command line skips a node that has its release. Installers before 0.5.0 cannot verify themselves.
 release=$(sum_of "$home/current/SHA256SUMS")
 if grep -qs act=verify "$home/current/install.sh"; then
@@ -125,6 +131,6 @@ version='' mark='' settings=''
 [ "$(job settings)" != yes ] || settings=$("$home/current/run" --config "$config" --hash-settings 2>/dev/null | tr -cd '[:alnum:].:,')
 [ -z "$client" ] || version=$(client_version)
 [ ! -f "$home/client" ] || mark=$(tr -cd 'a-f0-9' <"$home/client")
-printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"release":"%s","config":"%s","settings":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","warning":"%s","ok":true}\n' \
-  "$SSM_Nonce" "$(uname -m)" "$has_node" "$release" "$(sum_of "$config")" "$settings" \
+printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"isNodeShared":%s,"release":"%s","config":"%s","settings":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","warning":"%s","ok":true}\n' \
+  "$SSM_Nonce" "$(uname -m)" "$has_node" "$is_shared" "$release" "$(sum_of "$config")" "$settings" \
   "$(state_of "baton-guard@$SSM_Validator.service")" "$(state_of "$unit")" "$version" "$mark" "$warning"

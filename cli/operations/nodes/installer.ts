@@ -4,6 +4,7 @@ import { type CommandResult, explainCommand } from '../../../adapters/aws/fencin
 import { formatSiteHint } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import type { Admin } from './admin.ts';
 import { entryLabel, type NodeEntry } from './entries.ts';
 import { setupFailed, pollUntil } from './step.ts';
@@ -16,6 +17,8 @@ const installed = z.object({
   nonce: text,
   arch: text,
   hasNode: z.boolean(),
+  /** That Node needs its distribution's libraries. An older document does not say. */
+  isNodeShared: z.boolean().optional(),
   /** Checksums of the guard and of its configuration. */
   release: text,
   config: text,
@@ -101,15 +104,27 @@ export const uploadFile = async (
   return { [`${name}Url`]: url, [`${name}Sum`]: sum };
 };
 
+/** The guard keeps a copy of the machine's Node. Baton sends its own if none can be copied. */
+const uploadNode = async (
+  admin: Admin,
+  { hasNode, isNodeShared, arch }: Installed,
+): Promise<InstallJob> => {
+  if (hasNode && !isNodeShared) return {};
+  const archive = await admin.ejected.nodeArchive(arch).catch((error: unknown) => {
+    if (!hasNode) throw error;
+    // The installer then uses the machine's Node, and warns about that.
+    logFailure("Fetching Baton's Node", error);
+    return null;
+  });
+  return archive ? uploadFile(admin, 'node', archive) : {};
+};
+
 /**
  * The job that installs the ejected guard. If no configuration is added, the node keeps its own.
  */
-export const buildGuardJob = async (
-  admin: Admin,
-  { hasNode, arch }: Installed,
-): Promise<InstallJob> => ({
+export const buildGuardJob = async (admin: Admin, found: Installed): Promise<InstallJob> => ({
   act: 'guard',
   build: admin.ejected.build,
-  ...(hasNode ? {} : await uploadFile(admin, 'node', await admin.ejected.nodeArchive(arch))),
+  ...(await uploadNode(admin, found)),
   ...(await uploadFile(admin, 'guard', await admin.ejected.guardArchive())),
 });

@@ -139,6 +139,7 @@ test.each([
   ["the client's drop-in is missing", 'rm /etc/systemd/system/hub-1.service.d/baton.conf'],
   ["the fence's facts are missing", 'rm /etc/baton/hub-1.env'],
   ['the fence command is missing', 'rm /opt/baton/fence.sh'],
+  ["the guard's Node is missing", `rm ${home}/current/node`],
   ['a library is damaged', `: >${home}/current/blst.node`],
   ['the guard would not start at boot', `systemctl disable ${guard}`],
 ])('installing repairs a node on which %s', async (_, damage) => {
