@@ -87,6 +87,7 @@ const subfolders = {
     'operators',
     'failover',
     'drills',
+    'prune',
     'self-test',
   ],
 };

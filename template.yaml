@@ -1979,6 +1979,7 @@ Resources:
                       - breaker#*
                       - watch#*
                       - history#*#attempts
+                      - survey#*
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CallGuards
                 Effect: Allow
@@ -4285,6 +4286,117 @@ Resources:
       TreatMissingData: !If [ FullMonitoring, ignore, notBreaching ]
       AlarmActions: [ !Ref Topic ]
 
+  PruneFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ prune/prune.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ '@aws-sdk/credential-provider-sso', '@aws-sdk/nested-clients' ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-prune
+      Description: Revokes the grants of past terms, and deletes the items of old moves.
+      Handler: prune.handler
+      Role: !GetAtt PruneRole.Arn
+      Timeout: 900
+      MemorySize: 512
+      EventInvokeConfig:
+        MaximumEventAgeInSeconds: 3600
+        MaximumRetryAttempts: 2
+        DestinationConfig: { OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn } }
+      LoggingConfig: { LogGroup: !Ref PruneLogs }
+
+  PruneLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-prune
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  PruneRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ListIds
+                Effect: Allow
+                Action: dynamodb:Scan
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk ] }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                  'Null': { dynamodb:Attributes: 'false' }
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, approvals#*, batch#*#approval, config##drains, watch##machines#home ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: Stamp
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ stamp#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: DeleteOld
+                Effect: Allow
+                Action: dynamodb:DeleteItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [ stamp#*, approval#*, looks#*, batch#*, approvals##incident#*, incident#*, slack#*, fence#* ]
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: KeepPowerCuts
+                Effect: Deny
+                Action: dynamodb:DeleteItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAnyValue:StringLike: { dynamodb:LeadingKeys: [ fence#*#cut#* ] } }
+              - Sid: RevokeOld
+                Effect: Allow
+                Action: [ kms:ListGrants, kms:RevokeGrant ]
+                Resource: !GetAtt CustodyKey.Arn
+              - Sid: KeepFailedEvents
+                Effect: Allow
+                Action: sqs:SendMessage
+                Resource: !GetAtt DeadLetterQueue.Arn
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt PruneLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  PruneSchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Removes what old moves have left behind.
+      ScheduleExpression: rate(1 day)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt PruneFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 3600, MaximumRetryAttempts: 4 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
   SelfTestFunction:
     Type: AWS::Serverless::Function
     Condition: Home
@@ -5577,6 +5689,7 @@ Resources:
                   - !If [ Home, !GetAtt RejoinFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt FenceTestFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt ReleaseKeyFunction.Arn, !Ref AWS::NoValue ]
+                  - !If [ Home, !GetAtt PruneFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasSlack, !GetAtt AnnounceFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasRelay, !GetAtt RelayFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasDrills, !GetAtt DrillFunction.Arn, !Ref AWS::NoValue ]

@@ -569,6 +569,8 @@ export const relay = {
 /** The scheduled event. */
 export const alertTest = { input: z.looseObject({}), output: z.strictObject({ sentence }) };
 
+export const prune = { input: z.looseObject({}), output: z.strictObject({ sentence }) };
+
 /** Either the scheduled event, which has no fields, or an operator's request. */
 export const fenceTest = {
   input: z.looseObject({

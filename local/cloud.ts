@@ -46,6 +46,11 @@ export const nodePrincipal = (node: string): string => toSessionArn(`baton-node-
 
 const keyMoveActions = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
 const custodianActions = ['GenerateDataKey', ...keyMoveActions];
+const actionsByFunction: Readonly<Record<string, readonly string[]>> = {
+  ReleaseKeyFunction: keyMoveActions,
+  ReinstateFunction: keyMoveActions,
+  PruneFunction: ['ListGrants', 'RevokeGrant'],
+};
 
 const buildKeyPolicy = ({
   functions,
@@ -57,11 +62,10 @@ const buildKeyPolicy = ({
   }),
   [toSessionArn(`${stack}-self-test`, `${stack}-self-test`)]: ['GenerateDataKey', 'ListGrants'],
   ...Object.fromEntries(
-    functions
-      .filter(
-        ({ logicalId }) => logicalId === 'ReleaseKeyFunction' || logicalId === 'ReinstateFunction',
-      )
-      .map(({ principal }) => [principal, keyMoveActions]),
+    functions.flatMap(({ logicalId, principal }) => {
+      const actions = actionsByFunction[logicalId];
+      return actions ? [[principal, actions]] : [];
+    }),
   ),
 });
 

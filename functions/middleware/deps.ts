@@ -2,6 +2,8 @@ import type { Subscription } from '@aws-sdk/client-sns';
 import type { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
 import type { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import type { Directory } from '../../adapters/aws/directory.ts';
+import type { ExpiringItems } from '../../adapters/aws/stores/expiring-items.ts';
+import type { Grants } from '../../adapters/aws/kms/grants.ts';
 import type { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
 import type { Limits } from '../../adapters/aws/stores/hourly-limit.ts';
 import type { Keys } from '../../adapters/aws/kms/keys.ts';
@@ -49,6 +51,8 @@ export interface Deps {
     'keyId' | 'readState' | 'releaseTo' | 'releaseFurther' | 'checkRelease'
   >;
   readonly directory: Pick<Directory, 'read'>;
+  readonly grants: Pick<Grants, 'list' | 'revoke'>;
+  readonly expiringItems: ExpiringItems;
   readonly power: Pick<Power, 'off' | 'on' | 'describe' | 'state' | 'test'>;
   /** Power switches for machines outside EC2. */
   readonly remotePower: RemoteSwitches;

@@ -7,6 +7,8 @@ import { ServerRecords } from '../../adapters/aws/stores/server-records.ts';
 import { createTransport } from '../../adapters/power/providers/api.ts';
 import { ProviderSwitch } from '../../adapters/power/providers/switch.ts';
 import { Directory } from '../../adapters/aws/directory.ts';
+import { ExpiringItems } from '../../adapters/aws/stores/expiring-items.ts';
+import { Grants } from '../../adapters/aws/kms/grants.ts';
 import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
 import { Limits } from '../../adapters/aws/stores/hourly-limit.ts';
 import { surveyMayLag, type Table } from '../../adapters/aws/stores/items.ts';
@@ -106,6 +108,9 @@ export const keys = (): Keys =>
   new Keys({ client: clients.kms(), keyId: readEnv('BATON_KMS_KEY') });
 export const directory = (): Directory =>
   new Directory(clients.iam(), parseHome(readEnv('BATON_STATE_MACHINE'), readEnv('BATON_KMS_KEY')));
+export const grants = (): Grants =>
+  new Grants({ client: clients.kms(), keyId: readEnv('BATON_KMS_KEY') });
+export const expiringItems = (): ExpiringItems => new ExpiringItems(table());
 export const throwawayKeys = (): ThrowawayKeys => {
   const keyId = readEnv('BATON_KMS_KEY');
   const { partition, account, stack } = parseHome(readEnv('BATON_STATE_MACHINE'), keyId);

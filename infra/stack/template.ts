@@ -17,6 +17,7 @@ import { keyRelease } from './resources/key-release.ts';
 import { nodes } from './resources/nodes.ts';
 import { operators } from './resources/operators.ts';
 import { people } from './resources/people.ts';
+import { prune } from './resources/prune.ts';
 import { schedulerRoles } from './resources/scheduler-roles.ts';
 import { secrets } from './resources/secrets.ts';
 import { selfTest } from './resources/self-test.ts';
@@ -50,6 +51,7 @@ const resources = mergeResources(
   watch,
   survey,
   drills,
+  prune,
   selfTest,
   approvals,
   alerts,

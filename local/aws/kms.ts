@@ -245,16 +245,29 @@ export class LocalKms implements Service {
   #listGrants(input: KmsInput, caller: Caller): unknown {
     this.#checkKey(input);
     this.#authorize(caller, 'ListGrants', {});
-    const Grants = this.#grants
+    const listed = this.#grants
       .filter((grant) => this.#hasPropagated(grant))
-      .filter(({ grantee }) => (input['GranteePrincipal'] ?? grantee) === grantee)
-      .map(({ id, grantee, operations, context }) => ({
-        GrantId: id,
-        GranteePrincipal: grantee,
-        Operations: operations,
-        Constraints: { EncryptionContextEquals: context },
-      }));
-    return { Grants, Truncated: false };
+      .filter(({ grantee }) => (input['GranteePrincipal'] ?? grantee) === grantee);
+    const start = Number(input['Marker'] ?? 0);
+    const end = start + Number(input['Limit'] ?? 50);
+    const Grants = listed.slice(start, end).map(({ id, name, grantee, operations, context }) => ({
+      GrantId: id,
+      Name: name,
+      GranteePrincipal: grantee,
+      Operations: operations,
+      Constraints: { EncryptionContextEquals: context },
+    }));
+    const Truncated = end < listed.length;
+    return { Grants, Truncated, ...(Truncated && { NextMarker: String(end) }) };
+  }
+
+  #revokeGrant(input: KmsInput, caller: Caller): unknown {
+    this.#checkKey(input);
+    this.#authorize(caller, 'RevokeGrant', {});
+    const index = this.#grants.findIndex(({ id }) => id === input['GrantId']);
+    if (index < 0) throw new ServiceError('NotFoundException', 'there is no such grant');
+    this.#grants.splice(index, 1);
+    return {};
   }
 
   /** The grant alone decides who may retire it. */
@@ -301,6 +314,8 @@ export class LocalKms implements Service {
         return this.#createGrant(input, caller);
       case 'ListGrants':
         return this.#listGrants(input, caller);
+      case 'RevokeGrant':
+        return this.#revokeGrant(input, caller);
       case 'RetireGrant':
         return this.#retireGrant(input, caller);
       default:

@@ -144,6 +144,7 @@ export class FakeWorld extends StoredWorld {
           return { node, term, box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
         },
       },
+      grants: { list: async () => [], revoke: async () => undefined },
       power: {
         off: async () => {
           this.#up('ec2');

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
 import { Approvals } from '../../adapters/aws/stores/approvals.ts';
+import { ExpiringItems } from '../../adapters/aws/stores/expiring-items.ts';
 import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
 import { Limits } from '../../adapters/aws/stores/hourly-limit.ts';
 import { itemKeys, type Table } from '../../adapters/aws/stores/items.ts';
@@ -187,6 +188,7 @@ export class StoredWorld {
       limits: new Limits(table, this.limits.maxPerHour, this.limits.maxInFleet),
       tableCheck: new TableCheck(table),
       fenceTests: new FenceTests(table),
+      expiringItems: new ExpiringItems(table),
       alertTests: new AlertTests(table),
       outbox: new Outbox(table),
       relayLog: new RelayLog(table),

@@ -7,14 +7,13 @@ import {
   type RetireGrantRequest,
 } from '@aws-sdk/client-kms';
 import type { NodeId, Term, ValidatorId } from '../../../core/safety/ids.ts';
+import { isGrantGone } from './grants.ts';
 import { Keys, releaseContext, type KeysOptions } from './keys.ts';
 import { withSignal } from '../signal.ts';
 
 /** The KMS calls that only the self-test makes. Errors are the SDK's own. */
 
 const maxPages = 20;
-/** The list may still show a grant that this run or another has just retired. */
-const retiredAlready: readonly string[] = ['NotFoundException', 'InvalidGrantIdException'];
 
 export class ThrowawayKeys extends Keys {
   readonly #client: KMSClient;
@@ -89,7 +88,7 @@ export class ThrowawayKeys extends Keys {
     try {
       await this.#client.send(new RetireGrantCommand(request), withSignal(signal));
     } catch (error) {
-      if (!retiredAlready.includes((error as Error).name)) throw error;
+      if (!isGrantGone(error)) throw error;
     }
   }
 }

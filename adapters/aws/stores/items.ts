@@ -118,6 +118,8 @@ export const itemKeys = {
   outbox: (chat: string) => `outbox#${chat}`,
   /** The Slack messages about an execution, or about no execution if the name is empty. */
   slack: (execution: string) => `slack#${execution}`,
+  /** The day on which Prune first saw the item with this key. */
+  stamp: (day: number, key: string) => `stamp#${day}#${key}`,
 } as const;
 
 /**

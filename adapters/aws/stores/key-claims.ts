@@ -1,10 +1,9 @@
-import { ScanCommand } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
 import { hashJson } from '../../../core/canonical.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
 import { isThrowaway } from '../../../core/self-test/ids.ts';
-import type { Item } from './batch.ts';
+import { listItemNames } from './item-names.ts';
 import { absent, itemKeys, readParsed, unreachable, putIf, type Table } from './items.ts';
 
 /** One item for each key on each network. It names the only validator that may receive the key. */
@@ -41,37 +40,14 @@ export class KeyClaims {
 
   /**
    * Every stored validator. The fleet list omits retired ones, and earlier releases wrote no claims,
-   * so only a scan finds them all. It reads item names and nothing else.
+   * so only a scan finds them all.
    */
   async listValidators(): Promise<ValidatorId[]> {
-    const ids: ValidatorId[] = [];
-    let start: Item | undefined;
-    do {
-      const { Items = [], LastEvaluatedKey } = await this.#scan(start);
-      for (const { pk } of Items) {
-        const id = validatorId.safeParse(pk?.S?.slice(configPrefix.length));
-        if (id.success && !isThrowaway(id.data)) ids.push(id.data);
-      }
-      start = LastEvaluatedKey;
-    } while (start !== undefined);
-    return ids;
-  }
-
-  async #scan(
-    start: Item | undefined,
-  ): Promise<{ Items?: Item[] | undefined; LastEvaluatedKey?: Item | undefined }> {
-    const scan = new ScanCommand({
-      TableName: this.#table.table,
-      ConsistentRead: true,
-      Select: 'SPECIFIC_ATTRIBUTES',
-      ProjectionExpression: '#pk',
-      FilterExpression: 'begins_with(#pk, :prefix)',
-      ExpressionAttributeNames: { '#pk': 'pk' },
-      ExpressionAttributeValues: { ':prefix': { S: configPrefix } },
-      ...(start ? { ExclusiveStartKey: start } : {}),
-    });
     try {
-      return await this.#table.client.send(scan);
+      const names = await listItemNames(this.#table, { prefix: configPrefix });
+      return names
+        .flatMap((name) => validatorId.safeParse(name.slice(configPrefix.length)).data ?? [])
+        .filter((id) => !isThrowaway(id));
     } catch (cause) {
       if ((cause as Error).name !== 'AccessDeniedException') {
         throw unreachable('list the validators', cause);

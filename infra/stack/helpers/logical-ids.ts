@@ -9,6 +9,7 @@ export type FunctionId =
   | 'Drill'
   | 'Fence'
   | 'FenceTest'
+  | 'Prune'
   | 'Reinstate'
   | 'Rejoin'
   | 'Relay'

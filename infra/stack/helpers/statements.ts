@@ -11,11 +11,18 @@ import {
   sub,
   when,
 } from './cloudformation.ts';
-import { allow, allowItems, allowProjection, deny, type Statement } from './iam.ts';
+import { allow, allowItems, allowProjection, deny, present, type Statement } from './iam.ts';
 import type { Intrinsic } from './values.ts';
 
 export const readItems = (keys: readonly string[]): Statement =>
   allowItems('ReadItems', 'dynamodb:GetItem', keys);
+
+/** A scan that returns only the items' keys. */
+export const listItemNames = allow('ListIds', 'dynamodb:Scan', getArn('LeaseTable'), {
+  'ForAllValues:StringEquals': { 'dynamodb:Attributes': ['pk'] },
+  StringEquals: { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' },
+  Null: present('dynamodb:Attributes'),
+});
 
 export const putItems = (sid: string, keys: readonly string[]): Statement =>
   allowItems(sid, 'dynamodb:PutItem', keys);

@@ -10,20 +10,13 @@ import {
   when,
   type Resources,
 } from '../helpers/cloudformation.ts';
-import {
-  allow,
-  allowItems,
-  deny,
-  managedPolicy,
-  present,
-  role,
-  trustUsers,
-} from '../helpers/iam.ts';
+import { allow, allowItems, deny, managedPolicy, role, trustUsers } from '../helpers/iam.ts';
 import { grantToNode, sealForNode, vaultContext } from '../helpers/kms.ts';
 import {
   anyKeyArn,
   denySecrets,
   parameterArnInAnyRegion,
+  listItemNames,
   putItems,
   readApprovals,
 } from '../helpers/statements.ts';
@@ -54,12 +47,8 @@ export const custodian = {
         ['lease#*', 'arbiter#*', 'member#*', ...statusKeys, 'vault#*', 'signed#*'],
       ),
       readApprovals(['batch']),
-      // Finds retired validators, which the item `fleet` omits. The scan returns only item keys.
-      allow('ListIds', 'dynamodb:Scan', getArn('LeaseTable'), {
-        'ForAllValues:StringEquals': { 'dynamodb:Attributes': ['pk'] },
-        StringEquals: { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' },
-        Null: present('dynamodb:Attributes'),
-      }),
+      // Finds retired validators, which the item `fleet` omits.
+      listItemNames,
       putItems('Store', [
         'vault#*',
         'config#*',

@@ -36,6 +36,7 @@ export const schedulerRoles = {
           when('Home', getArn('RejoinFunction')),
           when('Home', getArn('FenceTestFunction')),
           when('Home', getArn('ReleaseKeyFunction')),
+          when('Home', getArn('PruneFunction')),
           when('HasSlack', getArn('AnnounceFunction')),
           when('HasRelay', getArn('RelayFunction')),
           when('HasDrills', getArn('DrillFunction')),

@@ -169,7 +169,7 @@ describe('clients and permissions', () => {
     if (!home) throw new Error('there is no deployment');
     const found = listAllowedServices(resolved(loadTemplate(join(root, 'template.yaml')), home));
     expect(found.get('settle')).toEqual(['dynamodb', 'logs', 'xray']);
-    expect(found.size).toBe(19);
+    expect(found.size).toBe(20);
   });
 });
 
@@ -246,6 +246,7 @@ describe('bundles', () => {
       'drill',
       'fence',
       'fence-test',
+      'prune',
       'reinstate',
       'rejoin',
       'relay',
@@ -261,8 +262,13 @@ describe('bundles', () => {
       'verify',
       'watch',
     ]);
-    // Only the two functions that release a key, and the self-test, contain the KMS client.
+    // Only the two functions that release a key, Prune and the self-test contain the KMS client.
     const withKms = Object.entries(real).filter(([, { clients }]) => clients.includes('kms'));
-    expect(withKms.map(([name]) => name)).toEqual(['reinstate', 'release-key', 'self-test']);
+    expect(withKms.map(([name]) => name)).toEqual([
+      'prune',
+      'reinstate',
+      'release-key',
+      'self-test',
+    ]);
   });
 });

@@ -22,7 +22,7 @@ const documentedIds = Object.entries(resources).flatMap(([id, { Type }]) =>
 );
 
 test('every role, policy and key of the template is named', () => {
-  expect(documentedIds.length).toBe(44);
+  expect(documentedIds.length).toBe(45);
   expect(documentedIds.filter((id) => !new RegExp(`\\b${id}\\b`).test(text))).toEqual([]);
 });
 

@@ -16,6 +16,7 @@ import { World } from '../../safety/sim/world.ts';
 import { amber, makeApproval, makeLease, makeReport } from '../../support/core.ts';
 import { makePlan } from '../../support/failover.ts';
 import { FakeWorld, never } from '../../support/deps.ts';
+import { recordAgedCalls } from './age.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
 import { recordDrainCalls } from './drain.ts';
@@ -97,6 +98,7 @@ const identifyCallers = (call: Call): { name: string; whos: readonly Identity[] 
       'Console',
       'TakeRequest',
       'SelfTest',
+      'Prune',
     ].includes(call.actor)
   ) {
     return { name: call.actor, whos: [{ role: `${call.actor}Role` }] };
@@ -494,6 +496,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordRentedCalls(recorder.onCall);
   await recordReservation(recorder.onCall);
   await recordFaultOfDaemon(recorder.onCall);
+  await recordAgedCalls(recorder.onCall);
   recorder.addServices();
   return recorder;
 };

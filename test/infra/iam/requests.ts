@@ -138,7 +138,7 @@ const kms = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
       }),
     ];
   }
-  if (action === 'DescribeKey' || action === 'ListGrants') return [request(action, {})];
+  if (['DescribeKey', 'ListGrants', 'RevokeGrant'].includes(action)) return [request(action, {})];
   return [request(action, contextKeys(context(input['EncryptionContext'])))];
 };
 

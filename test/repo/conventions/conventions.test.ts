@@ -68,8 +68,8 @@ describe('banned calls', () => {
   test('randomness comes from adapters/os/clock.ts', () => {
     expect(grep(simulated, /\bMath\.random\(|\brandomBytes\(|\brandomUUID\(/)).toEqual([]);
   });
-  test('no table scan, transaction or TTL, except the scan that admits a key', () => {
-    const exempt = /^(local|test\/safety\/fuzz)\/|^adapters\/aws\/stores\/key-claims\.ts$/;
+  test('no table scan, transaction or TTL, except the scan of item names', () => {
+    const exempt = /^(local|test\/safety\/fuzz)\/|^adapters\/aws\/stores\/item-names\.ts$/;
     expect(
       grep(
         nonTests.filter((file) => !exempt.test(file)),

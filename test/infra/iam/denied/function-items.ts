@@ -147,6 +147,16 @@ export const functionItems: readonly Denied[] = [
     'a drill writes that it was': onTable('PutItem', item('history#hub-1')),
     'a drill approves itself': completeTask,
   }),
+  ...deniedTo(role('Prune'), {
+    'Prune deletes a lease': onTable('DeleteItem', item('lease#hub-1')),
+    'Prune deletes a sealed key': onTable('DeleteItem', item('vault#hub-1')),
+    'Prune deletes recorded votes': onTable('DeleteItem', item('signed#hub-1')),
+    'Prune deletes a power cut': onTable('DeleteItem', item('fence#hub-1#cut#i-1')),
+    "Prune deletes a server's orders": onTable('DeleteItem', item('fence##cut#server#1')),
+    'Prune writes an approval': onTable('PutItem', item('approval#a')),
+    'Prune reads a task token': onTable('GetItem', item('approval#a')),
+    'Prune scans whole items': onTable('Scan'),
+  }),
   ...deniedTo(role('StartOnAlarm'), {
     'an alarm writes the lease': writeTerm('lease#hub-1'),
     'an alarm lifts its own limit': onTable('PutItem', item('breaker#lifted#hub')),

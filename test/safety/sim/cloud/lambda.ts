@@ -6,6 +6,8 @@ import { createRecords } from '../../../../adapters/aws/stores/records.ts';
 import { Command } from '../../../../adapters/aws/fencing/ssm-command.ts';
 import { Directory } from '../../../../adapters/aws/directory.ts';
 import { parseHome } from '../../../../adapters/aws/reach.ts';
+import { ExpiringItems } from '../../../../adapters/aws/stores/expiring-items.ts';
+import { Grants } from '../../../../adapters/aws/kms/grants.ts';
 import { FenceTests } from '../../../../adapters/aws/stores/fence-tests.ts';
 import { Keys } from '../../../../adapters/aws/kms/keys.ts';
 import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
@@ -197,6 +199,8 @@ export class Lambda {
       rejoinCommand: command('baton-rejoin'),
       keys: new Keys({ client: clients.kms, keyId }),
       directory: new Directory(clients.iam, parseHome(stateMachine, keyId)),
+      grants: new Grants({ client: clients.kms, keyId }),
+      expiringItems: new ExpiringItems(table),
       power: new Power({ client: clients.ec2 }),
       remotePower: { ...noRemotePower(), ...(provider && { provider }) },
       inspectCommand: command('baton-inspect'),
