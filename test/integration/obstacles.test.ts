@@ -46,6 +46,8 @@ test.each<[string, (world: FakeWorld) => unknown]>([
       world.settings.approvalRequired = true;
     },
   ],
+  // It lasts only while the sweep of Rejoin, which would replace the record, does not run.
+  ['OrderUnreadable', ({ table }) => table.put(itemKeys.powerOrder(birch), { purpose: 7 })],
   ['CustodyKeyDeleted', (world) => (world.keyState = null)],
 ])('%s is reported within 15 minutes', async (cause, begin) => {
   const world = makeHealthyWorld();

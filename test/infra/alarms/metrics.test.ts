@@ -183,7 +183,7 @@ describe('the dashboard', () => {
 
   test('its metrics are all published', () => {
     const plain = lines.filter(([first]) => typeof first === 'string').map(parseMetricLine);
-    expect(plain.length).toBe(44);
+    expect(plain.length).toBe(45);
     expect(plain.flatMap((metric) => findMetricErrors(home, metric))).toEqual([]);
   });
   test("its searches are limited to this stack's validators", () => {

@@ -32,6 +32,11 @@ const getDecay = (cause: Decay['cause']): Decay =>
 const listCauses = (messages: readonly Published[]): string[] =>
   messages.flatMap(({ attributes }) => attributes['cause'] ?? []).sort();
 
+const listOpenCauses = ({ published }: World): string[] => {
+  const latest = new Map(published.map((message) => [message.attributes['page'], message]));
+  return listCauses([...latest.values()].filter(({ attributes }) => !attributes['over']));
+};
+
 const readStatus = async (world: World): Promise<ValidatorStatus> => {
   const sources = { ...world.operators.createContext(robin), watchShards: 1 };
   const snapshot = readSnapshot(sources, world.config.id, never);
@@ -80,7 +85,7 @@ test.each(decays)('$name: is reported in time, shown, and resolved', async (deca
   expect(world.lambda.metrics.get('CannotFailOver')).toBe(1);
 
   await applyRepair(world, repair);
-  expect(listCauses(world.topic.listOpenPages())).toEqual([]);
+  expect(listOpenCauses(world)).toEqual([]);
   expect(await readStatus(world)).toMatchObject({ obstacles: [], couldMove: { answer: 'yes' } });
   expect(world.lambda.metrics.get('CannotFailOver')).toBe(0);
   expect(world.violations).toEqual([]);
@@ -95,7 +100,7 @@ test.each(decays)('$name: is reported in time while others are unresolved', asyn
   await runMinutes(world, 13);
   expect(listCauses(world.published)).toEqual(others);
   await applyRepair(world, await expectReported(world, decay));
-  expect([...new Set(listCauses(world.topic.listOpenPages()))]).toEqual(others);
+  expect(listOpenCauses(world)).toEqual(others);
 });
 
 test('a custody key that stays disabled is one message a day for the whole fleet', async () => {
@@ -109,7 +114,7 @@ test('a custody key that stays disabled is one message a day for the whole fleet
   repair();
   await runMinutes(world, 15);
   expect(listCauses(world.published)).toHaveLength(4);
-  expect(listCauses(world.topic.listOpenPages())).toEqual([]);
+  expect(listOpenCauses(world)).toEqual([]);
 });
 
 test('a healthy fleet and a drain stay quiet, and a rehearsal creates no grant', async () => {

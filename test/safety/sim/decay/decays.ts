@@ -122,15 +122,6 @@ export const decays: readonly Decay[] = [
     },
   },
   {
-    name: 'the record of a fence command is damaged',
-    cause: 'OrderUnreadable',
-    withinMs: continuousMs,
-    begin: (world) =>
-      replaceItem(world, itemKeys.lastFenceCommand(world.config.id, getStandby(world).id), {
-        term: 'x',
-      }),
-  },
-  {
     name: 'the custody key is disabled',
     cause: 'CustodyKeyDisabled',
     withinMs: continuousMs,
