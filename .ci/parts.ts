@@ -250,6 +250,19 @@ export const fullParts: readonly CiPart[] = [
     jobs: driverNames.map((name) => simToday(`--driver ${name} --seeds 200`)),
   },
   {
+    name: 'year',
+    description: 'a simulated year of drains, changes, outages and decay, and its control',
+    needs: [],
+    jobs: [
+      { command: npm('sim:year') },
+      {
+        command: npm('sim:year', '--without-notices'),
+        exitCode: 1,
+        output: /^Violated: .*an old cause was unreported/m,
+      },
+    ],
+  },
+  {
     name: 'watch-days',
     description: 'a simulated day of each chain at mainnet size, with flaky endpoints and restarts',
     needs: [],

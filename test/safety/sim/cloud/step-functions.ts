@@ -25,6 +25,8 @@ export interface Execution {
   error: string;
   cause?: string;
   endedMs: number;
+  /** On the wall clock, which includes skipped time. */
+  stopDate?: Date;
   at: Checkpoint | null;
   /** The states that it has entered. */
   readonly entered: Set<string>;
@@ -122,7 +124,7 @@ export class SimStates {
     return {
       status: execution.endedMs > viewMs ? 'RUNNING' : execution.status,
       ...(execution.endedMs <= viewMs && {
-        stopDate: new Date(epochAtStartMs + execution.endedMs),
+        stopDate: execution.stopDate,
       }),
       error: execution.error,
       cause: execution.cause,
@@ -190,6 +192,7 @@ export class SimStates {
     void run.run().then((result) => {
       execution.status = result.status;
       execution.endedMs = scheduler.nowMs;
+      execution.stopDate = new Date(epochAtStartMs + scheduler.wallMs);
       if (result.status !== 'SUCCEEDED') {
         execution.error = result.error;
         execution.cause = result.cause;

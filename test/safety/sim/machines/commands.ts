@@ -23,10 +23,11 @@ export interface Command {
 
 const defaults = { reason: 'kernel update', yes: true, wait: true };
 
-const startCommand = (
+export const startCommand = (
   world: World,
   text: string,
   run: (context: Context) => Promise<CommandResult>,
+  by: string = robin,
 ): Command => {
   const proc = world.operators.newProcess();
   const print = (line: string): void => {
@@ -44,7 +45,7 @@ const startCommand = (
       command.isOver = true;
     },
   };
-  const base = world.operators.createContext(robin, proc);
+  const base = world.operators.createContext(by, proc);
   world.log(`$ ${text}`);
   const stackReader = { ...base.stackReader, parameters: async () => ({}) };
   void run({ ...base, stackReader, output: { ...base.output, progress: print } })

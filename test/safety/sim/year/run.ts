@@ -1,0 +1,138 @@
+import { parseArgs } from 'node:util';
+import { dayMs } from '../../../../core/safety/time.ts';
+import type { Deps } from '../../../../functions/middleware/deps.ts';
+import { isPage } from '../../../support/pages.ts';
+import { prepareDecays } from '../decay/decays.ts';
+import { minuteMs } from '../decay/schedules.ts';
+import { startFleet } from '../fleet.ts';
+import { inSandbox } from '../operator/sandbox.ts';
+import { Prng } from '../prng.ts';
+import type { World, WorldOptions } from '../world.ts';
+import { changeFleet, drainAndReboot, sendAlertTest } from './routine.ts';
+import { awaitNotices, beginDecay, loseHolder, loseService } from './troubles.ts';
+import { Year, type YearEvent } from './year.ts';
+
+/**
+ * A year of a deployment on two machines. It prints each event and message, and then a JSON
+ * object. It exits with 1 after a violation.
+ *
+ *     npm run sim:year -- [--seed N] [--validators N] [--without-notices]
+ */
+
+const { values } = parseArgs({
+  options: {
+    seed: { type: 'string', default: '1' },
+    validators: { type: 'string', default: '1' },
+    'without-notices': { type: 'boolean', default: false },
+  },
+});
+
+const parseCount = (name: 'seed' | 'validators'): number => {
+  const count = Number(values[name]);
+  if (Number.isSafeInteger(count) && count > 0) return count;
+  throw new Error(`--${name} needs a positive integer, not ${values[name]}`);
+};
+
+const days = 365;
+/** Nothing goes wrong in the first month. */
+const healthyDays = 30;
+/** A different stream from the run's own, which starts from the same seed. */
+const planStream = 0x7ea2;
+const maxPrintedLines = 60;
+
+const routine: readonly { event: YearEvent; firstDay: number; everyDays: number }[] = [
+  // The daily schedules run at the start of each day.
+  { event: awaitNotices, firstDay: 0, everyDays: 1 },
+  { event: drainAndReboot, firstDay: 3.4, everyDays: 7 },
+  { event: sendAlertTest, firstDay: 7, everyDays: 7 },
+  { event: changeFleet, firstDay: 15.6, everyDays: 30 },
+];
+
+const troubles: readonly { event: YearEvent; times: number }[] = [
+  { event: beginDecay, times: 40 },
+  { event: loseHolder, times: 30 },
+  { event: loseService, times: 12 },
+];
+
+const planYear = (year: Year): void => {
+  for (const { event, firstDay, everyDays } of routine) {
+    for (let day = firstDay; day < days; day += everyDays) year.plan(day * dayMs, event);
+  }
+  for (const { event, times } of troubles) {
+    for (let time = 0; time < times; time += 1) {
+      year.plan(year.random.between(healthyDays, days) * dayMs, event);
+    }
+  }
+};
+
+/** The control: every other message is still sent. */
+const dropNotices: WorldOptions['plant'] =
+  (_name, action) =>
+  (input, deps, ...rest) => {
+    const notify: Deps['notify'] = {
+      send: async (notice, signal) =>
+        notice.cause !== undefined || deps.notify.send(notice, signal),
+    };
+    return action(input, { ...deps, notify }, ...rest);
+  };
+
+/** An approver whose role is gone cannot answer. */
+const requireApproverRole = ({ operators, iam }: World): void => {
+  const answer = operators.onPendingRequest.bind(operators);
+  operators.onPendingRequest = (record) => {
+    if (iam.roles.includes('approver')) answer(record);
+  };
+};
+
+/** @returns the number of messages so far, in all and by kind. */
+const checkHealthyMonth = ({ published, checker }: World): Record<string, number> => {
+  const counts: Record<string, number> = { messages: published.length };
+  for (const message of published) {
+    const { kind = '', severity, cause } = message.attributes;
+    counts[kind] = (counts[kind] ?? 0) + 1;
+    if (cause !== undefined || severity === 'warning' || (kind !== 'waiting' && isPage(message))) {
+      checker.violate(`a healthy fleet raised an alert: ${message.subject}`);
+    }
+  }
+  return counts;
+};
+
+const simulateYear = async (seed: number, random: Prng, folder: string): Promise<boolean> => {
+  const world = await startFleet({
+    seed,
+    validators: parseCount('validators'),
+    timing: {},
+    switches: { drift: 0, lateDutyChance: 0 },
+    plant: values['without-notices'] ? dropNotices : undefined,
+  });
+  prepareDecays(world);
+  requireApproverRole(world);
+  const year = new Year(world, random, folder);
+  planYear(year);
+  await year.run(1);
+  await year.runUntil(healthyDays * dayMs);
+  const healthyMonth = checkHealthyMonth(world);
+  await year.runUntil(days * dayMs);
+  const { scheduler, violations, published } = world;
+  scheduler.end();
+
+  if (violations.length > 0) console.log(world.lines.slice(-maxPrintedLines).join('\n'));
+  for (const violation of violations) console.log(`Violated: ${violation}.`);
+  console.log(
+    JSON.stringify({
+      seed,
+      violations: violations.length,
+      days: Math.ceil(scheduler.wallMs / dayMs),
+      minutesRun: Math.round(scheduler.nowMs / minuteMs),
+      ...year.counts,
+      messages: published.length,
+      healthyMonth,
+    }),
+  );
+  return violations.length === 0;
+};
+
+const seed = parseCount('seed');
+const random = new Prng(seed + planStream * 2 ** 32);
+const hasPassed = await inSandbox(random, (folder) => simulateYear(seed, random, folder));
+process.exitCode = hasPassed ? 0 : 1;
