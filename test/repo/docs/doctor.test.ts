@@ -33,12 +33,15 @@ import { noProofPrefix } from '../../../core/compat/legacy-text.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
-import { FakeWorld } from '../../support/deps.ts';
+import { FakeWorld, never } from '../../support/deps.ts';
 import { createHealthyStack } from '../../support/cli/healthy-stack.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { makeAssessInput } from '../../support/assess.ts';
 import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.ts';
 import { checkFailover } from '../../../cli/operations/checks/check-failover.ts';
+import { checkObstacles } from '../../../cli/operations/checks/check-obstacles.ts';
+import { itemKeys } from '../../../adapters/aws/stores/items.ts';
+import { getNoteShard } from '../../../core/fleet/survey-notes.ts';
 
 /** docs/reference/doctor.md explains exactly the checks that exist. */
 
@@ -108,6 +111,8 @@ test('names every check, in order', async () => {
     stackReader: createHealthyStack(),
     profiles: { read: async () => ({}), inUse: () => undefined, identify: async () => robin },
   });
+  const unsurveyed = new FakeWorld();
+  unsurveyed.down.add(itemKeys.survey(getNoteShard(v)));
   const checks = [
     // The page lists the checks of people next to `caller`.
     ...stack.toSpliced(2, 0, ...people.findings),
@@ -131,6 +136,7 @@ test('names every check, in order', async () => {
       { nowMs: epochMs(1), chains: registry },
     ),
     ...checkFailover(makeAssessInput(), uncheckedFences),
+    ...(await checkObstacles(unsurveyed.deps(), [v], never)),
     checkMachineLoss({ config, confirmedSwitches: [] }, []),
     ...checkSwitches({
       confirmedSwitches: [],
