@@ -26,6 +26,7 @@ const explanations: Readonly<Record<GiveUpReason, string>> = {
   StayedDown: `has been down for at least ${maxDownMs / 1_000} s`,
   KeepsEnding: 'has ended more than once',
   EndedOnPurpose: 'was ended on purpose',
+  EndedAfterAdoption: 'has ended before its new guard could read the lease',
 };
 
 type LeaseState = 'confirmed' | 'unreadable' | 'given-up';

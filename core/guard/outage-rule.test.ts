@@ -6,6 +6,7 @@ import {
   onAutomaticStart,
   onGuardStop,
   onLeaseConfirmed,
+  onRunAdopted,
   onSample,
   type ClientTraits,
   type GiveUpReason,
@@ -21,6 +22,7 @@ const judge = (story: string, traits: Partial<ClientTraits> = {}): GiveUpReason 
     if (/^\d/.test(word)) nowMs = monotonicMs(nowMs + Number(word) * 1_000);
     else if (word === 'new-run') run += 1;
     else if (word === 'read') history = onLeaseConfirmed(history);
+    else if (word === 'adopted') history = onRunAdopted(createRunHistory(nowMs), history.run);
     else if (word === 'guard-stop') history = onGuardStop(history);
     else if (word === 'auto-start') history = onAutomaticStart(history);
     else history = onSample(history, { state: word as RunState, run: String(run) }, nowMs);
@@ -36,6 +38,10 @@ test.each<[string, GiveUpReason | null]>([
   ['crashed 15', 'StayedDown'],
   [`crashed 15 ${back} 3600`, 'StayedDown'],
   [`crashed 15 ${back} read`, null],
+  ['adopted running 3600', null],
+  ['adopted running 3600 crashed', 'EndedAfterAdoption'],
+  [`adopted ${back}`, 'EndedAfterAdoption'],
+  [`adopted running read crashed ${back}`, null],
   ['crashed 10 read 5', 'StayedDown'],
   [`stopped 14.9 ${back}`, null],
   ['stopped 15', 'EndedOnPurpose'],

@@ -34,7 +34,7 @@ export interface RunSample {
   readonly run: string | null;
 }
 
-export type GiveUpReason = 'StayedDown' | 'KeepsEnding' | 'EndedOnPurpose';
+export type GiveUpReason = 'StayedDown' | 'KeepsEnding' | 'EndedOnPurpose' | 'EndedAfterAdoption';
 
 export interface ClientTraits {
   /** No other node can sign with its keys, so the guard may keep it down for as long as it must. */
@@ -57,6 +57,8 @@ export interface RunHistory extends ClientTraits {
   readonly guardStops: number;
   /** Crashes without a stable run between them, also before the last read. */
   readonly crashes: number;
+  /** Only an earlier guard knew the counts since the last read, so the one restart may be used up. */
+  readonly isAdopted: boolean;
   /** Why the current run must not sign before the next read. */
   readonly fault: GiveUpReason | null;
 }
@@ -73,9 +75,18 @@ export const createRunHistory = (
   ends: 0,
   guardStops: 0,
   crashes: 0,
+  isAdopted: false,
   fault: null,
   hasDistinctKeys,
   restMs,
+});
+
+/** @param run the last that the previous guard allowed to sign, or null if that is unknown. */
+export const onRunAdopted = (history: RunHistory, run: string | null): RunHistory => ({
+  ...history,
+  state: 'running',
+  run,
+  isAdopted: true,
 });
 
 /** Only an operator may then restart it during an outage. */
@@ -86,6 +97,7 @@ export const isEndedOnPurpose = ({ state }: RunHistory): boolean =>
 export const findGiveUpReason = (history: RunHistory, nowMs: MonotonicMs): GiveUpReason | null => {
   const { state, sinceMs, ends, guardStops, crashes, fault, hasDistinctKeys } = history;
   if (fault !== null) return fault;
+  if (history.isAdopted && ends > 0) return 'EndedAfterAdoption';
   if (ends > 1 || (ends > 0 && crashes > 1) || guardStops > maxGuardStops) return 'KeepsEnding';
   // An operator who has asked for a start expects it back. After a crash, a rest looks like its end.
   const restMs = state === 'start-requested' ? Math.min(history.restMs, maxRestMs) : 0;
@@ -149,5 +161,6 @@ export const onLeaseConfirmed = (history: RunHistory): RunHistory => ({
   ...history,
   ends: history.state === 'running' || history.state === 'idle' ? 0 : 1,
   guardStops: 0,
+  isAdopted: false,
   fault: null,
 });

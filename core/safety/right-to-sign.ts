@@ -59,6 +59,16 @@ export const createHoldState = (
   deadlineMs: null,
 });
 
+/**
+ * Continues the term of a client that the previous guard left signing, until a read shows any other.
+ * The deadline has already passed, so this gives no right to an armed guard.
+ */
+export const onAdopted = (state: HoldState, term: Term, nowMs: MonotonicMs): HoldState => ({
+  ...state,
+  term,
+  deadlineMs: nowMs,
+});
+
 /** True if the lease names this node as the holder, in a term that it has not relinquished. */
 const isHolder = (lease: Lease, state: HoldState): boolean =>
   lease.holder === state.node && lease.term > state.relinquished;

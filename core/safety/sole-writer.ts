@@ -7,7 +7,7 @@ import { isFromThisDisk, type WriterRecord } from './writer-record.ts';
 
 /**
  * Ensures that only one guard acts for a node, even if the node's identity was copied to other
- * machines. A guard may hold a term only while it is the proven writer of the node's report:
+ * machines. A guard may open a term only while it is the proven writer of the node's report:
  *
  *     new ── takes over ──▶ writer ── a write is refused ──▶ displaced
  *
@@ -196,6 +196,23 @@ export const checkTakeover = (
   }
   const until = `until a failover has fenced this node, or an operator declares the end of ${report.writer ?? 'that guard'} here`;
   return `NodeUnproven: the previous guard signs without AWS, and may still run on another machine. This one stays closed ${until} (docs/runbooks/GuardSilent.md).`;
+};
+
+/**
+ * Whether a client that a new guard has adopted in `term` may go on signing. Until the table responds,
+ * that guard is in the position of its unarmed predecessor during an outage. From then on, its first
+ * report must be able to take over at once and give up nothing.
+ * @param input `abandonedTerm` is the result of `findAbandonedTerm` in table-identity.ts.
+ */
+export const mayKeepAdopted = (
+  { mode, seen }: WriterState,
+  term: Term,
+  { ended, abandonedTerm }: Pick<TakeoverInput, 'ended'> & { readonly abandonedTerm: number },
+): boolean => {
+  if (seen === null) return true;
+  const { report } = seen;
+  if (mode !== 'new' || report?.armedTerm !== term) return false;
+  return !report.armed && mayHoldTerm(report) && ended && abandonedTerm === 0;
 };
 
 export const buildReportCondition = ({ me, seen }: WriterState): ReportCondition => ({

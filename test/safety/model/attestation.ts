@@ -4,6 +4,7 @@ import {
   isEndedOnPurpose,
   onAutomaticStart,
   onLeaseConfirmed,
+  onRunAdopted,
   onSample,
   type RunHistory,
   type RunState,
@@ -16,7 +17,8 @@ import type { Model, Step } from './explorer.ts';
  * that its client is down. The client may end and start in any way, before and afterwards. Once the
  * key has moved, it must never run with the key.
  *
- * Assumed: the guard sees each start and end, and a read fails before the attestation is complete.
+ * Assumed: a guard that runs sees each start and end, and a read fails before the attestation is
+ * complete. Between two guards, nothing checks a client that an operator starts.
  */
 
 export const attestationBreaks = {
@@ -26,6 +28,8 @@ export const attestationBreaks = {
   suspended: 'a machine that is attested as off has kept its memory',
   'quick-start': 'an operator stops the client, attests that, and starts it within 15 s',
   'first-crash': 'an operator attests a client that the guard is about to restart once',
+  'new-history': 'a guard that adopts a client without AWS allows it another restart',
+  'unseen-run': 'a guard adopts a run that began while no guard was watching',
 } as const;
 export type AttestationBreak = keyof typeof attestationBreaks;
 
@@ -42,6 +46,8 @@ interface World {
   readonly history: RunHistory;
   readonly hasReadFailed: boolean;
   readonly hasKey: boolean;
+  /** The guard has hung or ended, and the next has not started. */
+  readonly isUnguarded: boolean;
   /** From then on birch signs. */
   readonly attested: Statement | null;
 }
@@ -81,7 +87,7 @@ const clientChanges = (world: World, broken: AttestationBreak | null): Change[] 
     ['An operator starts the client.', canStart && !isTooEarly, started],
     [
       'The guard restarts the client.',
-      canStart && client !== 'stopped' && !guardWaits,
+      canStart && client !== 'stopped' && !guardWaits && !world.isUnguarded,
       { ...started, history: heedsExit ? onAutomaticStart(history) : history },
     ],
   ];
@@ -128,7 +134,7 @@ const leaseChanges = (world: World): Change[] => {
     ['A read of the lease fails.', true, { hasReadFailed: true }],
     [
       'The guard reads the lease.',
-      world.machine === 'on',
+      world.machine === 'on' && !world.isUnguarded,
       {
         hasReadFailed: false,
         hasKey: world.attested === null,
@@ -139,8 +145,24 @@ const leaseChanges = (world: World): Change[] => {
   ];
 };
 
+const guardChanges = (world: World, broken: AttestationBreak | null): Change[] => {
+  const { machine, client, isUnguarded, hasKey, hasReadFailed } = world;
+  const empty = createRunHistory(world.nowMs);
+  const recordedRun = broken === 'unseen-run' ? null : world.history.run;
+  const adopted = { ...onRunAdopted(empty, recordedRun), isAdopted: broken !== 'new-history' };
+  return [
+    ['The guard hangs or ends.', hasKey && hasReadFailed, { isUnguarded: true }],
+    [
+      'The next guard starts without AWS, and adopts a client that runs.',
+      isUnguarded && machine === 'on',
+      { isUnguarded: false, hasKey: hasKey && client === 'running', history: adopted },
+    ],
+  ];
+};
+
 /** What guard/outage-watch.ts does after each change. */
 const watch = (world: World, broken: AttestationBreak | null): World => {
+  if (world.isUnguarded) return world;
   const sample = { state: world.client, run: String(world.run) };
   const history = onSample(world.history, sample, world.nowMs);
   const givesUp =
@@ -158,6 +180,7 @@ const signing: World = {
   history: createRunHistory(monotonicMs(0)),
   hasReadFailed: false,
   hasKey: true,
+  isUnguarded: false,
   attested: null,
 };
 
@@ -165,13 +188,20 @@ export const attestationModel = (name: string, broken: AttestationBreak | null):
   name,
   initial: watch(signing, broken),
   steps: (world): Step<World>[] =>
-    [...leaseChanges(world), ...clientChanges(world, broken), ...operatorChanges(world, broken)]
+    [
+      ...leaseChanges(world),
+      ...guardChanges(world, broken),
+      ...clientChanges(world, broken),
+      ...operatorChanges(world, broken),
+    ]
       .filter(([, isEnabled]) => isEnabled)
       .map(([description, , change]) => ({
         describe: () => description,
         to: watch({ ...world, ...change }, broken),
       })),
-  wrong: ({ attested, client, hasKey }) =>
-    attested !== null && client === 'running' && hasKey ? 'amber signs beside birch.' : null,
+  wrong: ({ attested, client, hasKey, isUnguarded }) =>
+    attested !== null && client === 'running' && hasKey && !(isUnguarded && attested === 'down')
+      ? 'amber signs beside birch.'
+      : null,
   encode: (world) => JSON.stringify(world),
 });

@@ -123,6 +123,9 @@ export const baseClone: CloneScope = {
 /** Of two memory clones, only one can still sign after two lease lengths on the slowest clock. */
 export const memoryClone: CloneScope = { ...baseClone, copy: 'memory', starts: 1, meetMs: 6 };
 
+/** Unarmed memory clones both sign until one hears from the table, however long that takes. */
+export const adoptionClone: CloneScope = { ...memoryClone, armed: false, starts: 3, reports: 4 };
+
 export const rebootClone: CloneScope = {
   ...baseClone,
   armed: false,

@@ -46,7 +46,7 @@ const copySteps = (world: CloneWorld, scope: CloneScope): Steps => {
   const common = { acked: last?.acked ?? 0, sent };
   if (scope.copy === 'memory') {
     // A new guard signs only after a second report, its declaration, and only one clone gets that far.
-    if (first.guard?.state.mode === 'new') return [];
+    if (first.guard?.state.mode === 'new' && !first.isUnguarded) return [];
     return [
       {
         describe: () => 'The machine is set going a second time, from its memory as it is now.',
@@ -71,11 +71,14 @@ const startSteps = (world: CloneWorld, scope: CloneScope, index: number): Steps 
   // Two memory clones are alike, so it is enough to restart one of them.
   if (world.starts >= scope.starts || (scope.copy === 'memory' && index > 0)) return [];
   const starts = world.starts + 1;
-  const state = onReportRead(createWriterState(toWriterId(starts)), world.item, now);
+  const adopts = world.machines[index]?.isUnguarded === true;
+  const unread = createWriterState(toWriterId(starts));
+  const state = adopts ? unread : onReportRead(unread, world.item, now);
+  const action = adopts ? 'adopts its client' : 'reads its item';
   const guard: Guard = { state, slack: 0, haste: 1, waits: null };
   return [
     {
-      describe: () => `The guard of ${names[index] ?? ''} starts, and reads its item.`,
+      describe: () => `The guard of ${names[index] ?? ''} starts, and ${action}.`,
       to: { ...withMachine(world, index, { guard }), starts },
     },
   ];

@@ -13,7 +13,14 @@ import { replaceAt } from './intern.ts';
 /** The state of the model in clone.ts. */
 
 type CloneBreak =
-  'clock' | 'closed' | 'identity' | 'hibernation' | 'rollback' | 'fence' | 'outlives';
+  | 'clock'
+  | 'closed'
+  | 'identity'
+  | 'hibernation'
+  | 'rollback'
+  | 'fence'
+  | 'outlives'
+  | 'unconfirmed';
 
 export interface CloneScope {
   readonly copy: 'disk' | 'memory';
@@ -56,7 +63,7 @@ export interface Machine {
   /** Its boot id, or null before the clone is made. */
   readonly place: number | null;
   readonly guard: Guard | null;
-  /** Its client has outlived its guard, and no new guard has adopted or demoted it. */
+  /** Its client has outlived its guard, and no new guard has demoted it or taken over the report. */
   readonly isUnguarded?: boolean;
   readonly records: WriterRecords;
   /** True if the other machine has signed and reported since their disks diverged. */

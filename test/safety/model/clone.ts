@@ -8,6 +8,7 @@ import {
   onReportRead,
   onSent,
   buildReportCondition,
+  mayKeepAdopted,
   meetsReportCondition,
   checkTakeover,
   type WriterState,
@@ -19,7 +20,7 @@ import {
   withTakeover,
   type WriterRecord,
 } from '../../../core/safety/writer-record.ts';
-import { makeReport } from '../../support/core.ts';
+import { makeReport, t } from '../../support/core.ts';
 import { fencedLease, machineSteps } from './clone-machines.ts';
 import {
   canSign,
@@ -69,6 +70,41 @@ const ageGuard = (guard: Guard, ticks: { ack: number; seen: number }): Guard => 
 const describeWrite = ({ report }: SentReport): string =>
   `report ${report.sequence} of guard ${report.writer?.slice(0, 1) ?? '-'}`;
 
+/** The guard has learned which report the table holds, and demotes a client that it may not keep. */
+const learnReport = (
+  world: CloneWorld,
+  scope: CloneScope,
+  index: number,
+  guard: Guard,
+): Omit<Step<CloneWorld>, 'describe'> => {
+  const machine = world.machines[index] as Machine;
+  const report = guard.state.seen?.report;
+  const previous = findWriterRecord(machine.records, report?.writer);
+  const ended =
+    report !== undefined && hasEnded(report, previous, getLocation(machine, index, scope));
+  const mayKeep = mayKeepAdopted(guard.state, t(1), { ended, abandonedTerm: 0 });
+  const isUnguarded = machine.isUnguarded === true && (mayKeep || scope.broken === 'unconfirmed');
+  return {
+    to: withMachine(world, index, { guard, isUnguarded }),
+    wrong:
+      isUnguarded && machine.behind
+        ? 'A guard keeps its adopted client, although the table shows that another machine went on.'
+        : null,
+  };
+};
+
+const readSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<CloneWorld>[] => {
+  const guard = world.machines[index]?.guard;
+  if (guard?.state.seen !== null) return [];
+  const state = onReportRead(guard.state, world.item, now);
+  return [
+    {
+      describe: () => `The guard of ${names[index] ?? ''} reads its item.`,
+      ...learnReport(world, scope, index, { ...guard, state }),
+    },
+  ];
+};
+
 const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<CloneWorld>[] => {
   const machine = world.machines[index];
   const guard = machine?.guard;
@@ -113,8 +149,6 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   const to = withMachine(world, index, {
     guard: { ...guard, state: onSent(state, sequence), waits },
     records,
-    // The guard demotes an inherited client first, unless it can continue the term.
-    isUnguarded: machine.isUnguarded === true && ended && !relinquished,
   });
   return [
     { describe: () => `The guard of ${names[index] ?? ''} sends ${describeWrite(waits)}.`, to },
@@ -188,7 +222,7 @@ const tableSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<C
   const refused = { ...idle, state, haste: state.seen === guard.state.seen ? guard.haste : 1 };
   steps.push({
     describe: () => `The table refuses ${describeWrite(sent)} of ${name}.`,
-    to: withMachine(world, index, { guard: refused }),
+    ...learnReport(world, scope, index, refused),
   });
   return steps;
 };
@@ -211,6 +245,8 @@ const lateSteps = (world: CloneWorld): Step<CloneWorld>[] =>
   });
 
 const tickSteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => {
+  // No deadline parts unarmed memory clones. Only the table does, which `learnReport` checks.
+  if (scope.copy === 'memory' && !scope.armed) return [];
   const apartMs = world.apartMs === null ? null : Math.min(scope.meetMs, world.apartMs + 1);
   const all = {
     ...world,
@@ -344,6 +380,7 @@ export const cloneModel = (name: string, scope: CloneScope): Model<CloneWorld> =
   initial: createWorld(scope),
   steps: (world) => [
     ...[0, 1].flatMap((index) => [
+      ...readSteps(world, scope, index),
       ...sendSteps(world, scope, index),
       ...tableSteps(world, scope, index),
     ]),

@@ -17,6 +17,7 @@ import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel } from './watermark.ts';
 import {
   base,
+  adoptionClone,
   baseActiveActive,
   baseApproval,
   baseAsk,
@@ -102,6 +103,7 @@ const assumptionBreaks: Readonly<Record<Assumption, string>> = {
   attested: 'an operator attests falsely',
   'restart-record': 'a new guard takes a client that signs for one without a key',
   'restart-start': 'a client starts before its guard is ready, with a key from before a power cut',
+  'restart-term': 'a new guard continues a recorded term although a fence has stopped its client',
 };
 
 const brokenFence = (broken: Assumption, overrides: Partial<FenceScope>): Control => ({
@@ -123,6 +125,11 @@ export const controls: readonly Control[] = [
   brokenFence('attested', { accepts: ['attested'] }),
   brokenFence('restart-record', { ...unarmedDaemon, accepts: ['relinquished'] }),
   brokenFence('restart-start', { ...unarmedDaemon, accepts: ['powered-off'] }),
+  brokenFence('restart-term', { ...unarmedDaemon, accepts: ['stopped'] }),
+  clone('restart-unconfirmed', 'a guard keeps an adopted client, whoever has written the report', {
+    ...adoptionClone,
+    broken: 'unconfirmed',
+  }),
   clone('restart-armed', 'under policy stop, a client signs on after its guard has died', {
     ...baseClone,
     broken: 'outlives',

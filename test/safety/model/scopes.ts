@@ -18,6 +18,7 @@ import {
   baseActiveActive,
   baseApproval,
   baseAsk,
+  adoptionClone,
   baseClone,
   baseMemberTable,
   baseNeeded,
@@ -256,6 +257,11 @@ export const scopes: readonly Scope[] = [
     exactClocks: true,
     meetMs: 4,
   }),
+  clone(
+    'clone-adoption',
+    'a guard adopts a client without AWS, beside a memory clone',
+    adoptionClone,
+  ),
   clone(
     'reboot',
     'unarmed guards crash and shut down; machines reboot and are copied',

@@ -1,4 +1,5 @@
 import { monotonicMs } from '../../../../core/safety/time.ts';
+import { t } from '../../../support/core.ts';
 import type { StepKind, Step } from '../explorer.ts';
 import { replaceAt } from '../intern.ts';
 import { adopt, loseGuard, start } from './guard.ts';
@@ -141,8 +142,12 @@ export const faultSteps = (world: World, scope: Scope): Step<World>[] => {
     }
     if (node.up || node.frozen) continue;
     add(`The guard of ${name} starts.`, start(scope, node));
-    const adopted = adopt(world, scope, node);
+    const adopted = adopt(scope, node);
     if (adopted) add(`The guard of ${name} starts, and adopts its daemon.`, adopted);
+    if (scope.broken.includes('restart-term') && index === 0) {
+      const revived = adopt(scope, { ...node, gate: t(1) });
+      if (revived) add(`The guard of ${name} starts, and revives term 1.`, revived, 'trouble');
+    }
     if (scope.broken.includes('restart-start') && index === 0) {
       add(
         `The daemon of ${name} starts with a key from its disk.`,

@@ -1,6 +1,7 @@
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import {
   maySign,
+  onAdopted,
   onDeadline,
   onRead,
   onRelinquished,
@@ -80,13 +81,12 @@ export const start = (scope: Scope, node: Node): Node => ({
   }),
 });
 
-/** Null unless the lease still gives this node the term in which its daemon runs. */
-export const adopt = (world: World, scope: Scope, node: Node): Node | null => {
-  if (node.gate === null) return null;
-  const next = applyRead(scope, start(scope, node), readLease(world, scope));
-  return next.hold.term === node.gate
-    ? { ...next, gate: node.gate, opening: null, loose: false }
-    : null;
+/** The new guard continues the term of a daemon that runs, without a read. Null if none runs. */
+export const adopt = (scope: Scope, node: Node): Node | null => {
+  const { gate } = node;
+  if (gate === null) return null;
+  const started = start(scope, node);
+  return { ...started, hold: onAdopted(started.hold, gate, now), gate, loose: false };
 };
 
 const applyRead = (scope: Scope, node: Node, read: Read): Node => {

@@ -28,6 +28,7 @@ export const assumptions = [
   'attested',
   'restart-record',
   'restart-start',
+  'restart-term',
 ] as const;
 export type Assumption = (typeof assumptions)[number];
 
