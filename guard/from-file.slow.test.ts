@@ -1,12 +1,14 @@
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
+import { t } from '../test/support/core.ts';
 import { makeGuardFile, guardFiles } from '../test/support/guard/guard-files.ts';
 import { writeStoppedSystemctl } from '../test/support/systemd/stopped-unit.ts';
+import { openSuccession } from './machine/succession.ts';
 
 /**
  * A guard starts from the file that `baton init` writes, for each chain and custody. None of its
@@ -20,7 +22,7 @@ let onReportRead = (): void => undefined;
 beforeAll(async () => {
   server = createServer((request, response) => {
     request.on('data', (body: Buffer) => {
-      if (/"Key":.*"node#[^#"]+#[^#"]+"/.test(String(body))) onReportRead();
+      if (/"Key":.*"node#[^#"]+#[^#"]+"|Action=AssumeRole/.test(String(body))) onReportRead();
     });
     response.writeHead(500).end('{}');
   });
@@ -34,12 +36,15 @@ beforeEach(() => {
   };
 });
 
-/** Runs the guard until it retries the read of its report, or exits. */
-const run = (file: string): Promise<{ reads: number; output: string }> =>
+/**
+ * Runs the guard until it retries the read of its report or the request for credentials, or exits.
+ * @param succession the folder with the record of a client that runs.
+ */
+const run = (file: string, succession?: string): Promise<{ reads: number; output: string }> =>
   new Promise((resolve) => {
     const bin = join(root, 'bin');
     mkdirSync(bin);
-    writeStoppedSystemctl(bin);
+    writeStoppedSystemctl(bin, succession ? { ActiveState: 'active', SubState: 'running' } : {});
     const guard = spawn(
       process.execPath,
       [join(import.meta.dirname, 'main.ts'), '--config', file],
@@ -47,6 +52,7 @@ const run = (file: string): Promise<{ reads: number; output: string }> =>
         env: {
           PATH: [bin, process.env['PATH'] ?? ''].join(delimiter),
           BATON_ROOT: root,
+          BATON_SUCCESSION: succession,
           AWS_ENDPOINT_URL: url,
           AWS_ACCESS_KEY_ID: 'none',
           AWS_SECRET_ACCESS_KEY: 'none',
@@ -80,3 +86,26 @@ test.each(guardFiles)(
   },
   30_000,
 );
+
+test.each([
+  ['the table', {}],
+  ['credentials', { role: 'arn:aws:iam::123456789012:role/node' }],
+])('it adopts a signing client without %s', async (_, settings) => {
+  const configFile = join(root, 'guard.json');
+  const near = guardFiles.find(([name]) => name === 'near')!;
+  const written = JSON.parse(await makeGuardFile(near, { root, url })) as object;
+  const config = { ...written, ...settings, onControlPlaneLoss: 'hold' };
+  writeFileSync(configFile, JSON.stringify(config), { mode: 0o600 });
+  const { record } = await openSuccession({
+    folder: root,
+    configFile,
+    guardUnit: 'baton-guard@hub-1.service',
+    canAdopt: true,
+    isClientActive: async () => true,
+    stopClient: async () => undefined,
+  });
+  record({ kind: 'signing', term: t(1), run: null });
+  const { reads, output } = await run(configFile, root);
+  expect(output).toContain('The gate is open in term 1');
+  expect([reads > 1, existsSync(join(root, 'signing'))], output).toEqual([true, true]);
+});

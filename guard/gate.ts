@@ -1,7 +1,7 @@
-import type { Activation, Driver } from '../chains/interface/node/driver.ts';
+import type { Activation, Driver, SigningClient } from '../chains/interface/node/driver.ts';
 import { NotReadyError } from '../core/guard/distress.ts';
-import type { Term } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import type { GuardOptions } from './options.ts';
 
 /** `closing` lasts until a demotion has been verified. */
@@ -17,6 +17,8 @@ export class Gate {
   #isActivated = false;
   #isStartReserved = false;
   #hasStartedClient = false;
+  /** What the next guard may adopt. */
+  #signing: SigningClient | null = null;
 
   constructor(driver: Driver, options: GateOptions) {
     this.#driver = driver;
@@ -34,6 +36,7 @@ export class Gate {
 
   #enter(phase: Exclude<GatePhase, 'open'>): void {
     this.#phase = phase;
+    this.#signing = null;
     this.#hasStartedClient = false;
     const { usedRun } = this.#driver;
     this.#options.succession?.record(phase === 'closed' ? { kind: 'keyless', usedRun } : null);
@@ -46,9 +49,13 @@ export class Gate {
     this.#options.setStartLock?.(this.#isStartLocked);
   }
 
-  get #isStartLocked(): boolean {
+  get #runsOnce(): boolean {
     const { keyMode, runsOnce = keyMode === 'cold' } = this.#driver;
-    return runsOnce && (this.#isActivated || this.#isStartReserved);
+    return runsOnce;
+  }
+
+  get #isStartLocked(): boolean {
+    return this.#runsOnce && (this.#isActivated || this.#isStartReserved);
   }
 
   /** Keeps the start lock between two activations too. */
@@ -69,15 +76,39 @@ export class Gate {
     }
   }
 
-  /** @returns the term in which the previous guard left the client signing, or null. */
-  inherit(): Term | null {
+  /** @returns the client if the previous guard left it signing. Call `adopt` or `demote` next. */
+  inherit(): SigningClient | null {
     const client = this.#options.succession?.inherited;
     if (!client || !this.#driver.inherit) return null;
     this.#driver.inherit(client);
     if (client.kind === 'keyless') return null;
     this.#phase = 'opening';
     this.#lockStart(true);
-    return client.term;
+    return client;
+  }
+
+  adopt(client: SigningClient): void {
+    this.#phase = 'open';
+    this.#signing = client;
+    if (client.floor) this.#driver.onAdopted?.(client.floor);
+  }
+
+  /** Completes the record of an earlier release with the lease's starting watermark. */
+  onFloorRead(floor: Watermark): void {
+    if (this.#signing === null || this.#signing.floor) return;
+    this.#driver.onAdopted?.(floor);
+    this.#recordSigning({ ...this.#signing, floor });
+  }
+
+  /** Follows a client that may restart within one activation. */
+  onRunAllowed(run: string): void {
+    if (this.#signing === null || this.#runsOnce || this.#signing.run === run) return;
+    this.#recordSigning({ ...this.#signing, run });
+  }
+
+  #recordSigning(client: SigningClient | null): void {
+    this.#signing = client;
+    this.#options.succession?.record(client);
   }
 
   /** Call `confirmOpen`, `close` or `onOpenFailed` next. */
@@ -87,10 +118,13 @@ export class Gate {
   }
 
   /** @param options.mayOutliveGuard nobody takes this guard's silence for the client's. */
-  confirmOpen(term: Term, { mayOutliveGuard }: { readonly mayOutliveGuard: boolean }): void {
+  confirmOpen(
+    { term, floor }: Pick<SigningClient, 'term' | 'floor'>,
+    { mayOutliveGuard }: { readonly mayOutliveGuard: boolean },
+  ): void {
     this.#phase = 'open';
-    const run = this.#driver.keyRun ?? null;
-    this.#options.succession?.record(mayOutliveGuard ? { kind: 'signing', term, run } : null);
+    const run = this.#runsOnce ? (this.#driver.keyRun ?? null) : null;
+    this.#recordSigning(mayOutliveGuard ? { kind: 'signing', term, run, floor } : null);
   }
 
   onOpenFailed(error: unknown): void {

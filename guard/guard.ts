@@ -1,11 +1,12 @@
 import type { Distress } from '../core/guard/distress.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import { stoppedByOperator } from '../chains/shared/node/client-unit.ts';
-import { untilAborted, type Driver } from '../chains/interface/node/driver.ts';
+import type { Driver, SigningClient } from '../chains/interface/node/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import {
   maySign,
   createHoldState,
+  onAdopted,
   onDeadline,
   onPromises,
   onRead,
@@ -20,8 +21,8 @@ import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import type { GateState } from './companions/supervisor.ts';
 import { Gate } from './gate.ts';
 import { KeptKey } from './kept-key.ts';
+import { KeyFetcher } from './key-fetcher.ts';
 import type { GuardStatus } from './reporting/metrics.ts';
-import { checkOpening } from './open-checks.ts';
 import { Opener } from './opener.ts';
 import { readHandover, type GuardOptions } from './options.ts';
 import { OutageWatch } from './outage-watch.ts';
@@ -40,14 +41,13 @@ import { isAcknowledged, type ReportFields } from './reporting/reporter.ts';
 const defaultDeadlineTickMs = durationMs(25);
 /** An activation may wait this long for the chain, before it gives up and is tried again. */
 const maxActionMs = 60_000;
-/** How long an inherited client goes on signing while the table does not respond. */
-const maxAdoptionMs = durationMs(10_000);
 
 export class Guard {
   readonly #options: GuardOptions;
   readonly #driver: Driver;
   readonly #pacer: Pacer;
   readonly #keptKey = new KeptKey();
+  readonly #keyFetcher: KeyFetcher;
   readonly #gate: Gate;
   readonly #reconciler: Reconciler;
   readonly #opener: Opener;
@@ -105,6 +105,18 @@ export class Guard {
       report: (changes) => this.#report(changes),
       tryReport: () => this.#tryReport(),
     });
+    this.#keyFetcher = new KeyFetcher({
+      ...options,
+      keptKey: this.#keptKey,
+      mayKeepKey: (term) => this.#mayKeepKey(term),
+    });
+  }
+
+  /** A kept key opens the gate without another declaration, so an adoption alone is not enough. */
+  #mayKeepKey(term: Term): boolean {
+    const { reporter, unit } = this.#options;
+    if (!unit || !reporter.isUnarmed || reporter.isAwaitingTakeover) return false;
+    return this.#hold.term === term && this.status.maySign;
   }
 
   /** Only a successful read opens the gate again. */
@@ -118,6 +130,7 @@ export class Guard {
   // Under policy `hold`, a table outage does not close the gate. A read that shows a newer term
   // still does.
   #maySignNow(): boolean {
+    if (this.#options.reporter.keepsAdopted) return this.#hold.term !== null;
     if (this.#options.reporter.explainUnproven() !== null) return false;
     if (this.#options.reporter.isUnarmed) return this.#hold.term !== null;
     return maySign(this.#hold, this.#options.clock.monotonicMs());
@@ -127,7 +140,7 @@ export class Guard {
     const { health, distress } = this.#options.reporter;
     return {
       maySign: this.#gate.phase === 'open' && this.#maySignNow(),
-      term: this.#pacer.lease?.term ?? null,
+      term: this.#pacer.lease?.term ?? this.#hold.term,
       readMs: this.#readMs,
       health,
       isRefusing: distress !== null,
@@ -181,14 +194,19 @@ export class Guard {
    */
   async run(signal: AbortSignal): Promise<void> {
     const running = this.#driver.run(signal);
-    await this.#begin(signal);
-    // If the previous guard on this machine has exited, this takes over immediately.
-    await this.#tryReport();
+    const hasAdopted = await this.#adoptOrDemote();
+    this.#options.onReady?.();
+    if (!hasAdopted) {
+      await this.#readLastReport(signal);
+      // If the previous guard on this machine has exited, this takes over immediately.
+      await this.#tryReport();
+    }
     const stopLoops = new AbortController();
     const loopSignal = AbortSignal.any([signal, stopLoops.signal]);
     let leavesClient = false;
     try {
       await Promise.all([
+        hasAdopted ? this.#readLastReport(loopSignal) : undefined,
         this.#readLoop(loopSignal),
         this.#deadlineLoop(loopSignal),
         this.#reportLoop(loopSignal),
@@ -215,60 +233,50 @@ export class Guard {
     await running;
   }
 
-  /** Adopts or demotes the client. That comes before any report, which may give up a term. */
-  async #begin(signal: AbortSignal): Promise<void> {
-    const term = this.#gate.inherit();
-    let started: Promise<void> | undefined;
-    if (term !== null) {
-      started = this.#readLastReport(signal);
-      await this.#adopt(term, started, signal).catch((error: Error) =>
-        this.#log(`The client cannot go on signing in term ${term}: ${error.message}`),
+  /** Needs no AWS. @returns whether the client goes on signing. */
+  async #adoptOrDemote(): Promise<boolean> {
+    const client = this.#gate.inherit();
+    if (client !== null) {
+      await this.#adopt(client).catch((error: Error) =>
+        this.#log(`The client cannot go on signing in term ${client.term}: ${error.message}`),
       );
     }
-    if (this.#gate.phase !== 'open') await this.#gate.demote();
-    this.#options.onReady?.();
-    await (started ?? this.#readLastReport(signal));
+    if (this.#gate.phase === 'open') return true;
+    await this.#gate.demote();
+    return false;
+  }
+
+  /** Continues as the previous guard would after a pause. The loops confirm the term, or close it. */
+  async #adopt(client: SigningClient): Promise<void> {
+    const { reporter, clock, requireNoOwnKey } = this.#options;
+    await requireNoOwnKey?.();
+    if (this.#driver.lostWatermark()) throw new Error('its watermark is gone');
+    reporter.adopt(client.term);
+    this.#hold = onAdopted(this.#hold, client.term, clock.monotonicMs());
+    this.#gate.adopt(client);
+    this.#outage.onAdopted(client);
+    this.#log(`The gate is open in term ${client.term}, and the client has kept its key.`);
   }
 
   async #readLastReport(signal: AbortSignal): Promise<void> {
-    const { reporter, config } = this.#options;
-    const lastReport = await reporter.start(signal);
-    this.#hold = createHoldState(config.node, {
-      relinquished: lastReport?.relinquished?.term ?? 0,
-      highestTermSeen: lastReport?.floor ?? 0,
-    });
+    this.#inheritTerms(await this.#options.reporter.start(signal));
   }
 
-  /** Continues the term of a client that signs already, with every check of an activation. */
-  async #adopt(term: Term, started: Promise<void>, signal: AbortSignal): Promise<void> {
-    const { reporter, config, clock, readLease, openKey } = this.#options;
-    const timeout = (): AbortSignal => clock.timeout(config.timing.readTimeoutMs);
-    await Promise.race([started, untilAborted(clock.timeout(maxAdoptionMs))]);
-    if (!reporter.canContinue(term)) throw new Error("this node's report does not confirm it");
-    const sentMs = clock.monotonicMs();
-    const lease = await readLease(timeout());
-    const { state, message } = onRead(this.#hold, { sentMs, lease }, reporter.timing);
-    if (!lease || state.term !== term) throw new Error(message);
-    const { startingWatermark } = await checkOpening(this.#options, this.#driver, { term, lease });
-    this.#driver.onAdopted?.(startingWatermark);
-    reporter.health = await this.#driver.health(true, timeout());
-    await reporter.write({ floor: state.highestTermSeen, signing: true });
-    this.#hold = state;
-    this.#outage.onRead(term);
-    this.#gate.confirmOpen(term, { mayOutliveGuard: true });
-    this.#log(`The gate is open in term ${term}, and the client has kept its key.`);
-    // Only a restart of the client during an outage needs it.
-    const key = await openKey(lease, AbortSignal.any([signal, timeout()])).catch(
-      logAndReturn('Opening the key', null),
-    );
-    if (key) this.#keptKey.keep(term, key);
-    key?.fill(0);
+  /** The terms that an earlier guard on this node saw and relinquished bind this one too. */
+  #inheritTerms(report: Pick<ReportFields, 'floor' | 'relinquished'> | undefined): void {
+    if (!report) return;
+    if (this.#hold.term === null && report.relinquished) {
+      this.#hold = onRelinquished(this.#hold, report.relinquished.term);
+    }
+    const highestTermSeen = Math.max(this.#hold.highestTermSeen, report.floor);
+    this.#hold = { ...this.#hold, highestTermSeen };
   }
 
   /** Only under `hold`: otherwise a copy of the machine takes a silent guard for a silent client. */
   async #mayLeaveClient(): Promise<boolean> {
     const { succession, reporter } = this.#options;
-    if (!succession || !reporter.isUnarmed || !this.status.maySign) return false;
+    const isUnarmed = reporter.isUnarmed || reporter.keepsAdopted;
+    if (!succession || !isUnarmed || !this.status.maySign) return false;
     return succession.hasSuccessor().catch(logAndReturn('Checking for a restart', false));
   }
 
@@ -316,6 +324,10 @@ export class Guard {
       }
       this.#applyStep(step, signal);
       if (step.action === 'ignore') this.#outage.onReadFailed();
+      if (step.action === 'keep' && lease) {
+        if (lease.watermark) this.#gate.onFloorRead(lease.watermark);
+        void this.#keyFetcher.fetchIfMissing(lease, signal);
+      }
     } catch (error) {
       if (signal.aborted) return;
       this.#readFailed = true;
@@ -405,6 +417,7 @@ export class Guard {
     // If the node still holds the term, the next read opens it again from the state on disk.
     if (this.#gate.phase === 'open' && this.#hold.term !== null) this.#dropTerm(this.#hold.term);
     await this.#gate.demote();
+    this.#options.reporter.onDemoted();
     await this.#tryReport();
   }
 
@@ -455,15 +468,7 @@ export class Guard {
       signal,
     );
     ceiling?.acknowledged();
-    // Inherit the terms that an earlier guard on this node saw and relinquished.
-    const { floor: highestTermSeen, relinquished } = reporter.lastReport ?? { floor: 0 };
-    if (this.#hold.term === null && relinquished) {
-      this.#hold = onRelinquished(this.#hold, relinquished.term);
-    }
-    this.#hold = {
-      ...this.#hold,
-      highestTermSeen: Math.max(this.#hold.highestTermSeen, highestTermSeen),
-    };
+    this.#inheritTerms(reporter.lastReport);
   }
 
   /** @returns whether the table acknowledged the report. */

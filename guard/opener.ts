@@ -99,7 +99,7 @@ export class Opener {
         gate.close();
         return;
       }
-      gate.confirmOpen(term, { mayOutliveGuard: reporter.isUnarmed });
+      gate.confirmOpen({ term, floor: startingWatermark }, { mayOutliveGuard: reporter.isUnarmed });
       this.#failure = null;
       void options.unit?.audit();
       guard.log(`The gate is open in term ${term}.`);

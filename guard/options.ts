@@ -14,7 +14,8 @@ import type { Reporter } from './reporting/reporter.ts';
 import type { ValidatorUnit } from './unit/validator-unit.ts';
 import type { Loop } from './machine/watchdog.ts';
 
-export type RunStatus = Pick<UnitStatus, 'state' | 'runState' | 'run' | 'isRestartPending'>;
+export type RunStatus = Pick<UnitStatus, 'state' | 'runState' | 'run' | 'isRestartPending'> &
+  Partial<Pick<UnitStatus, 'invocation'>>;
 
 export interface GuardOptions {
   readonly config: GuardConfig;

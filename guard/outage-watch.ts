@@ -1,4 +1,4 @@
-import type { Driver } from '../chains/interface/node/driver.ts';
+import type { Driver, SigningClient } from '../chains/interface/node/driver.ts';
 import {
   createRunHistory,
   findGiveUpReason,
@@ -7,6 +7,7 @@ import {
   onAutomaticStart,
   onGuardStop,
   onLeaseConfirmed,
+  onRunAdopted,
   onSample,
   type ClientTraits,
   type GiveUpReason,
@@ -33,7 +34,7 @@ type LeaseState = 'confirmed' | 'unreadable' | 'given-up';
 
 interface OutageWatchOptions extends Pick<GuardOptions, 'config' | 'clock' | 'client'> {
   readonly traits: Pick<Driver, keyof ClientTraits | 'isDisconnected'>;
-  readonly gate: Pick<Gate, 'phase' | 'startClient' | 'reserveStart'>;
+  readonly gate: Pick<Gate, 'phase' | 'startClient' | 'reserveStart' | 'onRunAllowed'>;
   readonly giveUp: (message: string) => void;
 }
 
@@ -75,6 +76,14 @@ export class OutageWatch {
     this.#isHeldDown &&= term === this.#term;
     this.#term = term;
     this.#enter('confirmed');
+  }
+
+  /** The previous guard may have been cut off, so the rule applies from now until the first read. */
+  onAdopted({ term, run }: SigningClient): void {
+    if (this.#options.client === undefined) return;
+    this.#history = onRunAdopted(this.#createHistory(), run);
+    this.#term = term;
+    this.#enter('unreadable');
   }
 
   onReadFailed(): void {
@@ -133,11 +142,15 @@ export class OutageWatch {
   }
 
   #record(status: RunStatus): RunStatus | null {
-    const { runState: state, run, isRestartPending } = status;
+    const { clock, gate } = this.#options;
+    const { runState: state, run, invocation, isRestartPending } = status;
     if (state === null) return null;
-    this.#history = onSample(this.#history, { state, run }, this.#options.clock.monotonicMs());
+    this.#history = onSample(this.#history, { state, run }, clock.monotonicMs());
     if (isRestartPending) this.#history = onAutomaticStart(this.#history);
     this.#isHeldDown &&= state === 'stopped';
+    const isAllowed = findGiveUpReason(this.#history, clock.monotonicMs()) === null;
+    // Not `run`, because the next guard counts a container's restarts from zero.
+    if (isAllowed && state === 'running' && invocation) gate.onRunAllowed(invocation);
     return status;
   }
 

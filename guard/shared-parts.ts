@@ -62,6 +62,8 @@ let loggedWaiting = false;
  * systemd must end.
  */
 const onWaitingForTable = (watchdog: Watchdog): void => {
+  // A guard that has adopted its client runs its loops meanwhile, and must not hide one that hangs.
+  if (watchdog.hasLoops) return;
   watchdog.feed();
   if (!loggedWaiting)
     log('The table has not responded yet. This node gets no key and signs nothing until it does.');

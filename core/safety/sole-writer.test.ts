@@ -15,6 +15,7 @@ import {
   onReportRead,
   onSent,
   buildReportCondition,
+  mayKeepAdopted,
   meetsReportCondition,
   checkTakeover,
   type TakeoverInput,
@@ -381,5 +382,26 @@ describe('the writer state', () => {
     expect(hasLostRecord({ armedTerm: t(4), relinquished: { term: t(3), watermark } })).toBe(false);
     expect(hasLostRecord({ armedTerm: t(4) })).toBe(false);
     expect(hasLostRecord({})).toBe(false);
+  });
+});
+
+describe('a client that was adopted in term 3', () => {
+  const see = (changes: Partial<NodeReport> = {}): WriterState =>
+    seenAt(0, stored({ armedTerm: t(3), armed: false, ...changes }));
+  const givenUp = (term: number) => see({ relinquished: { term: t(term), watermark: null } });
+
+  test.each<[string, boolean, WriterState, object?]>([
+    ['nothing has been read', true, createWriterState(me), { ended: false }],
+    ['the report confirms it', true, see()],
+    ['an earlier term was given up', true, givenUp(2)],
+    ['this term was given up', false, givenUp(3)],
+    ['there is no report', false, seenAt(0, undefined)],
+    ['another term was declared', false, see({ armedTerm: t(4) })],
+    ['the term is armed', false, see({ armed: true })],
+    ['the writer may still run', false, see(), { ended: false }],
+    ['the table was restored', false, see(), { abandonedTerm: 3 }],
+    ['the report was rolled back', false, onRefused(see(), stored({ sequence: 1 }), at(0))],
+  ])('may go on if %s: %s', (_, expected, state, input) => {
+    expect(mayKeepAdopted(state, t(3), { ended: true, abandonedTerm: 0, ...input })).toBe(expected);
   });
 });

@@ -5,7 +5,12 @@ import { t } from '../../test/support/core.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { openSuccession, type SuccessionHost } from './succession.ts';
 
-const signing = { kind: 'signing', term: t(3), run: 'a' } as const;
+const signing = {
+  kind: 'signing',
+  term: t(3),
+  run: 'a',
+  floor: { kind: 'slot', slot: 7 },
+} as const;
 
 const createHost = (job = 'restart') => {
   const configFile = join(tempDirForTest('config-'), 'hub-1.json');
@@ -42,6 +47,13 @@ test.each<[string, object, Partial<SuccessionHost>, boolean]>([
     );
   },
 );
+
+test("an earlier release's record, which has no watermark, is inherited", async () => {
+  const { host } = createHost();
+  const earlier = { kind: 'signing', term: t(3), run: null } as const;
+  (await openSuccession(host)).record(earlier);
+  expect((await openSuccession(host)).inherited).toEqual(earlier);
+});
 
 test('a record that cannot be parsed stops the client', async () => {
   const { host } = createHost();

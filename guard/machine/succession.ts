@@ -8,6 +8,7 @@ import type { InheritedClient } from '../../chains/interface/node/driver.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { term } from '../../core/safety/ids.ts';
+import { watermark } from '../../core/safety/watermark.ts';
 
 /**
  * How a guard leaves its client to the next one: a file named `keyless` or `signing`, in a folder
@@ -28,7 +29,12 @@ const storedClient = z.object({
   settings: z.string(),
   client: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('keyless'), usedRun: z.string().nullish() }),
-    z.object({ kind: z.literal('signing'), term, run: z.string().nullable() }),
+    z.object({
+      kind: z.literal('signing'),
+      term,
+      run: z.string().nullable(),
+      floor: watermark.optional(),
+    }),
   ]),
 });
 

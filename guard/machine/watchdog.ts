@@ -52,6 +52,10 @@ export class Watchdog {
     this.#options = options;
   }
 
+  get hasLoops(): boolean {
+    return this.#lastBeatMs.size > 0;
+  }
+
   /**
    * Records an iteration of a loop, and feeds the watchdog unless another loop is late. A late loop
    * recovers with its next iteration, for example after the whole process was paused.

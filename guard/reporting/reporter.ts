@@ -10,6 +10,7 @@ import {
   waitSignalMs,
 } from '../../core/guard/takeover-wait.ts';
 import { digestSettings } from '../../core/guard/settings-digest.ts';
+import type { Term } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import {
   assumePromisesAtStart,
@@ -23,6 +24,7 @@ import {
   hasLostRecord,
   findLostTerm,
   createWriterState,
+  mayKeepAdopted,
   nextSequence,
   onAcknowledged,
   onRefused,
@@ -82,7 +84,7 @@ export interface ReporterOptions {
   readonly pause: (signal: AbortSignal) => Promise<void>;
   /** The timeout for a call that has no signal of its own. */
   readonly timeout: () => AbortSignal;
-  /** Identifies the table. Called once. */
+  /** Identifies the table. Called once, when the table has responded. */
   readonly home: () => Promise<HomeTable>;
   /** Reads the lease when this guard starts. */
   readonly readLease: (signal: AbortSignal) => Promise<Lease | undefined>;
@@ -126,6 +128,8 @@ export class Reporter {
   #home: HomeTable | null = null;
   /** This guard never opens the gate for a term up to this one. */
   #abandonedTerm = 0;
+  /** The term of an adopted client, until a report is acknowledged or the client is demoted. */
+  #adoptedTerm: Term | null = null;
   health: Health = { synced: false, height: null, distress: null };
   /** The guard's own refusal to open the gate. It is cleared when the gate next opens. */
   distress: Distress | null = null;
@@ -186,7 +190,7 @@ export class Reporter {
 
   /**
    * Returns why this guard is not the proven writer now, or null if it is. Only the proven writer
-   * may hold a term.
+   * may open or relinquish a term.
    */
   explainUnproven(): string | null {
     if (isProvenWriter(this.#state, this.#options.clock.monotonicMs(), this.#writerTiming))
@@ -219,15 +223,39 @@ export class Reporter {
   }
 
   #checkTakeover(): string | null {
+    // The first report may give up the term, which would prove a stop that has not happened.
+    if (this.#adoptedTerm !== null && !this.keepsAdopted) {
+      return `The client cannot go on signing in term ${this.#adoptedTerm}: this node's report does not confirm it.`;
+    }
     return checkTakeover(this.#state, this.#takeoverInput);
   }
 
-  /** Whether the first report would take over at once, in this unarmed term, and give up nothing. */
-  canContinue(term: number): boolean {
+  /**
+   * Relies on the previous guard's declaration for this term, until the table responds.
+   * @throws Error if this machine already shows that it no longer applies.
+   */
+  adopt(term: Term): void {
+    const { config, readHighestTerm } = this.#options;
+    if (config.onControlPlaneLoss !== 'hold') throw new Error('the policy is no longer hold');
+    // A fence command records its term before it stops anything, and may have been interrupted.
+    if (readHighestTerm() > term) throw new Error('a command has seen a newer term on this node');
+    this.#adoptedTerm = term;
+  }
+
+  /** True while an adopted client may sign although this guard is not the proven writer yet. */
+  get keepsAdopted(): boolean {
+    if (this.#adoptedTerm === null) return false;
+    const { memory } = this.#options;
     const report = this.lastReport;
-    if (report?.armedTerm !== term || !this.isUnarmed || !this.#hasPreviousEnded()) return false;
-    const record = this.#options.memory.find(report.writer);
-    return findLostTerm(report, record, this.#abandonedTerm).relinquished === undefined;
+    return mayKeepAdopted(this.#state, this.#adoptedTerm, {
+      ended: report !== undefined && hasEnded(report, memory.find(report.writer), memory),
+      abandonedTerm: this.#abandonedTerm,
+    });
+  }
+
+  /** Call this after verifying that the client cannot sign. */
+  onDemoted(): void {
+    this.#adoptedTerm = null;
   }
 
   /**
@@ -244,7 +272,7 @@ export class Reporter {
   }
 
   /**
-   * Reads the node's last report and the lease. The gate must not open before they are known, so
+   * Reads the node's last report and the lease. No term may be opened before they are known, so
    * this retries until the signal aborts.
    * @returns the highest term seen and the relinquished term, which bind this guard from now on.
    */
@@ -252,13 +280,14 @@ export class Reporter {
     signal: AbortSignal,
   ): Promise<Pick<NodeReport, 'floor' | 'relinquished'> | undefined> {
     const { read, readLease, pause, clock, config, readHighestTerm } = this.#options;
-    this.#home = await this.#options.home();
     for (;;) {
       try {
         const stored = await read(signal);
         // Read after the report, so that a lease that is older than the report must have been
         // restored.
         const lease = await readLease(signal);
+        // Asked during an outage, it would leave the table unidentified for this guard's lifetime.
+        this.#home = await this.#options.home();
         this.#leaseAtStart = lease;
         this.#state = onReportRead(this.#state, stored, clock.monotonicMs());
         const highestTermSeen = Math.max(stored?.floor ?? 0, readHighestTerm());
@@ -329,6 +358,7 @@ export class Reporter {
       return;
     }
     this.#state = onAcknowledged(this.#state, next, { ...this.#writerTiming, sentMs });
+    this.#adoptedTerm = null;
     if (takeover) this.#promises = assumePromisesAtStart(takeover, clock.monotonicMs());
     memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
     void this.#home?.commit();

@@ -62,10 +62,18 @@ export interface Declaration {
   readonly acknowledged: () => void;
 }
 
+export interface SigningClient {
+  readonly kind: 'signing';
+  readonly term: Term;
+  /** The last run that was allowed to sign. Null if it is unknown. */
+  readonly run: string | null;
+  /** The term's starting watermark. Earlier releases did not record it. */
+  readonly floor?: Watermark | undefined;
+}
+
 /** How the previous guard of this boot left a client that signs by itself. */
 export type InheritedClient =
-  | { readonly kind: 'keyless'; readonly usedRun?: Driver['usedRun'] }
-  | { readonly kind: 'signing'; readonly term: Term; readonly run: string | null };
+  { readonly kind: 'keyless'; readonly usedRun?: Driver['usedRun'] } | SigningClient;
 
 /** How the guard starts and stops signing for one kind of validator. */
 export interface Driver extends Partial<ClientTraits> {

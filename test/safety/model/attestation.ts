@@ -48,6 +48,7 @@ interface World {
   readonly hasKey: boolean;
   /** The guard has hung or ended, and the next has not started. */
   readonly isUnguarded: boolean;
+  readonly hasLostGuard: boolean;
   /** From then on birch signs. */
   readonly attested: Statement | null;
 }
@@ -145,17 +146,27 @@ const leaseChanges = (world: World): Change[] => {
   ];
 };
 
+/** Restarts of the guard multiply the states, so a world with one ends sooner. */
+const isInScope = ({ hasLostGuard, nowMs, run }: World): boolean =>
+  !hasLostGuard || (nowMs <= quickMs + tickMs && run < maxRuns);
+
 const guardChanges = (world: World, broken: AttestationBreak | null): Change[] => {
   const { machine, client, isUnguarded, hasKey, hasReadFailed } = world;
   const empty = createRunHistory(world.nowMs);
+  const recorded = { ...createRunHistory(monotonicMs(0)), run: world.history.run };
   const recordedRun = broken === 'unseen-run' ? null : world.history.run;
   const adopted = { ...onRunAdopted(empty, recordedRun), isAdopted: broken !== 'new-history' };
   return [
-    ['The guard hangs or ends.', hasKey && hasReadFailed, { isUnguarded: true }],
+    [
+      'The guard hangs or ends.',
+      hasKey && hasReadFailed,
+      { isUnguarded: true, hasLostGuard: true, history: recorded },
+    ],
     [
       'The next guard starts without AWS, and adopts a client that runs.',
       isUnguarded && machine === 'on',
-      { isUnguarded: false, hasKey: hasKey && client === 'running', history: adopted },
+      // The time for which a client has been down counts from its guard's start at the earliest.
+      { isUnguarded: false, downMs: 0, hasKey: hasKey && client === 'running', history: adopted },
     ],
   ];
 };
@@ -181,6 +192,7 @@ const signing: World = {
   hasReadFailed: false,
   hasKey: true,
   isUnguarded: false,
+  hasLostGuard: false,
   attested: null,
 };
 
@@ -198,7 +210,8 @@ export const attestationModel = (name: string, broken: AttestationBreak | null):
       .map(([description, , change]) => ({
         describe: () => description,
         to: watch({ ...world, ...change }, broken),
-      })),
+      }))
+      .filter(({ to }) => isInScope(to)),
   wrong: ({ attested, client, hasKey, isUnguarded }) =>
     attested !== null && client === 'running' && hasKey && !(isUnguarded && attested === 'down')
       ? 'amber signs beside birch.'

@@ -124,7 +124,7 @@ export const baseClone: CloneScope = {
 export const memoryClone: CloneScope = { ...baseClone, copy: 'memory', starts: 1, meetMs: 6 };
 
 /** Unarmed memory clones both sign until one hears from the table, however long that takes. */
-export const adoptionClone: CloneScope = { ...memoryClone, armed: false, starts: 3, reports: 4 };
+export const adoptionClone: CloneScope = { ...memoryClone, armed: false, starts: 3 };
 
 export const rebootClone: CloneScope = {
   ...baseClone,

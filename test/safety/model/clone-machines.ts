@@ -47,10 +47,11 @@ const copySteps = (world: CloneWorld, scope: CloneScope): Steps => {
   if (scope.copy === 'memory') {
     // A new guard signs only after a second report, its declaration, and only one clone gets that far.
     if (first.guard?.state.mode === 'new' && !first.isUnguarded) return [];
+    const clonedAdopter = first.guard?.state.mode === 'new' ? first.guard.state.me : null;
     return [
       {
         describe: () => 'The machine is set going a second time, from its memory as it is now.',
-        to: { ...withMachine(world, 1, copy), apartMs: 0, common },
+        to: { ...withMachine(world, 1, copy), apartMs: 0, common, clonedAdopter },
       },
     ];
   }

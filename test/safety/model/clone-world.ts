@@ -77,6 +77,8 @@ export interface CloneWorld {
   readonly late: readonly SentReport[];
   /** The last sequence numbers that were acknowledged and sent before the clone was made. */
   readonly common: Pick<WriterRecord, 'acked' | 'sent'>;
+  /** The guard that was cloned after an adoption, and before its first acknowledged report. */
+  readonly clonedAdopter: string | null;
   /** The lease has a proof that the node is fenced. */
   readonly fenced: boolean;
   /** The guard in a hibernation image of the first machine. */

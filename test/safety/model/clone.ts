@@ -173,9 +173,10 @@ const acknowledge = (
     isUnguarded: false,
   });
   // The first report of a memory clone falls within the time in which both may sign.
+  const isClonedTakeover = guard.state.mode === 'new' && state.me === world.clonedAdopter;
   const hasDiverged =
     scope.copy === 'memory'
-      ? (report.after ?? 0) > world.common.acked
+      ? (report.after ?? 0) > world.common.acked && !isClonedTakeover
       : report.sequence > world.common.sent;
   return report.relinquished === undefined && hasDiverged
     ? withMachine(next, 1 - index, { behind: true })
@@ -367,6 +368,7 @@ const createWorld = (scope: CloneScope): CloneWorld => {
     ],
     late: [],
     common: { acked: 0, sent: 0 },
+    clonedAdopter: null,
     fenced: false,
     hibernated: null,
     starts: 1,
@@ -394,12 +396,24 @@ export const cloneModel = (name: string, scope: CloneScope): Model<CloneWorld> =
       ? 'The machine and its copy can both sign.'
       : null;
   },
-  encode: ({ item, machines, late, common, fenced, hibernated, starts, boots, apartMs }) =>
+  encode: ({
+    item,
+    machines,
+    late,
+    common,
+    clonedAdopter,
+    fenced,
+    hibernated,
+    starts,
+    boots,
+    apartMs,
+  }) =>
     [
       encodeReport(item),
       machines.map(encodeMachine).join('|'),
       late.map(encodeWrite).join('+'),
       scope.copy === 'memory' ? common.acked : common.sent,
+      clonedAdopter?.[0],
       fenced,
       hibernated ? encodeGuard(hibernated) : '',
       starts,

@@ -88,6 +88,7 @@ class TestDriver implements Driver {
   readonly log: string[] = [];
   activations: Omit<Activation, 'key'>[] = [];
   resumptions: boolean[] = [];
+  readonly adoptedFloors: Watermark[] = [];
   handed: Handover | null = null;
   expected: number | null = null;
   mark: Watermark | null = { kind: 'consensus', height: 50, round: 0, step: 3 };
@@ -106,6 +107,9 @@ class TestDriver implements Driver {
   }
   inherit({ kind }: InheritedClient): void {
     this.open = kind === 'signing';
+  }
+  onAdopted(floor: Watermark): void {
+    this.adoptedFloors.push(floor);
   }
   async activate({ floor, term, handover, isResumed }: Activation): Promise<void> {
     this.resumptions.push(isResumed === true);

@@ -62,7 +62,9 @@ export const clientBugs: readonly Bug[] = [
     name: 'cut-off-guard-keeps-its-key',
     story:
       'A guard that cannot read the lease keeps its key for a client that an operator has stopped and attested.',
-    edits: [edit('guard/outage-watch.ts', "this.#enter('unreadable')", "this.#enter('confirmed')")],
+    edits: [
+      edit('guard/outage-watch.ts', ") this.#enter('unreadable')", ") this.#enter('confirmed')"),
+    ],
     catchers: [sim('--driver', 'systemd', '--seed', '27'), sim('--driver', 'near', '--seed', '46')],
   },
   {

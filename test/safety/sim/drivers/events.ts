@@ -37,6 +37,11 @@ export const firstStart: ClientEvent = {
   begin: () => undefined,
 };
 
+export const guardEnds: readonly ClientEvent[] = [
+  { id: 'guard-restart', title: 'Guard restart', begin: (machine) => machine.restartGuard() },
+  { id: 'guard-crash', title: 'Guard crash', begin: (machine) => machine.killGuard() },
+];
+
 const events: readonly ClientEvent[] = [
   firstStart,
   {
@@ -58,8 +63,7 @@ const events: readonly ClientEvent[] = [
       deployment.after(hangMs);
     },
   },
-  { id: 'guard-restart', title: 'Guard restart', begin: (machine) => machine.restartGuard() },
-  { id: 'guard-crash', title: 'Guard crash', begin: (machine) => machine.killGuard() },
+  ...guardEnds,
   {
     id: 'reboot',
     title: 'Orderly reboot',

@@ -4,7 +4,7 @@ import { Prng } from '../prng.ts';
 import type { Switches } from '../world.ts';
 import type { AttesterKind } from './attesters.ts';
 import type { Pace } from './client-process.ts';
-import { firstStart, listEvents, type ClientEvent } from './events.ts';
+import { firstStart, guardEnds, listEvents, type ClientEvent } from './events.ts';
 import { awsFaults, isolation, lastingFaults, machineLoss, quickCommands } from './faults.ts';
 import type { HostingKind } from './hosting.ts';
 import type { DriverModel } from './network.ts';
@@ -108,7 +108,16 @@ const drawUnreachableHolder = (random: Prng, setup: Setup): Step[] => [
   },
 ];
 
-/** Up to four events and faults, which may overlap, with a client of any speed. */
+/** Independent draws would seldom restart a guard during a fault of AWS. */
+const addGuardEnd = (random: Prng, steps: readonly Step[]): readonly Step[] => {
+  const outage = steps.findIndex(({ event }) => event === isolation || awsFaults.includes(event));
+  if (outage < 0 || !random.chance(0.4)) return steps;
+  const afterMs = random.between(0, random.pick([1_000, 20_000]));
+  const step: Step = { event: random.pick(guardEnds), target: 'holder', afterMs };
+  return steps.toSpliced(outage + 1 + random.int(2), 0, step);
+};
+
+/** Up to five events and faults, which may overlap, with a client of any speed. */
 export const drawPlan = (model: DriverModel, seed: number): Plan => {
   const random = new Prng(seed + getPlanStream(model) * 2 ** 32);
   const pace = drawPace(random, model);
@@ -129,5 +138,5 @@ export const drawPlan = (model: DriverModel, seed: number): Plan => {
     { weight: 1, attester: 'absent' },
   ] as const);
   const policy = random.chance(0.25) ? 'stop' : 'hold';
-  return { model, seed, setup, policy, hosting, attester, pace, steps };
+  return { model, seed, setup, policy, hosting, attester, pace, steps: addGuardEnd(random, steps) };
 };

@@ -100,7 +100,9 @@ export const tryClientEnds = async (
   await endForGood('SIGTERM');
   // Each of these two must be a first crash, so a new guard forgets the one before.
   await endForGood('a stop of a failed unit');
-  await amber.must(`systemctl restart ${guardUnit}; sleep 3`, limitMs);
+  await amber.must(`systemctl restart ${guardUnit}`, limitMs);
+  // It fetches the key at the read after its first report.
+  await sleep(patienceMs);
   await amber.waitForSignature();
   await restartOnce(crash);
   await endForGood('a stop in a crash loop');

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { cutPort } from '../net.ts';
 import type { sites } from './cases.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { paths, unit, validator, type Site } from './site.ts';
@@ -104,6 +105,17 @@ export const tryGuardRestarts = async (options: RestartOptions): Promise<string[
   await check('an upgrade', isKept, () => amber.installGuard());
   await check('a rollback', isKept, () => amber.runInstaller('--rollback'));
   await check('a crash', survives === 'every restart', () => amber.must(kill));
+
+  if (options.policy === 'hold') {
+    const table = options.controlPlane.getEnvironment('amber')['AWS_ENDPOINT_URL_DYNAMODB'] ?? '';
+    cutPort('amber', new URL(table).port);
+    await check('a restart without AWS', true, () =>
+      amber.must(`systemctl restart ${guardUnit}`, limitMs),
+    );
+    // This outlasts the guard's watchdog, and the wait of after-guard.sh.
+    await check('a crash without AWS', true, () => amber.must(kill).then(() => sleep(35_000)));
+    amber.heal();
+  }
 
   if (options.hasSlowStart) {
     const slowOnce = '/run/systemd/system/baton-guard@.service.d';
