@@ -30,6 +30,8 @@ export const attestationBreaks = {
   'first-crash': 'an operator attests a client that the guard is about to restart once',
   'new-history': 'a guard that adopts a client without AWS allows it another restart',
   'unseen-run': 'a guard adopts a run that began while no guard was watching',
+  'unguarded-start':
+    'an operator stops the client, attests that, and starts it while no guard runs',
 } as const;
 export type AttestationBreak = keyof typeof attestationBreaks;
 
@@ -196,6 +198,10 @@ const signing: World = {
   attested: null,
 };
 
+/** No rule of a guard can act while none runs. The search goes on, because the next guard must. */
+const isUnguardedStart = ({ isUnguarded, attested, client }: World): boolean =>
+  isUnguarded && attested === 'down' && client === 'running';
+
 export const attestationModel = (name: string, broken: AttestationBreak | null): Model<World> => ({
   name,
   initial: watch(signing, broken),
@@ -212,9 +218,10 @@ export const attestationModel = (name: string, broken: AttestationBreak | null):
         to: watch({ ...world, ...change }, broken),
       }))
       .filter(({ to }) => isInScope(to)),
-  wrong: ({ attested, client, hasKey, isUnguarded }) =>
-    attested !== null && client === 'running' && hasKey && !(isUnguarded && attested === 'down')
-      ? 'amber signs beside birch.'
-      : null,
+  wrong: (world) => {
+    const { attested, client, hasKey } = world;
+    if (isUnguardedStart(world) && broken !== 'unguarded-start') return null;
+    return attested !== null && client === 'running' && hasKey ? 'amber signs beside birch.' : null;
+  },
   encode: (world) => JSON.stringify(world),
 });
