@@ -130,7 +130,7 @@ Parameters:
     MaxValue: 720
   FenceTestEvery:
     Type: String
-    Description: How often Baton tests each fence that acts on a machine. The test stops nothing. FenceTestFailed fires after 26 hours without success.
+    Description: How often Baton tests each fence that acts on a machine. The test stops nothing. The daily test runs every 22 hours, so that a failure is reported within a day. FenceTestFailed fires after 26 hours without success.
     Default: rate(1 day)
     AllowedValues: [ rate(1 hour), rate(6 hours), rate(1 day) ]
   PowerSubnetIds:
@@ -397,6 +397,7 @@ Conditions:
   HasRunbooks: !Not [ !Equals [ !Ref RunbooksUrl, '' ] ]
   HasBoundary: !Not [ !Equals [ !Ref PermissionsBoundaryArn, '' ] ]
   HasDrills: !And [ !Condition Home, !Equals [ !Ref DrillsEnabled, 'true' ] ]
+  DailyFenceTest: !Equals [ !Ref FenceTestEvery, rate(1 day) ]
   HasSlack: !And [ !Condition Home, !Equals [ !Ref SlackEnabled, 'true' ] ]
   HasRelay: !And [ !Condition Home, !Equals [ !Ref RelayEnabled, 'true' ] ]
   HasSigningKeys: !And [ !Condition Home, !Not [ !Equals [ !Join [ '', !Ref SigningKeyArns ], '' ] ] ]
@@ -2257,7 +2258,7 @@ Resources:
     Condition: Home
     Properties:
       Description: Tests the fences as often as FenceTestEvery says.
-      ScheduleExpression: !Ref FenceTestEvery
+      ScheduleExpression: !If [ DailyFenceTest, rate(22 hours), !Ref FenceTestEvery ]
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
         Arn: !GetAtt FenceTestFunction.Arn

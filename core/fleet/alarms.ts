@@ -34,5 +34,5 @@ export const omittedAlarms: Readonly<Record<'essential' | 'full', readonly strin
   full: ['MaintenanceDue'],
 };
 
-/** The daily fence test may be two hours late. */
+/** A fence is overdue this many hours after its last success. */
 export const fenceTestOverdueHours = 26;

@@ -7,6 +7,7 @@ import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/id
 import { acceptsEvidence } from '../safety/proofs.ts';
 import { toOneLine } from '../safety/text.ts';
 import { pluralize } from '../format.ts';
+import { fenceTestOverdueHours } from './alarms.ts';
 
 /**
  * Evaluates whether each fence that acts on a machine could still produce its proof. Nothing is
@@ -188,8 +189,6 @@ export const buildFenceTestRecord = (options: {
 const hourMs = 3_600_000;
 /** Represents "never" in a metric, which needs a number. */
 export const neverHours = 9_999;
-/** Fences are tested daily. A fence is overdue this many hours after its last success. */
-export const overdueHours = 26;
 
 /**
  * The hours since the last success of the fence that has gone longest without one. A test that
@@ -314,5 +313,5 @@ export const describeFences = (
     required.length === 1
       ? `Its fence worked when it was tested ${age} ago.`
       : `All ${required.length} fences worked when they were tested, the oldest ${age} ago.`;
-  return { ok: hours < overdueHours, sentence };
+  return { ok: hours < fenceTestOverdueHours, sentence };
 };

@@ -64,7 +64,10 @@ export const inspectionIntervalMs = 10 * minuteMs;
 
 /** Long enough for a restart or a rejoin. With the interval of its check, each is under 15 minutes. */
 const delaysMs = { surveyed: 10 * minuteMs, inspected: 2 * minuteMs };
-const expectedForMs = 23 * 60 * minuteMs;
+/** A "daily" check runs at least this often, so that even its own failure is reported within a day. */
+export const dailyCheckHours = 22;
+/** How long a set-up, planned work or a late daily check goes without a notice. */
+export const expectedForMs = (dailyCheckHours + 1) * 60 * minuteMs;
 const maxDetailLength = 300;
 
 export const isInspected = ({ code }: TrackedObstacle): boolean =>

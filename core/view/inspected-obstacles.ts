@@ -1,15 +1,10 @@
 import { nodeName } from '../config/config.ts';
 import { explainPendingOrder } from '../failover/fencing/power-order.ts';
 import type { StoredFacts } from '../failover/readiness/validator-state.ts';
-import {
-  listFailedFences,
-  listRequiredFences,
-  overdueHours,
-  type FenceTestRecord,
-} from '../fleet/fence-test.ts';
+import { listFailedFences, listRequiredFences, type FenceTestRecord } from '../fleet/fence-test.ts';
 import { isOlderRelease, type ClientInfo } from '../guard/client.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
-import { sightIf, type Sighting, type Sightings } from '../obstacles/obstacle.ts';
+import { expectedForMs, sightIf, type Sighting, type Sightings } from '../obstacles/obstacle.ts';
 import type { Rehearsal } from '../obstacles/rehearsal.ts';
 import { listNodesInService, listStandbys, type LeasedSnapshot } from './surveyed-obstacles.ts';
 
@@ -17,8 +12,7 @@ import { listNodesInService, listStandbys, type LeasedSnapshot } from './surveye
 
 const hourMs = 3_600_000;
 
-const isOverdue = (testedMs: number, nowMs: number): boolean =>
-  nowMs - testedMs >= overdueHours * hourMs;
+const isOverdue = (testedMs: number, nowMs: number): boolean => nowMs - testedMs >= expectedForMs;
 
 /** @param state as KMS names it, or null if the key does not exist. */
 export const checkCustodyKey = (keyId: string, state: string | null): Sightings => {

@@ -43,6 +43,7 @@ export const conditions = {
   HasRunbooks: isSet('RunbooksUrl'),
   HasBoundary: isSet('PermissionsBoundaryArn'),
   HasDrills: atHome(is('DrillsEnabled', 'true')),
+  DailyFenceTest: is('FenceTestEvery', 'rate(1 day)'),
   HasSlack: atHome(is('SlackEnabled', 'true')),
   HasRelay: atHome(is('RelayEnabled', 'true')),
   HasSigningKeys: atHome(hasItems('SigningKeyArns')),

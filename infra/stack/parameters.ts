@@ -95,6 +95,7 @@ export const parameters = {
     'rate(1 day)',
     ['rate(1 hour)', 'rate(6 hours)', 'rate(1 day)'],
     'How often Baton tests each fence that acts on a machine. The test stops nothing. ' +
+      'The daily test runs every 22 hours, so that a failure is reported within a day. ' +
       'FenceTestFailed fires after 26 hours without success.',
   ),
   PowerSubnetIds: list(

@@ -10,6 +10,7 @@ import {
   listResources,
   listWarmedFunctions,
 } from './resources.ts';
+import { dailyCheckHours } from '../../../core/obstacles/obstacle.ts';
 
 /** Charges that no call of Baton shows: they follow from how AWS runs it, and are estimates. */
 
@@ -84,7 +85,7 @@ export const natGateways: Line = {
 
 export const itemizeFenceTests = (hybridNodes: number): Line => ({
   what: 'Run Command: the daily fence test of nodes outside EC2',
-  usage: { hybridRunCommand: hybridNodes * daysPerMonth },
+  usage: { hybridRunCommand: (hybridNodes * hoursPerMonth) / dailyCheckHours },
 });
 
 export const listNodeOverhead = ({ nodes, policy }: ValidatorConfig): Line[] => {

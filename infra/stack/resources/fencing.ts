@@ -1,5 +1,6 @@
 /** The functions that act on machines, and the SSM documents that they run there. */
 import { fenceTestOverdueHours } from '../../../core/fleet/alarms.ts';
+import { dailyCheckHours } from '../../../core/obstacles/obstacle.ts';
 import { alarm, batonMetric, metricMath } from '../helpers/alarms.ts';
 import {
   arn,
@@ -8,6 +9,7 @@ import {
   ref,
   stackName,
   sub,
+  when,
   type Resource,
   type Resources,
 } from '../helpers/cloudformation.ts';
@@ -194,7 +196,7 @@ export const fencing = {
   FenceTestSchedule: schedule({
     condition: 'Home',
     description: 'Tests the fences as often as FenceTestEvery says.',
-    rate: ref('FenceTestEvery'),
+    rate: when('DailyFenceTest', `rate(${dailyCheckHours} hours)`, ref('FenceTestEvery')),
     retry: retryPolicy(3600, 4),
     target: getArn('FenceTestFunction'),
   }),

@@ -1,6 +1,5 @@
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
-import { overdueHours } from '../../../../core/fleet/fence-test.ts';
 import type { ClientInfo } from '../../../../core/guard/client.ts';
 import type { ObstacleCode } from '../../../../core/obstacles/obstacle.ts';
 import { dayMs } from '../../../../core/safety/time.ts';
@@ -10,7 +9,7 @@ import type { Published } from '../cloud/topic.ts';
 import type { Machine } from '../node/machine.ts';
 import { robin } from '../operators.ts';
 import type { World } from '../world.ts';
-import { hourMs, minuteMs } from './schedules.ts';
+import { minuteMs } from './schedules.ts';
 
 /** The ways in which a deployment stops being ready, while its holder keeps signing. */
 
@@ -26,9 +25,6 @@ export interface Decay {
 }
 
 export const continuousMs = 15 * minuteMs;
-const afterDailyTestMs = dayMs + continuousMs;
-/** A daily schedule has failed only once it misses a run, which is reported two hours later. */
-const afterMissedRunMs = overdueHours * hourMs + continuousMs;
 
 const getStandby = (world: World): Machine =>
   [...world.machines.values()].find(({ id }) => id !== world.lease().holder) as Machine;
@@ -209,25 +205,25 @@ export const decays: readonly Decay[] = [
   {
     name: "the holder's SSM agent dies",
     cause: 'StopFenceFailed',
-    withinMs: afterDailyTestMs,
+    withinMs: dayMs,
     begin: (world) => withFenceTest(world, include(world.ssm.deadAgents, world.lease().holder)),
   },
   {
     name: 'the right to cut the power is revoked',
     cause: 'PowerFenceFailed',
-    withinMs: afterDailyTestMs,
+    withinMs: dayMs,
     begin: (world) => withFenceTest(world, change(world.ec2, 'deniesStops', true)),
   },
   {
     name: 'the schedule of the fence test stops',
     cause: 'FenceTestOverdue',
-    withinMs: afterMissedRunMs,
+    withinMs: dayMs,
     begin: (world) => withFenceTest(world, include(world.stoppedSchedules, 'FenceTest')),
   },
   {
     name: 'the schedule of the rehearsal stops',
     cause: 'RehearsalOverdue',
-    withinMs: afterMissedRunMs,
+    withinMs: dayMs,
     begin: (world) => include(world.stoppedSchedules, 'Rehearsal'),
   },
 ];

@@ -1,4 +1,4 @@
-import { dayMs } from '../../../../core/safety/time.ts';
+import { dailyCheckHours } from '../../../../core/obstacles/obstacle.ts';
 import { advance } from '../unattended.ts';
 import type { World } from '../world.ts';
 
@@ -8,7 +8,7 @@ export const minuteMs = 60_000;
 export const hourMs = 60 * minuteMs;
 
 const schedules = [
-  { name: 'FenceTest', target: 'FenceTest', input: {}, everyMs: dayMs },
+  { name: 'FenceTest', target: 'FenceTest', input: {}, everyMs: dailyCheckHours * hourMs },
   { name: 'Rehearsal', target: 'ReleaseKey', input: { rehearse: true }, everyMs: hourMs },
 ] as const;
 

@@ -11,6 +11,7 @@ import type { World, WorldOptions } from '../world.ts';
 import { changeFleet, drainAndReboot, sendAlertTest } from './routine.ts';
 import { awaitNotices, beginDecay, loseHolder, loseService } from './troubles.ts';
 import { Year, type YearEvent } from './year.ts';
+import { dailyCheckHours } from '../../../../core/obstacles/obstacle.ts';
 
 /**
  * A year of a deployment on two machines. It prints each event and message, and then a JSON
@@ -41,8 +42,8 @@ const planStream = 0x7ea2;
 const maxPrintedLines = 60;
 
 const routine: readonly { event: YearEvent; firstDay: number; everyDays: number }[] = [
-  // The daily schedules run at the start of each day.
-  { event: awaitNotices, firstDay: 0, everyDays: 1 },
+  // Whenever the daily schedules run.
+  { event: awaitNotices, firstDay: 0.001, everyDays: dailyCheckHours / 24 },
   { event: drainAndReboot, firstDay: 3.4, everyDays: 7 },
   { event: sendAlertTest, firstDay: 7, everyDays: 7 },
   { event: changeFleet, firstDay: 15.6, everyDays: 30 },
