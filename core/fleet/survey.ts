@@ -296,6 +296,25 @@ export const evaluateValidator = (
 /** With fewer signers than this, one more failure stops the validator. */
 const minSigners = 2;
 
+interface MemberFacts {
+  readonly reports: ReportSnapshot;
+  readonly silent: readonly NodeId[];
+  readonly excluded: ExcludedNodes;
+}
+
+/** The members that should sign but do not. Empty while enough others do. */
+export const listMissingMembers = (
+  config: ValidatorConfig,
+  { reports, silent, excluded }: MemberFacts,
+): NodeId[] => {
+  const nodes = config.nodes.map(({ id }) => id);
+  const signing = nodes.filter((id) => !silent.includes(id) && reports[id]?.signing === true);
+  const inService = nodes.filter((id) => !excluded[id]);
+  if (inService.length === 0) return signing.length > 0 ? [] : nodes;
+  if (signing.length >= Math.min(minSigners, inService.length)) return [];
+  return inService.filter((id) => !signing.includes(id));
+};
+
 /** The distress of the first member that reports any. */
 const findMemberDistress = (
   config: ValidatorConfig,
@@ -323,13 +342,12 @@ export const evaluateActiveActive = (
   const nodes = config.nodes.map(({ id }) => id);
   const silent = findSilentNodes(nodes, listAllSnapshots(surveyed));
   const last = polls.at(-1);
-  const signing = nodes.filter((id) => !silent.includes(id) && last?.[id]?.signing === true);
   const drained = nodes.filter((id) => excluded[id]);
-  const expected = drained.length === 0 ? minSigners : Math.max(1, nodes.length - drained.length);
   return {
     ...base,
     guardsSilent: silent.filter((id) => !drained.includes(id)),
-    standbyNotReady: signing.length < Math.min(minSigners, expected),
+    standbyNotReady:
+      listMissingMembers(config, { reports: last ?? {}, silent, excluded }).length > 0,
     needsPerson: findMemberDistress(config, last, [...silent, ...drained]),
   };
 };

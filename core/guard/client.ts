@@ -3,10 +3,12 @@ import { toOneLine } from '../safety/text.ts';
 
 const line = (maxLength: number): z.ZodString => z.string().overwrite(toOneLine).max(maxLength);
 
+const maxVersionLength = 40;
+
 /** The chain's client on a node, as its guard sees it. */
 export const clientInfo = z.strictObject({
   /** Null if the client does not respond. */
-  release: z.strictObject({ name: line(40), version: line(40) }).nullable(),
+  release: z.strictObject({ name: line(40), version: line(maxVersionLength) }).nullable(),
   /** A client setting that would stop a standby. Absent if the chain's clients have none. */
   setting: z
     .strictObject({
@@ -51,9 +53,23 @@ export const findTestedRelease = (
 
 type Release = NonNullable<ClientInfo['release']>;
 
+const appSeparator = ' with app ';
+
+const findNumbers = (version: string): string | undefined => /\d+(\.\d+)+/.exec(version)?.[0];
+
+/** Both versions share one field, because earlier releases reject an item with another. */
+export const addAppVersion = (version: string, appVersion: string): string => {
+  const numbers = findNumbers(appVersion);
+  const joined = `${version}${appSeparator}${numbers}`;
+  return numbers === undefined || joined.length > maxVersionLength ? version : joined;
+};
+
 /** Different clients cannot be compared, and neither can builds of one version. */
 export const isOlderRelease = (release: Release, other: Release): boolean => {
-  const [own, others] = [release, other].map(({ version }) => /\d+(\.\d+)+/.exec(version)?.[0]);
-  if (!own || !others || release.name.toLowerCase() !== other.name.toLowerCase()) return false;
-  return own.localeCompare(others, 'en', { numeric: true }) < 0;
+  if (release.name.toLowerCase() !== other.name.toLowerCase()) return false;
+  const others = other.version.split(appSeparator).map(findNumbers);
+  return release.version.split(appSeparator).some((part, index) => {
+    const [own, newer] = [findNumbers(part), others[index]];
+    return own && newer && own.localeCompare(newer, 'en', { numeric: true }) < 0;
+  });
 };

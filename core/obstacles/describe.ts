@@ -48,6 +48,7 @@ const wordings: Readonly<Record<ObstacleCode, (subject: Subject) => Wording>> = 
     command: `baton doctor ${validator} --vault`,
     blocks: true,
   }),
+  ConfigUnsound: () => ({ cause: 'its stored configuration fails a check', blocks: false }),
   RehearsalOverdue: () => ({
     cause: "the daily rehearsal of the key's release has not run",
     blocks: false,
@@ -107,6 +108,7 @@ const wordings: Readonly<Record<ObstacleCode, (subject: Subject) => Wording>> = 
     runbook: 'NeedsPerson',
   }),
   StandbyNotReady: ({ node }) => ({ cause: `the standby ${node} is not ready`, blocks: true }),
+  MemberNotSigning: ({ node }) => ({ cause: `the member ${node} does not sign`, blocks: true }),
   GuardUnarmed: ({ validator, node }) => ({
     cause: `the guard of ${node} is not armed`,
     command: `baton node add --all --validator ${validator}`,

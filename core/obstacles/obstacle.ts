@@ -12,6 +12,7 @@ const surveyedCodes = [
   'VantagesLost',
   'OwnKey',
   'StandbyNotReady',
+  'MemberNotSigning',
   'GuardUnarmed',
   'NoProof',
 ] as const;
@@ -21,6 +22,7 @@ const inspectedCodes = [
   'CustodyKeyDeleted',
   'CustodyKeyDisabled',
   'ReleaseRefused',
+  'ConfigUnsound',
   'RehearsalOverdue',
   'StopFenceFailed',
   'PowerFenceFailed',

@@ -37,6 +37,7 @@ export const checkRehearsal = (
   const hasSpare = refused.length < targets.length;
   return {
     RehearsalOverdue: sightIf(isOverdue(last.atMs, snapshot.atMs)),
+    ConfigUnsound: last.configProblem === null ? [] : [{ detail: last.configProblem }],
     ReleaseRefused: refused.map(({ id, name }) => ({
       node: name,
       detail: findReason(id),

@@ -21,6 +21,7 @@ const predictedCodes: readonly ObstacleCode[] = [
   'Paused',
   'OwnKey',
   'StandbyNotReady',
+  'MemberNotSigning',
   'NoProof',
 ];
 

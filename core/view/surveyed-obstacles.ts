@@ -2,12 +2,12 @@ import { nodeName, type NodeConfig, type ValidatorConfig } from '../config/confi
 import { awaitsHandOver, findReleaseObstacle } from '../failover/readiness/own-key.ts';
 import { canProve, predictEvidence, uncheckedFences } from '../failover/readiness/proof-outlook.ts';
 import { getReadiness, moveKinds } from '../failover/readiness/standby.ts';
-import { isUnarmed } from '../fleet/survey.ts';
+import { isUnarmed, listMissingMembers } from '../fleet/survey.ts';
 import type { Lease } from '../safety/lease.ts';
 import { toValidatorState } from './nodes.ts';
 import { describePause } from './pause.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
-import { sightIf, type Sighting, type Sightings } from '../obstacles/obstacle.ts';
+import { expectedForMs, sightIf, type Sighting, type Sightings } from '../obstacles/obstacle.ts';
 
 /**
  * The obstacles that a validator's snapshot shows. Assess stops at its first refusal. This applies
@@ -22,9 +22,13 @@ export type LeasedSnapshot = ValidatorSnapshot & {
 export const isLeased = (snapshot: ValidatorSnapshot): snapshot is LeasedSnapshot =>
   snapshot.config?.custody === 'release' && snapshot.lease !== undefined;
 
-/** During a pause or a move, nodes are expected to be down. */
-export const canJudgeNodes = ({ pause, running, drains }: LeasedSnapshot): boolean =>
-  !pause && running.length === 0 && drains !== null;
+/** A pause announces work on the nodes. One that has been forgotten must not hide their faults. */
+const isUnderMaintenance = ({ pause, atMs }: ValidatorSnapshot): boolean =>
+  pause !== undefined && atMs - pause.atMs < expectedForMs;
+
+/** During maintenance or a move, nodes are expected to be down. */
+export const canJudgeNodes = (snapshot: ValidatorSnapshot): boolean =>
+  !isUnderMaintenance(snapshot) && snapshot.running.length === 0 && snapshot.drains !== null;
 
 /** A drain has a reminder of its own. */
 export const listNodesInService = ({ config, lease, drains }: LeasedSnapshot): NodeConfig[] =>
@@ -76,18 +80,32 @@ const checkVantages = ({ config, verdict, dutyHealth }: LeasedSnapshot): Sightin
   return sightIf(isShort, { detail: `repair or replace ${down.join(', ')}` });
 };
 
-export const checkSnapshot = (
-  snapshot: LeasedSnapshot,
-  { dryRun }: { readonly dryRun: boolean },
-): Sightings => {
-  const { frozen, pause, history, watchAlive } = snapshot;
+/** An active-active validator fails over by having another member that signs already. */
+const checkMembers = (snapshot: ValidatorSnapshot, config: ValidatorConfig): Sighting[] => {
+  const { reports, silent } = toValidatorState(snapshot, config);
+  const missing = listMissingMembers(config, { reports, silent, excluded: snapshot.drains ?? {} });
+  return missing.map((id) => ({ node: nodeName(config, id), isExpected: !reports[id] }));
+};
+
+const checkFailover = (snapshot: LeasedSnapshot, dryRun: boolean): Sightings => {
+  const { frozen, history, watchAlive } = snapshot;
   return {
     FleetFrozen: sightIf(frozen !== null, { detail: frozen?.sentence }),
     // A set-up ends the dry run just before its first move.
     DryRun: sightIf(dryRun, { isExpected: history.length === 0 }),
-    Paused: pause ? [{ detail: describePause(pause), isExpected: true }] : [],
+    Paused: snapshot.pause ? [{ detail: describePause(snapshot.pause), isExpected: true }] : [],
     ...(watchAlive !== null && { WatchStopped: sightIf(!watchAlive) }),
-    ...(watchAlive && !pause && { VantagesLost: checkVantages(snapshot) }),
+    ...(watchAlive && !isUnderMaintenance(snapshot) && { VantagesLost: checkVantages(snapshot) }),
     ...(canJudgeNodes(snapshot) && checkNodes(snapshot)),
   };
+};
+
+export const checkSnapshot = (
+  snapshot: ValidatorSnapshot,
+  { dryRun }: { readonly dryRun: boolean },
+): Sightings => {
+  if (isLeased(snapshot)) return checkFailover(snapshot, dryRun);
+  const { config } = snapshot;
+  if (config?.custody !== 'gate' || !canJudgeNodes(snapshot)) return {};
+  return { MemberNotSigning: checkMembers(snapshot, config) };
 };

@@ -1,8 +1,13 @@
 import { isKeyUnusable, isKmsOutage } from '../../adapters/aws/kms/keys.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import { registry } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
-import { isRehearsalDue, type Rehearsal } from '../../core/obstacles/rehearsal.ts';
+import {
+  findConfigProblem,
+  isRehearsalDue,
+  type Rehearsal,
+} from '../../core/obstacles/rehearsal.ts';
 import { nextTerm, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs } from '../../core/safety/time.ts';
 import type { rehearse as contract } from '../contract.ts';
@@ -55,7 +60,8 @@ const rehearseValidator = async (
       refusals.push({ node: node.id, reason });
     }
   }
-  await records.journal.writeRehearsal(validator, { atMs, configHash, refusals }, signal);
+  const result = { atMs, configHash, configProblem: findConfigProblem(config, registry), refusals };
+  await records.journal.writeRehearsal(validator, result, signal);
   return true;
 };
 

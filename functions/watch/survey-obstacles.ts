@@ -3,7 +3,7 @@ import { networkLabel } from '../../core/config/networks.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { findDueNotices, findResolutions, type Affected } from '../../core/obstacles/notices.ts';
 import { isInspectionDue, trackObstacles } from '../../core/obstacles/obstacle.ts';
-import { checkSnapshot, isLeased } from '../../core/view/surveyed-obstacles.ts';
+import { checkSnapshot } from '../../core/view/surveyed-obstacles.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -42,7 +42,7 @@ export const reportObstacles = async (
   const seen = await mapConcurrently(snapshots, validatorsPerBatch, async (snapshot) => {
     const { validator, atMs, obstacles: known = [] } = snapshot;
     const note = after.get(validator) as SurveyNote;
-    const sightings = isLeased(snapshot) ? checkSnapshot(snapshot, settings) : {};
+    const sightings = checkSnapshot(snapshot, settings);
     const surveyedMs = before.get(validator)?.reports.atMs ?? atMs;
     if (isInspectionDue(known, { surveyedMs, nowMs: atMs })) {
       const inspection = await inspector.inspect(snapshot, note.hadQuorum ?? false);

@@ -48,6 +48,21 @@ test.each<[string, (world: FakeWorld) => unknown]>([
   ],
   // It lasts only while the sweep of Rejoin, which would replace the record, does not run.
   ['OrderUnreadable', ({ table }) => table.put(itemKeys.powerOrder(birch), { purpose: 7 })],
+  [
+    'MemberNotSigning',
+    (world) => {
+      world.config = { ...world.config, custody: 'gate' };
+    },
+  ],
+  [
+    'ConfigUnsound',
+    (world) => {
+      const { nodes, vantages } = world.config;
+      const url = vantages[0]?.url;
+      world.config = { ...world.config, nodes: nodes.map((node) => ({ ...node, url })) };
+      return world.clock.run(rehearse({ rehearse: true }, world.deps(), never, remaining));
+    },
+  ],
   ['CustodyKeyDeleted', (world) => (world.keyState = null)],
 ])('%s is reported within 15 minutes', async (cause, begin) => {
   const world = makeHealthyWorld();

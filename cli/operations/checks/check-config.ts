@@ -3,7 +3,12 @@ import { checkValidator } from '../../../core/config/check.ts';
 import { explainTiming } from '../../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { parseSessionRole } from '../../../core/config/roles.ts';
-import { getEndpointId } from '../../../core/config/vantage.ts';
+import {
+  countVantageHosts,
+  explainDependentVantages,
+  explainSharedPrincipal,
+  findVantageOnNode,
+} from '../../../core/config/independence.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import { getPrincipalName, isApprover, maySelfApprove } from '../../../core/safety/approval.ts';
 import { pluralize } from '../../../core/format.ts';
@@ -13,68 +18,23 @@ import { isGroup } from '../../../core/failover/readiness/proof-outlook.ts';
 
 /** Checks a validator's stored configuration against the rules of this version. */
 
-/**
- * Finds the role or user of a principal. A role and its session are one grantee, because the
- * session may use what is granted to the role.
- */
-const parsePrincipal = (principal: string): { identity: string; session: boolean } => {
-  const [head, ...names] = principal.split('/');
-  const [account, kind] = String(head).split(':').slice(4);
-  const session = kind === 'assumed-role';
-  return {
-    identity: `${String(account)}:${session ? 'role' : String(kind)}/${String(session ? names[0] : names.at(-1))}`,
-    session,
-  };
-};
-
-/** The account and the role or user without its path, as one string. */
-export const toRoleKey = (principal: string): string => parsePrincipal(principal).identity;
-
-const sharesGrants = (a: string, b: string): boolean => {
-  const first = parsePrincipal(a);
-  const second = parsePrincipal(b);
-  return a === b || (first.identity === second.identity && !(first.session && second.session));
-};
-
-export const checkPrincipals = ({ id, nodes }: ValidatorConfig): Diagnosis => {
-  const pair = nodes.flatMap((a, index) =>
-    nodes
-      .slice(index + 1)
-      .flatMap((b) => (sharesGrants(a.principal, b.principal) ? [[a, b] as const] : [])),
-  )[0];
-  if (!pair) return ok('Each node has its own IAM principal.');
-  const [a, b] = pair;
+export const checkPrincipals = (config: ValidatorConfig): Diagnosis => {
+  const problem = explainSharedPrincipal(config);
+  if (problem === null) return ok('Each node has its own IAM principal.');
   return fail(
-    `${a.name} and ${b.name} share the principal ${a.principal}: a key that is granted to one is granted to both.`,
-    `Give each node its own role or session in validators.yaml, then: baton apply validators.yaml   (${id})`,
+    problem,
+    `Give each node its own role or session in validators.yaml, then: baton apply validators.yaml   (${config.id})`,
   );
 };
 
-export const checkVantages = ({ nodes, vantages, policy }: ValidatorConfig): Diagnosis => {
+export const checkVantages = (config: ValidatorConfig): Diagnosis => {
   const next = 'Change vantages in validators.yaml, then: baton apply validators.yaml';
-  const nodeUrls = nodes.flatMap(({ url }) => url ?? []).map((url) => new URL(url));
-  const findOnNode = (part: 'host' | 'hostname') =>
-    vantages.find(({ url }) => nodeUrls.some((nodeUrl) => nodeUrl[part] === new URL(url)[part]));
-  const same = findOnNode('host');
-  if (same) {
-    return fail(
-      `Vantage ${same.name} is a node of this validator: it fails whenever that node fails.`,
-      next,
-    );
-  }
-  const hosts = new Set(vantages.map(({ url }) => getEndpointId(url).split('/')[0])).size;
-  const needed = Math.max(2, policy.verdict.vantages);
-  if (hosts < needed) {
-    return fail(`Independent vantages: ${hosts}, but ${needed} are needed.`, next);
-  }
-  const colocated = findOnNode('hostname');
-  return colocated
-    ? diagnose(
-        'warn',
-        `Vantage ${colocated.name} is on the machine of a node of this validator.`,
-        next,
-      )
-    : ok(`Independent vantages: ${hosts}.`);
+  const problem = explainDependentVantages(config);
+  if (problem !== null) return fail(problem, next);
+  const colocated = findVantageOnNode(config, 'hostname');
+  return colocated === undefined
+    ? ok(`Independent vantages: ${countVantageHosts(config)}.`)
+    : diagnose('warn', `Vantage ${colocated} is on the machine of a node of this validator.`, next);
 };
 
 /** The operator's role is the only one that its holder needs, so it must be able to approve. */

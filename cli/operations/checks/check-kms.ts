@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { checkKmsKey } from '../../../core/config/kms-key.ts';
 import type { KmsKeyFacts } from '../stack/stack-reader.ts';
 import { fail, diagnose, ok, checkObserved, type Diagnosis } from './finding.ts';
-import { toRoleKey } from './check-config.ts';
+import { toRoleKey } from '../../../core/config/independence.ts';
 
 /**
  * Checks a validator key that is held in KMS. Any other principal that may call kms:Sign on it

@@ -93,10 +93,12 @@ test.each(decays)('$name: is reported in time, shown, and resolved', async (deca
 
 test.each(decays)('$name: is reported in time while others are unresolved', async (decay) => {
   const world = await start();
-  const others = (['FleetFrozen', 'NoApprover', 'StandbyNotReady'] as const).filter(
+  const others = (['FleetFrozen', 'NoApprover', 'Paused', 'StandbyNotReady'] as const).filter(
     (cause) => cause !== decay.cause,
   );
   for (const cause of others) getDecay(cause).begin(world);
+  await runMinutes(world, 1);
+  skipHours(world, 23);
   await runMinutes(world, 13);
   expect(listCauses(world.published)).toEqual(others);
   await applyRepair(world, await expectReported(world, decay));
