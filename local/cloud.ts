@@ -9,6 +9,7 @@ import { startApprovalsApi, type ApprovalsApiOptions } from './aws/approvals-api
 import { startDynamoFront } from './aws/dynamo-front.ts';
 import { localEc2 } from './aws/ec2.ts';
 import { alarmEvent, endEvent, findTargets } from './aws/events.ts';
+import { localIam } from './aws/iam.ts';
 import { LocalKms } from './aws/kms.ts';
 import { createSecureParameter } from './aws/parameters.ts';
 import { startAwsServer, type AwsServer, type OnCall, type Service } from './aws/server.ts';
@@ -225,6 +226,7 @@ const createServices = (
     readonly published: Published[];
     readonly signal: AbortSignal;
     readonly open: AwsServer['principal'];
+    readonly listPrincipals: AwsServer['listPrincipals'];
   },
 ) => {
   const { clock, pace = ownPace, stacks = () => [] } = options;
@@ -299,6 +301,7 @@ const createServices = (
   const all = [
     ...atHome.map(homeOnly),
     localSts({ clock, open: shared.open, stacks: () => [deployment.resolved, ...stacks()] }),
+    localIam({ getStack: () => deployment.resolved, listPrincipals: shared.listPrincipals }),
     perSite(options.machines, (machines) =>
       localEc2({ machines, clock, settleMs: pace.settleMs, lagMs: pace.settleMs }),
     ),
@@ -322,6 +325,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     published,
     signal: stop.signal,
     open: (arn, session) => aws.principal(arn, session),
+    listPrincipals: () => aws.listPrincipals(),
   });
   const aws: AwsServer = await startAwsServer(options.extend?.(all) ?? all, onCall);
   const front = onCall

@@ -72,6 +72,8 @@ export interface AwsServer {
   identifyCaller(request: IncomingMessage): Caller;
   /** Looks up the owner of an access key. */
   holder(accessKeyId: string): { arn: string; secretAccessKey: string } | undefined;
+  /** Everyone who has been given credentials. */
+  listPrincipals(): string[];
   close(): Promise<void>;
 }
 
@@ -115,7 +117,7 @@ const sendXml = (response: ServerResponse, status: number, xml: string): void =>
 };
 
 /** The registry of access keys and their owners. */
-const createPrincipals = (): Pick<AwsServer, 'principal' | 'identifyCaller' | 'holder'> => {
+const createPrincipals = (): Omit<AwsServer, 'endpoint' | 'close'> => {
   const callersByKey = new Map<string, Caller>([['AKLOCALROOT', { arn: rootArn }]]);
   return {
     principal: (arn, session) => {
@@ -135,6 +137,7 @@ const createPrincipals = (): Pick<AwsServer, 'principal' | 'identifyCaller' | 'h
       }
       return { ...caller, region };
     },
+    listPrincipals: () => [...callersByKey.values()].map(({ arn }) => arn),
     holder: (accessKeyId) => {
       const arn = callersByKey.get(accessKeyId)?.arn;
       return arn === undefined ? undefined : { arn, secretAccessKey: 'local' };

@@ -17,7 +17,6 @@ import { dailyCheckHours } from '../../../core/obstacles/obstacle.ts';
 export const minutesPerMonth = 43_800;
 export const hoursPerMonth = minutesPerMonth / 60;
 const fiveMinutesPerMonth = minutesPerMonth / 5;
-const daysPerMonth = minutesPerMonth / 1_440;
 
 /** Lambda's own lines about an invocation, and the handler's summary. */
 const invocationLogBytes = 900;

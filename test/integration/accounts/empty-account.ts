@@ -154,7 +154,7 @@ export const startEmptyAccount = async (
     },
     extend: (own) => [
       ...own.map((service) => throttlePolls(service, executionPolls, isOperator)),
-      ...inventory.services([...own, createMfaService(people)]),
+      ...inventory.services([createMfaService(people, own), ...own]),
       // The SAM CLI deploys the home stack, and its retries are not Baton's to test.
       throttlePolls(cloudFormation, stackPolls, (_, { StackName }) => StackName !== 'baton'),
       createAliasService(() => cloud, aliases),

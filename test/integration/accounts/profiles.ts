@@ -105,13 +105,15 @@ export const signInAs = (
 };
 
 /** IAM's ListMFADevices, for the caller's own user. */
-export const createMfaService = (people: People): Service => ({
+export const createMfaService = (people: People, own: readonly Service[] = []): Service => ({
   target: '2010-05-08',
-  handle: async (action, _, { arn }) => {
+  handle: async (action, input, caller) => {
     if (action !== 'ListMFADevices') {
+      const iam = own.find(({ target }) => target === '2010-05-08');
+      if (iam) return iam.handle(action, input, caller);
       throw new ServiceError('InvalidAction', `iam:${action} is not served here`);
     }
-    const device = people.find(arn)?.device;
+    const device = people.find(caller.arn)?.device;
     return xml({ MFADevices: device === undefined ? [] : [{ SerialNumber: device }] });
   },
 });
