@@ -53,6 +53,7 @@ test('a validator without nodes has a verdict, and nothing that could move', () 
     health: 'healthy',
     healthWhy: wording(),
     nodes: [],
+    obstacles: [],
     waits: null,
     couldMove: { answer: 'no', reason: wording(), next: 'baton init --add' },
     headline: wording('hub-1'),

@@ -21,6 +21,7 @@ const services: Readonly<Record<string, Call['service']>> = {
   TrentService: 'kms',
   '2016-11-15': 'ec2',
   '2010-03-31': 'sns',
+  '2010-05-08': 'iam',
   Scheduler: 'scheduler',
   Lambda: 'lambda',
 };
