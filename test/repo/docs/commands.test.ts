@@ -116,6 +116,7 @@ describe('the pages on deploying', () => {
     'operations/machines',
     'advanced',
     'operations/maintenance',
+    'reference/versions',
     'operations/keys',
     'reference/permissions',
   ]
