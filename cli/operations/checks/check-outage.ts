@@ -20,7 +20,7 @@ const checkPolicy = ({ id, custody, policy, timing }: ValidatorConfig): Diagnosi
   return diagnose(
     'warn',
     `${cost} None of the accepted kinds of evidence requires that stop.`,
-    `Set onControlPlaneLoss to hold in validators.yaml and in the standbys' guard files, restart those guards, run baton switchover ${id}, then change the former holder's file (${guide}).`,
+    `Set policy.onControlPlaneLoss to hold in validators.yaml (${guide}), then: baton apply validators.yaml && baton node add --all --validator ${id}`,
   );
 };
 
