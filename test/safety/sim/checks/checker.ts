@@ -213,6 +213,7 @@ export class InvariantChecker {
     // A wake-up signal is not a transition.
     if (before && after && isDeepStrictEqual({ ...before, call: after.call }, after)) return;
     if (after) {
+      if (after.holder !== this.#holder) this.#silentSinceMs = null;
       this.#holder = after.holder;
       this.#fenced = after.phase === 'FENCED';
     }
