@@ -11,6 +11,7 @@ test.each([
   ['SignerStopped: disk full', { signing: true }, true, true],
   ['ProposerNotSet: no fee recipient', { signing: true }, false, false],
   ['finality has not passed 50: it is at 48', {}, false, false],
+  ['TowerMissing: it votes only after slot 1422', {}, false, false],
   ['FloorHolds: height 5', {}, false, false],
   ['SetKeysNeeded: sign setKeys', {}, false, false],
   ['Starting: a.service is starting', {}, true, false],

@@ -14,6 +14,7 @@ const waitCodes: readonly (string | null)[] = [
   'NodeKeptDown',
   'SetKeysNeeded',
   'StoppedWithKeys',
+  'TowerMissing',
 ];
 
 /**

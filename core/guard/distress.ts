@@ -15,6 +15,8 @@ export type DistressCode =
   | 'ValidatorDown'
   /** The client is on its way up. */
   | 'Starting'
+  /** Solana: the holder waits until the chain has passed every vote that it may lack. */
+  | 'TowerMissing'
   /** The holder's client is in a restart that an operator has planned. */
   | 'PlannedRestart'
   /** The guard has relinquished the term that the lease gives it, and needs a new one. */

@@ -32,6 +32,7 @@ test.each<[string, Partial<ExcuseFacts>, boolean]>([
   ['is starting', {}, true],
   ['does not respond yet', down('other'), true],
   ['is catching up', { holder: { ...ready, synced: false } }, true],
+  ['waits for old votes to expire', { holder: { ...starting, distress: 'TowerMissing: 9' } }, true],
   ['waits for its watermark', { holder: ready, isBelowWatermark: true }, true],
   ['has just become ready', { holder: ready, outage: { ...outage, readyingMs: 500_000 } }, true],
   ['has long been ready', { holder: ready, outage: { ...outage, readyingMs: 480_000 } }, false],

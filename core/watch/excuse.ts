@@ -35,6 +35,7 @@ export const excuseTexts: Readonly<Record<NonNullable<Outage['excuse']>, string>
  */
 const isGettingReady = (report: NodeReport): boolean =>
   reportsDistress(report, 'Starting') ||
+  reportsDistress(report, 'TowerMissing') ||
   getDownKind(report) === 'other' ||
   (parseDistressCode(report) === null && !(report.signing && report.synced));
 
