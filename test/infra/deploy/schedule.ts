@@ -96,6 +96,9 @@ export const scheduleProblem = (expression: string, once: boolean): string | nul
 
 /** For a parameter, every allowed value except the one that turns the schedule off. */
 const listChoices = (template: Tree, value: unknown): readonly unknown[] => {
+  const branches = treeAt(value)['Fn::If'];
+  if (Array.isArray(branches))
+    return branches.slice(1).flatMap((one) => listChoices(template, one));
   const name = treeAt(value)['Ref'];
   const allowed =
     typeof name === 'string' ? treeAt(template, 'Parameters', name)['AllowedValues'] : undefined;
