@@ -16,8 +16,8 @@ interface Wording {
   readonly command?: string;
   /** False if a failover may still succeed, depending on how the holder fails. */
   readonly blocks: boolean;
-  /** The detail is a part of the command, and no explanation. */
-  readonly hidesDetail?: true;
+  /** Follows the cause, except in a subject. The default is the obstacle's detail. */
+  readonly explanation?: string;
   readonly runbook?: string;
 }
 
@@ -32,16 +32,16 @@ const describeFence = (cause: string, validator: string): Wording => ({
 
 const wordings: Readonly<Record<ObstacleCode, (subject: Subject) => Wording>> = {
   CustodyKeyDeleted: ({ detail: key }) => ({
-    cause: 'the custody key is scheduled for deletion or deleted, which destroys every sealed key',
+    cause: 'the custody key is scheduled for deletion or deleted',
     command: `aws kms cancel-key-deletion --key-id ${key} && aws kms enable-key --key-id ${key}`,
     blocks: true,
-    hidesDetail: true,
+    explanation: 'its deletion destroys every sealed key',
   }),
   CustodyKeyDisabled: ({ detail: key }) => ({
     cause: 'the custody key is disabled',
     command: `aws kms enable-key --key-id ${key}`,
     blocks: true,
-    hidesDetail: true,
+    explanation: '',
   }),
   ReleaseRefused: ({ validator, node }) => ({
     cause: `the rehearsal of the key's release to ${node} failed`,
@@ -141,8 +141,7 @@ export const describeObstacle = (
   const { cause, command = `baton doctor ${validator}`, runbook = 'StandbyNotReady' } = wording;
   const blocks = wording.blocks && !hasSpare;
   const summary = `${blocks ? 'cannot' : 'might not'} fail over, because ${cause}`;
-  const text = endWithPeriod(
-    detail === '' || wording.hidesDetail ? summary : `${summary}: ${detail}`,
-  );
+  const { explanation = detail } = wording;
+  const text = endWithPeriod(explanation === '' ? summary : `${summary}: ${explanation}`);
   return { blocks, cause, summary, text, command, runbook };
 };

@@ -262,13 +262,14 @@ describe('bundles', () => {
       'verify',
       'watch',
     ]);
-    // Only the two functions that release a key, Prune and the self-test contain the KMS client.
+    // Two functions release a key. Prune revokes grants, and Survey reads the key's state.
     const withKms = Object.entries(real).filter(([, { clients }]) => clients.includes('kms'));
     expect(withKms.map(([name]) => name)).toEqual([
       'prune',
       'reinstate',
       'release-key',
       'self-test',
+      'survey',
     ]);
   });
 });

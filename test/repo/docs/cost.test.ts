@@ -169,7 +169,7 @@ test('the estimate includes logs, KMS requests, reset metrics, key rotation and 
   expect(getUsd(/resets to zero/)).toBeCloseTo(10 * 0.5 * 0.3);
   expect(getUsd(/^logs/)).toBeCloseTo(((4.4 * 900 + 13 * 600) * 43_800 * 0.5) / 2 ** 30);
   expect(getUsd(/^KMS requests for the table/)).toBeCloseTo(20 * 8_760 * 0.000_003);
-  expect(getUsd(/^Run Command/)).toBeCloseTo(2 * 30.4 * 0.002);
+  expect(getUsd(/^Run Command/)).toBeCloseTo(2 * (730 / 22) * 0.002);
   expect(lines).toContain(
     'Key rotation adds $3.00 a month in the second year, and $6.00 from the third.',
   );
