@@ -2732,10 +2732,9 @@ Resources:
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
         Arn: !GetAtt ReleaseKeyFunction.Arn
-        RoleArn: !GetAtt ScheduleRole.Arn
+        RoleArn: !GetAtt WarmRole.Arn
         Input: '{"rehearse":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 600, MaximumRetryAttempts: 2 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
 
   ReinstateFunction:
     Type: AWS::Serverless::Function
@@ -5689,7 +5688,6 @@ Resources:
                   - !If [ HasAlertTest, !GetAtt AlertTestFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt RejoinFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt FenceTestFunction.Arn, !Ref AWS::NoValue ]
-                  - !If [ Home, !GetAtt ReleaseKeyFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt PruneFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasSlack, !GetAtt AnnounceFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasRelay, !GetAtt RelayFunction.Arn, !Ref AWS::NoValue ]
@@ -5733,6 +5731,7 @@ Resources:
                   - !If [ HasCanaries, !Sub '${ReleaseKeyFunction.Arn}:stable', !GetAtt ReleaseKeyFunction.Arn ]
                   - !If [ HasCanaries, !Sub '${VerifyFunction.Arn}:stable', !GetAtt VerifyFunction.Arn ]
                   - !If [ HasCanaries, !Sub '${SettleFunction.Arn}:stable', !GetAtt SettleFunction.Arn ]
+                  - !If [ HasCanaries, !GetAtt ReleaseKeyFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasSlack, !GetAtt SlackFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasVantageNetwork, !Sub '${AnswerFunction.Arn}:warm', !Ref AWS::NoValue ]
                   - !If [ HasVantageNetwork, !Sub '${ReinstateFunction.Arn}:warm', !Ref AWS::NoValue ]

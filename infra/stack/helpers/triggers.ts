@@ -54,27 +54,28 @@ const scheduleWithRole = (
 export const schedule = (options: ScheduleOptions): Resource =>
   scheduleWithRole(options, getArn('ScheduleRole'), deadLetters);
 
+/** For a step of the workflow, which ScheduleRole may not invoke. An undelivered event is dropped. */
+export const scheduleStep = (options: ScheduleOptions): Resource =>
+  scheduleWithRole(options, getArn('WarmRole'));
+
 /**
  * Failovers are rare, and Lambda shuts down idle functions. This schedule sends a warm-up event
  * every five minutes, which functions/middleware/handler.ts answers without running the handler.
- * An undelivered event is dropped. The target must also be listed in WarmRole.
+ * The target must also be listed in WarmRole.
  */
 export const keepWarm = (
   id: FunctionId,
   condition: ConditionName = 'Home',
   target: Intrinsic = stableOrLatest(id),
 ): Resource =>
-  scheduleWithRole(
-    {
-      condition,
-      description: `Keeps ${id} warm.`,
-      rate: 'rate(5 minutes)',
-      retry: retryPolicy(60, 0),
-      target,
-      input: '{"warm":true}',
-    },
-    getArn('WarmRole'),
-  );
+  scheduleStep({
+    condition,
+    description: `Keeps ${id} warm.`,
+    rate: 'rate(5 minutes)',
+    retry: retryPolicy(60, 0),
+    target,
+    input: '{"warm":true}',
+  });
 
 export const warmAlias = (id: FunctionId): Intrinsic => arnWithSuffix(`${id}Function`, ':warm');
 
@@ -90,16 +91,13 @@ export const keepActive = (id: FunctionId): [string, Resource][] => {
     Condition: condition,
     Properties: { Name: 'warm', FunctionName: ref(`${id}Function`), FunctionVersion: '$LATEST' },
   };
-  const daily = scheduleWithRole(
-    {
-      condition,
-      description: `Keeps ${id} attached to its network.`,
-      rate: 'rate(1 day)',
-      retry: retryPolicy(3_600, 10),
-      target: warmAlias(id),
-    },
-    getArn('WarmRole'),
-  );
+  const daily = scheduleStep({
+    condition,
+    description: `Keeps ${id} attached to its network.`,
+    rate: 'rate(1 day)',
+    retry: retryPolicy(3_600, 10),
+    target: warmAlias(id),
+  });
   return [
     [`${id}WarmAlias`, alias],
     [`Warm${id}`, daily],

@@ -18,7 +18,7 @@ import {
 } from '../helpers/kms.ts';
 import { lambda } from '../helpers/lambda.ts';
 import { describeTable, logVotes, putItems, readItems, writeLease } from '../helpers/statements.ts';
-import { keepWarm, retryPolicy, schedule } from '../helpers/triggers.ts';
+import { keepWarm, retryPolicy, scheduleStep } from '../helpers/triggers.ts';
 import type { Intrinsic } from '../helpers/values.ts';
 
 // The key policy matches roles by name instead of by reference, so that a recreated role still
@@ -131,7 +131,7 @@ export const keyRelease = {
     ],
   }),
   WarmReleaseKey: keepWarm('ReleaseKey'),
-  RehearsalSchedule: schedule({
+  RehearsalSchedule: scheduleStep({
     condition: 'Home',
     description: 'Rehearses the release of each key once a day, as a KMS dry run.',
     rate: 'rate(1 hour)',

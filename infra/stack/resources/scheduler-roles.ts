@@ -35,7 +35,6 @@ export const schedulerRoles = {
           when('HasAlertTest', getArn('AlertTestFunction')),
           when('Home', getArn('RejoinFunction')),
           when('Home', getArn('FenceTestFunction')),
-          when('Home', getArn('ReleaseKeyFunction')),
           when('Home', getArn('PruneFunction')),
           when('HasSlack', getArn('AnnounceFunction')),
           when('HasRelay', getArn('RelayFunction')),
@@ -53,6 +52,8 @@ export const schedulerRoles = {
       inlinePolicy('work', [
         allow('Warm', 'lambda:InvokeFunction', [
           ...warmSteps.map(stableOrLatest),
+          // For the rehearsal, which the stable code may not know.
+          when('HasCanaries', getArn('ReleaseKeyFunction')),
           when('HasSlack', getArn('SlackFunction')),
           ...rarelyInvoked.map((id) => when('HasVantageNetwork', warmAlias(id))),
         ]),

@@ -94,7 +94,9 @@ test('every function in a VPC is invoked at least daily', () => {
   });
   const resources = Object.entries(made.resources);
   const invoked = resources
-    .filter(([, { Properties }]) => /minute|\(1 day/.test(String(Properties['ScheduleExpression'])))
+    .filter(([, { Properties }]) =>
+      /minute|\(22 hours|\(1 day/.test(String(Properties['ScheduleExpression'])),
+    )
     .map(([, { Properties }]) => String(treeAt(Properties, 'Target')['Arn']).replace(/:warm$/, ''));
   const inNetwork = resources
     .filter(([, { Properties }]) => Properties['VpcConfig'] !== undefined)
