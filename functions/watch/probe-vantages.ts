@@ -235,6 +235,8 @@ export const probeUntilVerdict = async (
   };
   const intervalMs = durationMs(Math.min(maxProbeIntervalMs, Math.ceil(config.timing.probeMs / 2)));
   const maxProbes = Math.ceil(maxVerdictMs / intervalMs);
+  // A vantage without a new block repeats its first result, which would outvote another's miss.
+  const ignoresOldWork = requireNewBlock && !confirms.includes('healthy');
   const startedMs = deps.clock.monotonicMs();
   let probedMs = startedMs;
   for (
@@ -244,7 +246,7 @@ export const probeUntilVerdict = async (
   ) {
     const agoMs = elapsedMs(probedMs, deps.clock.monotonicMs());
     probedMs = deps.clock.monotonicMs();
-    const result = await probeAll(deps, config, { memories, agoMs }, signal);
+    const result = await probeAll(deps, config, { memories, agoMs, ignoresOldWork }, signal);
     memories = result.memories;
     gathered = gatherSample(result, gathered.uncounted, config.policy.verdict);
     const { state } = computeVerdict(
