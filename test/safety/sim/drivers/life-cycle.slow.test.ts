@@ -133,7 +133,11 @@ describe('proxies that cannot reach a healthy lnd', () => {
   const breakProxies = async ({ life, deployment: { world, network } }: Run, names: string[]) => {
     for (const name of names) network.brokenProxies?.add(name);
     await advance(world, 100_000);
-    expect(listNewMessages(life)).toHaveLength(names.length - 1);
+    // While one watcher replaces another, both may send the page, under one key.
+    const sent = listNewMessages(life).map(({ subject, attributes }) =>
+      JSON.stringify([subject, attributes]),
+    );
+    expect(new Set(sent).size).toBe(names.length - 1);
     expect(world.topic.listOpenPages()).toHaveLength(names.length - 1);
     life.knownMessages = world.published.length;
   };
