@@ -298,7 +298,7 @@ const minSigners = 2;
 
 interface MemberFacts {
   readonly reports: ReportSnapshot;
-  readonly silent: readonly NodeId[];
+  readonly silent: readonly string[];
   readonly excluded: ExcludedNodes;
 }
 

@@ -44,11 +44,10 @@ export const checkApprovers = (
   principals: Principals,
   hadQuorum: boolean,
 ): ApproverCheck => {
-  const {
-    present = [],
-    unstaffed = [],
-    gone = [],
-  } = Object.groupBy(approvers, (approver) => findPresence(approver, principals));
+  const groups = Map.groupBy(approvers, (approver) => findPresence(approver, principals));
+  const present = groups.get('present') ?? [];
+  const unstaffed = groups.get('unstaffed') ?? [];
+  const gone = groups.get('gone') ?? [];
   const isQuorum = (entries: readonly string[]): boolean =>
     entries.some(isGroup) || entries.length >= quorum;
   const detail = [

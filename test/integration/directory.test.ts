@@ -19,9 +19,7 @@ test.each([
   onTestFinished(() => aws.close());
   const credentials = aws.principal(`arn:aws:iam::${account}:user/u0`);
   const client = new IAMClient({ region, endpoint: aws.endpoint, credentials });
-  expect(await new Directory(client, { account, partition, stack }).read(never)).toMatchObject({
-    users,
-    roles: expect.arrayContaining(['baton-approver']),
-    unstaffedRoles,
-  });
+  const found = await new Directory(client, { account, partition, stack }).read(never);
+  expect(found).toMatchObject({ users, unstaffedRoles });
+  expect(found.roles).toContain('baton-approver');
 });
