@@ -16,6 +16,7 @@ import {
   setFailureLog,
   throttleFailures,
 } from '../adapters/os/failure-log.ts';
+import { limitHeapGrowth } from '../adapters/os/heap.ts';
 import { setUpNetwork } from '../adapters/os/network.ts';
 import { runHandCommand } from './hand-over/command.ts';
 import { runDiscovery } from './discovery/discover.ts';
@@ -104,6 +105,7 @@ const main = async (): Promise<void> => {
     );
     return;
   }
+  limitHeapGrowth();
   setFailureLog(throttleFailures(systemClock, (failure) => log(formatFailure(failure))));
   const notify = new ServiceNotify();
   const controller = new AbortController();
