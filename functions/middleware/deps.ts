@@ -1,4 +1,4 @@
-import type { Subscription } from '@aws-sdk/client-sns';
+import type { Subscription } from '../../adapters/aws/messaging/subscriptions.ts';
 import type { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
 import type { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import type { Directory } from '../../adapters/aws/directory.ts';

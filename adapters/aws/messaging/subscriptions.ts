@@ -4,6 +4,8 @@ import {
   type Subscription,
 } from '@aws-sdk/client-sns';
 
+export type { Subscription };
+
 /** In place of the ARN, SNS lists `PendingConfirmation`, or `Deleted` after an unsubscribe. */
 export const isConfirmed = ({ SubscriptionArn }: Subscription): boolean =>
   SubscriptionArn?.startsWith('arn:') === true;
