@@ -15,7 +15,7 @@ test('a file that names no policy gets a warning with the cost of stop, and the 
   expect(run(base, 'outage')).toMatchObject({
     state: 'warn',
     sentence: expect.stringContaining('12 s') as unknown,
-    next: expect.stringContaining('baton switchover hub-1') as unknown,
+    next: expect.stringContaining('baton node add --all --validator hub-1') as unknown,
   });
 });
 
