@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { parseWith } from '../../core/parse.ts';
 import { bundleGuard } from '../../infra/build/bundle-guard.ts';
 import { writeSection } from '../page.ts';
-import { startCometbft, startEthereum, type Client } from './clients.ts';
+import { startCometbft, startEthereum, type Client } from '../guard/clients.ts';
 import { measureAgeing, type Ageing, type Sample } from './measure.ts';
 
 /** Compares a guard after a year with its first day. Exits with 1 if it needs much more of anything. */

@@ -1,8 +1,8 @@
 import { systemClock } from '../../adapters/os/clock.ts';
 import { amber } from '../../test/support/core.ts';
-import type { Client } from './clients.ts';
-import { GuardProcess } from './guard-process.ts';
-import { startStack, waitFor } from './stack.ts';
+import type { Client } from '../guard/clients.ts';
+import { GuardProcess } from '../guard/guard-process.ts';
+import { startStack, waitFor } from '../guard/stack.ts';
 
 /** One guard's first day and its year. bench/README.md describes how the year is shortened. */
 
