@@ -21,12 +21,13 @@ const encodeRequest = (height: number, hash: Buffer): Buffer => {
   writer.tag(signVoteRequest, WireType.LengthDelimited).fork();
   writer.tag(1, WireType.LengthDelimited).fork();
   writer.tag(1, WireType.Varint).int32(voteTypes.prevote).tag(2, WireType.Varint).int64(height);
-  writer
-    .tag(4, WireType.LengthDelimited)
-    .fork()
-    .tag(1, WireType.LengthDelimited)
-    .bytes(hash)
-    .join();
+  // The block's id, with its set of parts.
+  writer.tag(4, WireType.LengthDelimited).fork().tag(1, WireType.LengthDelimited).bytes(hash);
+  writer.tag(2, WireType.LengthDelimited).fork().tag(1, WireType.Varint).uint32(1);
+  writer.tag(2, WireType.LengthDelimited).bytes(hash).join().join();
+  // The time and the validator's address.
+  writer.tag(5, WireType.LengthDelimited).fork().tag(1, WireType.Varint).int64(height).join();
+  writer.tag(6, WireType.LengthDelimited).bytes(hash.subarray(0, 20));
   writer.join().tag(2, WireType.LengthDelimited).string(chainId);
   return delimited(writer.join().finish());
 };

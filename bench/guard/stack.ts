@@ -31,6 +31,8 @@ export interface Stack {
   /** Amber's credentials and endpoints, and the fields of its guard's file. */
   readonly environment: Record<string, string>;
   readonly settings: object;
+  /** The paths that the guard's last search has found. */
+  listKeyFiles(): Promise<string[]>;
   enrol(watermark: Watermark): Promise<Lease>;
   move(held: Lease, watermark: Watermark): Promise<Lease>;
 }
@@ -43,7 +45,7 @@ const policy = { [robin]: ['GenerateDataKey', 'ReEncryptFrom', 'ReEncryptTo', 'C
 export const waitFor = <T>(what: string, poll: () => Promise<T | undefined | false>): Promise<T> =>
   until(clock, 90_000, what, poll);
 
-export const startStack = async ({ chain, key }: Client): Promise<Stack> => {
+export const startStack = async ({ chain, key }: Pick<Client, 'chain' | 'key'>): Promise<Stack> => {
   const { endpoint } = await startDynamo();
   const table = { client: new DynamoDBClient({ ...localCredentials, endpoint }), table: 'baton' };
   const aws = await startAwsServer([new LocalKms({ clock, keyId, policy, grantDelayMs: 0 })]);
@@ -76,6 +78,7 @@ export const startStack = async ({ chain, key }: Client): Promise<Stack> => {
       AWS_EC2_METADATA_DISABLED: 'true',
     },
     settings: { validator: v, node: amber, region, table: table.table, keyId },
+    listKeyFiles: async () => (await records.readKeyFiles(v, amber))?.files.map(({ path }) => path) ?? [],
     enrol: async (watermark) => {
       const evidence = proof({ kind: 'attested', node: amber, term: t(1) });
       const first = { validator: v, holder: amber, attempt: attemptId.parse('enrol'), evidence };

@@ -8,7 +8,7 @@ import { isPackage, root } from '../../adapters/os/installation.ts';
 
 /** Finds CometBFT in BATON_COMETBFT, the cache or PATH, or else builds it with Go. */
 
-const version = 'v0.38.26';
+export const cometbftVersion = 'v0.38.26';
 /** A globally installed package may be read-only. */
 const cache = isPackage ? join(homedir(), '.cache', 'baton', 'bin') : join(root, '.cache', 'bin');
 const buildMs = 900_000;
@@ -37,12 +37,12 @@ export const cometbftBinary = async (progress: (line: string) => void): Promise<
       },
     );
   }
-  progress(`Building CometBFT ${version} with Go; this takes a minute or two, once.`);
+  progress(`Building CometBFT ${cometbftVersion} with Go; this takes a minute or two, once.`);
   mkdirSync(cache, { recursive: true });
   try {
     await promisify(execFile)(
       'go',
-      ['install', `github.com/cometbft/cometbft/cmd/cometbft@${version}`],
+      ['install', `github.com/cometbft/cometbft/cmd/cometbft@${cometbftVersion}`],
       {
         timeout: buildMs,
         env: { ...process.env, GOBIN: cache },
@@ -51,7 +51,7 @@ export const cometbftBinary = async (progress: (line: string) => void): Promise<
   } catch (cause) {
     throw new BatonError('DrillFailed', 'Go could not build CometBFT', {
       cause,
-      fix: `Try by hand: go install github.com/cometbft/cometbft/cmd/cometbft@${version}`,
+      fix: `Try by hand: go install github.com/cometbft/cometbft/cmd/cometbft@${cometbftVersion}`,
     });
   }
   return cached;

@@ -1,0 +1,122 @@
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Worker } from 'node:worker_threads';
+import { systemClock as clock } from '../../adapters/os/clock.ts';
+import { bundleGuard } from '../../infra/build/bundle-guard.ts';
+import { percentile } from '../figures.ts';
+import { waitFor } from '../guard/stack.ts';
+import { writeSection } from '../page.ts';
+import { startGuard } from './guard.ts';
+import type { NodeOptions, Phase, Timings } from './node.ts';
+import { getSocketPath, startKeyFile, startTmkms } from './signers.ts';
+
+/** The time of a CometBFT vote with the guard, tmkms and a key file. See bench/README.md. */
+
+const rows = {
+  guard: { title: "Baton's guard", syncs: 'the file and its folder' },
+  tmkms: { title: 'tmkms, softsign', syncs: 'nothing' },
+  keyFile: { title: "CometBFT's key file", syncs: 'the file, but not its rename' },
+  floor: { title: 'Floor: one signature and one synced write', syncs: 'the data' },
+};
+
+const flag = { type: 'boolean', default: false } as const;
+const { values } = parseArgs({ options: { quick: flag, write: flag } });
+const warmUp: Phase = { lengthMs: 3_000, pauseMs: 1 };
+const busy: Phase = { lengthMs: values.quick ? 20_000 : 120_000, pauseMs: 10 };
+const idle: Phase = { lengthMs: values.quick ? 10_000 : 60_000, pauseMs: 250 };
+
+const msPerTick = 10;
+
+/** Includes the programs that it has run. */
+const readCpuMs = (pid: number): number => {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
+  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * msPerTick, 0);
+};
+
+const readResidentMb = (pid: number): number =>
+  (Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1_024) / 1e6;
+
+// Apart from each other, or the guard's search would find the others' keys.
+const createFolder = (): string => mkdtempSync(join(tmpdir(), 'baton-votes-'));
+const folders = { guard: createFolder(), tmkms: createFolder(), keyFile: createFolder() };
+const ownFolder = createFolder();
+const height = new Int32Array(new SharedArrayBuffer(4));
+const workerData: NodeOptions = {
+  sockets: Object.fromEntries(
+    Object.entries(folders).map(([name, folder]) => [name, getSocketPath(folder)]),
+  ),
+  floorFolder: ownFolder,
+  height,
+};
+const node = new Worker(join(import.meta.dirname, 'node.ts'), { workerData });
+
+const runPhase = async (phase: Phase): Promise<Timings> => {
+  node.postMessage(phase);
+  const [timings] = (await once(node, 'message')) as [Timings];
+  return timings;
+};
+
+const listRefusers = (timings: Timings): string[] =>
+  Object.keys(timings).filter((name) => timings[name]?.some(Number.isNaN));
+
+const measure = async (phase: Phase): Promise<Timings> => {
+  await waitFor('every signer', async () => listRefusers(await runPhase(warmUp)).length === 0);
+  const timings = await runPhase(phase);
+  const refusers = listRefusers(timings);
+  if (refusers.length > 0) throw new Error(`${refusers.join(' and ')} refused a vote`);
+  return timings;
+};
+
+console.error(`If the run fails, the logs stay in ${Object.values(folders).join(', ')}.`);
+await bundleGuard({ outdir: join(ownFolder, 'bundle') });
+const program = join(ownFolder, 'bundle', 'guard.mjs');
+const signers = {
+  tmkms: await startTmkms(folders.tmkms),
+  guard: await startGuard({ folder: folders.guard, program }, () => Atomics.load(height, 0)),
+  keyFile: await startKeyFile(folders.keyFile),
+};
+const timings = await measure(busy);
+await signers.guard.calmDown();
+await measure(warmUp);
+
+const before = Object.entries(signers).map(([name, { pid }]) => ({ name, pid, cpuMs: readCpuMs(pid) }));
+const startedMs = clock.monotonicMs();
+await runPhase(idle);
+const idleMs = clock.monotonicMs() - startedMs;
+const usage = new Map(
+  before.map(({ name, pid, cpuMs }) => [
+    name,
+    { cpuPercent: (100 * (readCpuMs(pid) - cpuMs)) / idleMs, residentMb: readResidentMb(pid) },
+  ]),
+);
+for (const { stop } of Object.values(signers)) await stop();
+for (const folder of [...Object.values(folders), ownFolder]) rmSync(folder, { recursive: true });
+
+const getPercentile = (name: string, share: number): number =>
+  percentile(timings[name]?.toSorted((a, b) => a - b) ?? [], share);
+
+const results = Object.entries(rows).map(([name, row]) => ({
+  ...row,
+  medianMs: getPercentile(name, 0.5),
+  floors: getPercentile(name, 0.5) / getPercentile('floor', 0.5),
+  p99Ms: getPercentile(name, 0.99),
+  maxMs: getPercentile(name, 1),
+  ...usage.get(name),
+}));
+const section = [
+  '| Signer | Syncs before it responds | Median, ms | Times the floor | 99th percentile, ms | Max, ms | Idle CPU, % of a core | Memory, MB |',
+  '|---|---|---|---|---|---|---|---|',
+  ...results.map(({ title, syncs, medianMs, floors, p99Ms, maxMs, cpuPercent, residentMb }) => {
+    const figures = [medianMs, floors, p99Ms, maxMs, cpuPercent].map((value) => value?.toFixed(2));
+    return `| ${[title, syncs, ...figures, residentMb?.toFixed(0)].join(' | ')} |`;
+  }),
+  '',
+  `*npm run bench:votes, ${timings['floor']?.length} votes each, ${availableParallelism()} × ${cpus()[0]?.model}, load average ${loadavg()[0]?.toFixed(1)}*`,
+].join('\n');
+console.log(`${section}\n${JSON.stringify({ results })}`);
+if (values.write) writeSection('votes', section);
+// The fake servers are still listening.
+process.exit(0);
