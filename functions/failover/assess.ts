@@ -119,7 +119,7 @@ export const assess: Task<typeof contract, AssessDeps> = async (input, deps, sig
   const attempt = {
     ...createAttempt(input, startedMs),
     ...(plan.kind === 'switchover' && { planned: true }),
-    ...(input.interrupted && { interrupted: input.interrupted }),
+    ...(state.interrupted && { interrupted: state.interrupted }),
     move,
   };
   const [missed] = await Promise.all([

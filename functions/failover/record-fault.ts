@@ -36,7 +36,7 @@ export const recordFault = async (
     records.journal
       .readSilence(config.id, homeVantage, withTimeout())
       .catch(logAndReturn("Reading the holder's silence", undefined)),
-    runsOnlyWithKey && report?.signing
+    (runsOnlyWithKey || plan.phase === 'RELEASED') && report?.signing
       ? records.journal
           .readAttempts(config.id, withTimeout())
           .catch(logAndReturn('Reading the attempts', undefined))

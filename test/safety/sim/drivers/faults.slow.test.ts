@@ -100,6 +100,13 @@ test('a daemon whose machine returns from a power cut in time to relinquish need
   expect(proofs).toEqual(['relinquished']);
 });
 
+test('a new holder whose client is back just before its fence needs no readmission', async () => {
+  expect(await simulateDriver(drawPlan(models.solana, 270_102_007))).toMatchObject({
+    findings: [],
+    exemption: null,
+  });
+});
+
 describe('a run that needs an operator', () => {
   const holderLost = step('machine-lost');
   const standbyLost = step('machine-lost', 'standby');
