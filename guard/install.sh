@@ -579,7 +579,11 @@ if [ "$(planned checksUpgrade)" = true ]; then
 fi
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
-rm -rf "$home"/.*.new
+# Only folders with a release's name are deleted, because an operator may keep others here.
+hex='[0-9a-f][0-9a-f][0-9a-f][0-9a-f]'
+any_release=$hex$hex$hex
+# What interrupted installations have left.
+for entry in "$home"/.$any_release.new; do rm -rf "$entry"; done
 install -d -m 0755 "$stage/systemd" "$stage/installed"
 while read -r _ name; do
   mode=0644
@@ -671,9 +675,9 @@ check_effective_units "$kind" || roll_back "a drop-in or another unit file overr
 [ "$(planned disablesUnit)" != true ] || systemctl disable "$unit" >/dev/null 2>&1 || true
 start_guard || roll_back "the guard of release $release does not start"
 [ -z "$replaced" ] || [ "$replaced" = "$release" ] || point previous "$replaced"
-for entry in "$home"/*/; do
+for entry in "$home"/$any_release; do
   entry=$(basename "$entry")
-  case "$entry" in current | previous | "$release" | "$(read_release previous)") ;; *) rm -rf "${home:?}/$entry" ;; esac
+  case "$entry" in "$release" | "$(read_release previous)") ;; *) rm -rf "${home:?}/$entry" ;; esac
 done
 if [ -z "$replaced" ] && [ "$keeps_key:$kind" = yes:cometbft ]; then
   run_hand standby || log "Warning: $unit could not be pointed at its guard. If this node is a standby, run: $hand_over"

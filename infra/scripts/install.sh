@@ -66,7 +66,7 @@ install_guard() {
   try sh "$work/release/install.sh" --validator "$SSM_Validator" --config "$work/config" --unit "$unit" "$@"
   read_warning
   # A guard has its own link to its Node, but one of an earlier release runs it from here.
-  for entry in /opt/baton/.node-*; do
+  for entry in /opt/baton/.node-v[0-9]*; do
     [ "$entry" = "$runtime" ] || grep -qsF "$entry/" /opt/baton/*/*/run || rm -rf "$entry"
   done
 }

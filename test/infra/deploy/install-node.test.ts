@@ -83,11 +83,19 @@ test("a guard restarts, upgrades and rolls back without the system's Node", () =
 
 test('two releases remain, which share one Node', () => {
   install(1);
-  sh(`mkdir ${home}/.interrupted.new`);
+  sh(`mkdir ${home}/.0123456789ab.new`);
   install(2);
   install(3);
   expect(sh(`find ${home} -mindepth 1 -maxdepth 1 -type d`).split('\n')).toHaveLength(2);
   expect(sh(`stat -c %h ${home}/current/node`)).toBe('2');
+});
+
+test("an operator's files beside the releases are kept", () => {
+  install(1);
+  sh(`cd ${home}; mkdir .keys.new keys; echo a >.key.new; echo b >.keys.new/key; echo c >keys/key`);
+  install(2);
+  install(3);
+  expect(sh(`cd ${home}; cat .key.new .keys.new/key keys/key`)).toBe('a\nb\nc');
 });
 
 test('installing again takes a newer Node, and a rollback returns to the older one', () => {
