@@ -8,13 +8,11 @@ import { getEndpointId } from './vantage.ts';
  * session may use what is granted to the role.
  */
 const parsePrincipal = (principal: string): { identity: string; session: boolean } => {
-  const [head, ...names] = principal.split('/');
-  const [account, kind] = String(head).split(':').slice(4);
-  const session = kind === 'assumed-role';
-  return {
-    identity: `${String(account)}:${session ? 'role' : String(kind)}/${String(session ? names[0] : names.at(-1))}`,
-    session,
-  };
+  const [head = '', ...names] = principal.split('/');
+  const [account, kind] = head.split(':').slice(4);
+  // A session's ARN has the role's name first. Any other has a path, and then the name.
+  if (kind === 'assumed-role') return { identity: `${account}:role/${names[0]}`, session: true };
+  return { identity: `${account}:${kind}/${names.at(-1)}`, session: false };
 };
 
 /** The account and the role or user without its path, as one string. */

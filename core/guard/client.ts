@@ -69,7 +69,9 @@ export const isOlderRelease = (release: Release, other: Release): boolean => {
   if (release.name.toLowerCase() !== other.name.toLowerCase()) return false;
   const others = other.version.split(appSeparator).map(findNumbers);
   return release.version.split(appSeparator).some((part, index) => {
-    const [own, newer] = [findNumbers(part), others[index]];
-    return own && newer && own.localeCompare(newer, 'en', { numeric: true }) < 0;
+    const ownNumbers = findNumbers(part);
+    const otherNumbers = others[index];
+    if (ownNumbers === undefined || otherNumbers === undefined) return false;
+    return ownNumbers.localeCompare(otherNumbers, 'en', { numeric: true }) < 0;
   });
 };

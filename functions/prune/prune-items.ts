@@ -1,5 +1,6 @@
 import type { Inventory, Subject } from '../../adapters/aws/stores/expiring-items.ts';
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
+import { dayMs } from '../../core/safety/time.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readPastTerms } from './past-terms.ts';
 
@@ -11,7 +12,6 @@ export type ItemNeed = 'clock' | 'lease' | 'records' | 'approvals' | 'expiringIt
  */
 export const keptDays = 120;
 
-const dayMs = 86_400_000;
 const maxConcurrent = 10;
 
 /** Returns a test of whether the present state still refers to a subject, however old that is. */

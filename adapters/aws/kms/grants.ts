@@ -3,6 +3,7 @@ import {
   RevokeGrantCommand,
   type GrantListEntry,
   type KMSClient,
+  type ListGrantsRequest,
 } from '@aws-sdk/client-kms';
 import * as z from 'zod';
 import { term, validatorId, type Term, type ValidatorId } from '../../../core/safety/ids.ts';
@@ -37,6 +38,25 @@ const parseGrant = (entry: GrantListEntry): Grant | undefined => {
 export const isGrantGone = (error: unknown): boolean =>
   ['NotFoundException', 'InvalidGrantIdException'].includes((error as Error).name);
 
+export const listGrants = async (
+  client: KMSClient,
+  { maxPages = Infinity, ...filter }: ListGrantsRequest & { readonly maxPages?: number },
+  signal: AbortSignal | undefined,
+): Promise<GrantListEntry[]> => {
+  const entries: GrantListEntry[] = [];
+  let marker: string | undefined;
+  for (let pages = 0; pages < maxPages; pages += 1) {
+    const { Grants: page = [], NextMarker } = await client.send(
+      new ListGrantsCommand({ ...filter, Limit: 100, Marker: marker }),
+      withSignal(signal),
+    );
+    entries.push(...page);
+    marker = NextMarker;
+    if (marker === undefined) break;
+  }
+  return entries;
+};
+
 export class Grants {
   readonly #client: KMSClient;
   readonly #keyId: string;
@@ -48,17 +68,8 @@ export class Grants {
 
   /** Omits the grants that Baton did not create. */
   async list(signal: AbortSignal): Promise<Grant[]> {
-    const grants: Grant[] = [];
-    let marker: string | undefined;
-    do {
-      const { Grants: page = [], NextMarker } = await this.#client.send(
-        new ListGrantsCommand({ KeyId: this.#keyId, Limit: 100, Marker: marker }),
-        withSignal(signal),
-      );
-      grants.push(...page.flatMap((entry) => parseGrant(entry) ?? []));
-      marker = NextMarker;
-    } while (marker !== undefined);
-    return grants;
+    const entries = await listGrants(this.#client, { KeyId: this.#keyId }, signal);
+    return entries.flatMap((entry) => parseGrant(entry) ?? []);
   }
 
   /** RetireGrant would not do, because a node's grant names no principal that may retire it. */

@@ -1,13 +1,12 @@
 import {
   DecryptCommand,
   GenerateDataKeyCommand,
-  ListGrantsCommand,
   RetireGrantCommand,
   type KMSClient,
   type RetireGrantRequest,
 } from '@aws-sdk/client-kms';
 import type { NodeId, Term, ValidatorId } from '../../../core/safety/ids.ts';
-import { isGrantGone } from './grants.ts';
+import { isGrantGone, listGrants } from './grants.ts';
 import { Keys, releaseContext, type KeysOptions } from './keys.ts';
 import { withSignal } from '../signal.ts';
 
@@ -56,26 +55,12 @@ export class ThrowawayKeys extends Keys {
 
   /** The grants to the self-test's role. One that is only seconds old may be missing. */
   async listGrants(signal?: AbortSignal): Promise<{ id: string; validator: string }[]> {
-    const grants: { id: string; validator: string }[] = [];
-    let marker: string | undefined;
-    for (let page = 0; page < maxPages; page += 1) {
-      const { Grants = [], NextMarker } = await this.#client.send(
-        new ListGrantsCommand({
-          KeyId: this.keyId,
-          GranteePrincipal: this.principal,
-          Limit: 100,
-          Marker: marker,
-        }),
-        withSignal(signal),
-      );
-      for (const { GrantId = '', Constraints } of Grants) {
-        const validator = Constraints?.EncryptionContextEquals?.['validator'] ?? '';
-        grants.push({ id: GrantId, validator });
-      }
-      marker = NextMarker;
-      if (marker === undefined) break;
-    }
-    return grants;
+    const filter = { KeyId: this.keyId, GranteePrincipal: this.principal, maxPages };
+    const entries = await listGrants(this.#client, filter, signal);
+    return entries.map(({ GrantId = '', Constraints }) => ({
+      id: GrantId,
+      validator: Constraints?.EncryptionContextEquals?.['validator'] ?? '',
+    }));
   }
 
   /**
