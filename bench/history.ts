@@ -2,7 +2,7 @@ import { deepStrictEqual } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { createReadStream, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
@@ -12,7 +12,7 @@ import { HistoryStore } from '../chains/ethereum/node/signer/store.ts';
 import { parseWith } from '../core/parse.ts';
 import { makeKeys, votedIn, writeLongHistory } from '../test/support/chains/long-history.ts';
 import { getRange } from './figures.ts';
-import { writeSection } from './page.ts';
+import { describeMachine, writeSection } from './page.ts';
 
 /** The Ethereum signer's history: opening one that an earlier release let grow, and then voting. */
 
@@ -112,7 +112,7 @@ const section = [
   formatRow('SHA-256 alone', hashing),
   formatRow('compact and open', opening),
   '',
-  `*npm run bench:history, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, load average ${(loadavg()[0] ?? 0).toFixed(1)}*`,
+  `*npm run bench:history, ${describeMachine()}*`,
 ].join('\n');
 console.log(section);
 if (values.write) writeSection('history', section);

@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { availableParallelism, cpus, loadavg } from 'node:os';
 import { dirname, join } from 'node:path';
 
 /** Updates docs/contributing/benchmarks.md, where each benchmark owns the text between its two markers. */
@@ -6,6 +7,9 @@ import { dirname, join } from 'node:path';
 const root = join(import.meta.dirname, '..');
 const page = join(root, 'docs', 'contributing', 'benchmarks.md');
 const title = '# Benchmarks\n';
+
+export const describeMachine = (): string =>
+  `${availableParallelism()} × ${cpus()[0]?.model}, load average ${loadavg()[0]?.toFixed(1)}`;
 
 /** Replaces the named section, or appends it if it is missing. */
 export const replaceSection = (text: string, name: string, section: string): string => {

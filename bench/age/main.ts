@@ -1,11 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os';
+import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
 import { parseWith } from '../../core/parse.ts';
 import { bundleGuard } from '../../infra/build/bundle-guard.ts';
-import { writeSection } from '../page.ts';
+import { describeMachine, writeSection } from '../page.ts';
 import { startCometbft, startEthereum, type Client } from '../guard/clients.ts';
 import { measureAgeing, type Ageing, type Sample } from './measure.ts';
 
@@ -62,7 +62,7 @@ const formatSection = (name: string, result: Ageing): string => {
         `| ${title} | ${formatNumber(day[field] / unit)} | ${formatNumber(year[field] / unit)} | ${getRatio(result, field).toFixed(2)} |`,
     ),
     '',
-    `*npm run bench:age, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, load average ${(loadavg()[0] ?? 0).toFixed(1)}*`,
+    `*npm run bench:age, ${describeMachine()}*`,
   ].join('\n');
 };
 

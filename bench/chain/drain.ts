@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { exitCodes } from '../../cli/io/exit-codes.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
-import { writeSection } from '../page.ts';
+import { describeMachine, writeSection } from '../page.ts';
 import { measureDrain, type DrainSample } from './drain-run.ts';
 
 /**
@@ -90,7 +90,7 @@ const ok = samples.every(
 if (values.write === true && !isSignedTwice) {
   const version = execFileSync(await cometbftBinary(log), ['version'], { encoding: 'utf8' }).trim();
   const command = ['npm run bench:drain-chain --', ...process.argv.slice(2)].join(' ');
-  const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, load average ${(loadavg()[1] ?? 0).toFixed(1)}`;
+  const machine = describeMachine();
   const caption = `${command}, Node ${process.versions.node}, CometBFT ${version}, ${machine}`;
   writeSection('drain-chain', `${table}\n\n*${caption}*`);
 }

@@ -1,11 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { availableParallelism, cpus, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { exitCodes } from '../../cli/io/exit-codes.ts';
 import { elapsedMs } from '../../core/safety/time.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { writeSection } from '../page.ts';
+import { describeMachine, writeSection } from '../page.ts';
 import { buildSummary, formatSection, buildRows, formatTable, type Sample } from './report.ts';
 import { measureDrill, activeActive, restart } from './ways.ts';
 
@@ -70,7 +69,7 @@ const command = [
   ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
 ].join(' ');
 // Includes the load average, because times and missed blocks grow with it.
-const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, load average ${(loadavg()[1] ?? 0).toFixed(1)}`;
+const machine = describeMachine();
 const version = execFileSync(await cometbftBinary(log), ['version'], { encoding: 'utf8' }).trim();
 const caption = `${command}, Node ${process.versions.node}, CometBFT ${version}, ${machine}`;
 if (values.write === true && !doubleSigned) writeSection('chain', formatSection(rows, caption));

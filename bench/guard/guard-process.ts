@@ -25,7 +25,6 @@ interface GuardOptions {
   readonly stack: Stack;
 }
 
-
 /** A real guard, with all its files in one folder. */
 export class GuardProcess {
   readonly #options: GuardOptions;

@@ -78,7 +78,8 @@ export const startStack = async ({ chain, key }: Pick<Client, 'chain' | 'key'>):
       AWS_EC2_METADATA_DISABLED: 'true',
     },
     settings: { validator: v, node: amber, region, table: table.table, keyId },
-    listKeyFiles: async () => (await records.readKeyFiles(v, amber))?.files.map(({ path }) => path) ?? [],
+    listKeyFiles: async () =>
+      (await records.readKeyFiles(v, amber))?.files.map(({ path }) => path) ?? [],
     enrol: async (watermark) => {
       const evidence = proof({ kind: 'attested', node: amber, term: t(1) });
       const first = { validator: v, holder: amber, attempt: attemptId.parse('enrol'), evidence };

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
@@ -8,7 +8,7 @@ import { systemClock as clock } from '../../adapters/os/clock.ts';
 import { bundleGuard } from '../../infra/build/bundle-guard.ts';
 import { percentile } from '../figures.ts';
 import { waitFor } from '../guard/stack.ts';
-import { writeSection } from '../page.ts';
+import { describeMachine, writeSection } from '../page.ts';
 import { startGuard } from './guard.ts';
 import type { NodeOptions, Phase, Timings } from './node.ts';
 import { getSocketPath, startKeyFile, startTmkms } from './signers.ts';
@@ -82,7 +82,11 @@ const timings = await measure(busy);
 await signers.guard.calmDown();
 await measure(warmUp);
 
-const before = Object.entries(signers).map(([name, { pid }]) => ({ name, pid, cpuMs: readCpuMs(pid) }));
+const before = Object.entries(signers).map(([name, { pid }]) => ({
+  name,
+  pid,
+  cpuMs: readCpuMs(pid),
+}));
 const startedMs = clock.monotonicMs();
 await runPhase(idle);
 const idleMs = clock.monotonicMs() - startedMs;
@@ -114,7 +118,7 @@ const section = [
     return `| ${[title, syncs, ...figures, residentMb?.toFixed(0)].join(' | ')} |`;
   }),
   '',
-  `*npm run bench:votes, ${timings['floor']?.length} votes each, ${availableParallelism()} × ${cpus()[0]?.model}, load average ${loadavg()[0]?.toFixed(1)}*`,
+  `*npm run bench:votes, ${timings['floor']?.length} votes each, ${describeMachine()}*`,
 ].join('\n');
 console.log(`${section}\n${JSON.stringify({ results })}`);
 if (values.write) writeSection('votes', section);

@@ -1,6 +1,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { toAddress } from '../../chains/cometbft/protocol/identity.ts';
 import { cometbftVersion } from '../../local/testnet/binary.ts';
 import { buildTmkms } from '../../test/support/chains/gaia-programs.ts';
 import { buildGoPrograms } from '../../test/support/chains/go-programs.ts';
@@ -16,6 +17,12 @@ export interface RunningSigner {
 
 export const getSocketPath = (folder: string): string => join(folder, 'privval.sock');
 
+const keyFile = JSON.stringify({
+  address: toAddress(hubKey.publicKey),
+  pub_key: { type: 'tendermint/PubKeyEd25519', value: hubKey.publicKey },
+  ...JSON.parse(hubKey.file),
+});
+
 const launch = (program: string, args: readonly string[], cwd: string): RunningSigner => {
   const log = openSync(join(cwd, 'signer.log'), 'a');
   const child = spawn(program, args, { cwd, stdio: ['ignore', log, log] });
@@ -24,8 +31,8 @@ const launch = (program: string, args: readonly string[], cwd: string): RunningS
 };
 
 export const startTmkms = async (folder: string): Promise<RunningSigner> => {
-  const program = await buildTmkms(console.error, 'release');
-  writeFileSync(join(folder, 'key.json'), hubKey.file);
+  const program = await buildTmkms(console.error);
+  writeFileSync(join(folder, 'key.json'), keyFile);
   execFileSync(program, ['softsign', 'import', 'key.json', 'consensus.key'], { cwd: folder });
   const config = `
 [[chain]]
@@ -56,7 +63,7 @@ export const startKeyFile = async (folder: string): Promise<RunningSigner> => {
     },
     console.error,
   );
-  writeFileSync(join(folder, 'key.json'), hubKey.file);
+  writeFileSync(join(folder, 'key.json'), keyFile);
   writeFileSync(join(folder, 'state.json'), JSON.stringify({ height: '0', round: 0, step: 0 }));
   const args = [
     `-addr=unix://${getSocketPath(folder)}`,

@@ -37,12 +37,12 @@ export const findWasmLibrary = async (gaiad: string): Promise<string> => {
   return library;
 };
 
-export const buildTmkms = async (log: (line: string) => void, profile: 'dev' | 'release' = 'dev'): Promise<string> => {
-  const folder = join(root, '.cache', 'clients', `tmkms-${tmkmsVersion}-${profile}`);
+export const buildTmkms = async (log: (line: string) => void): Promise<string> => {
+  const folder = join(root, '.cache', 'clients', `tmkms-${tmkmsVersion}-release`);
   const program = join(folder, 'bin', 'tmkms');
   if (existsSync(program)) return program;
   log(`Building tmkms ${tmkmsVersion} with cargo; this takes some minutes, once.`);
-  const flags = ['--locked', '--features=softsign', `--profile=${profile}`, '--config=profile.dev.debug=0'];
+  const flags = ['--locked', '--features=softsign'];
   await run('cargo', ['install', `tmkms@${tmkmsVersion}`, ...flags, '--root', folder]);
   return program;
 };

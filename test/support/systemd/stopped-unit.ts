@@ -5,7 +5,11 @@ import { showProperties } from '../../../local/systemd/properties.ts';
 import { MemoryHost } from './memory-host.ts';
 
 /** Writes a `systemctl` that always shows a stopped unit with these changes, whatever it is told. */
-export const writeStoppedSystemctl = (folder: string, changes: Properties = {}, command = '/bin/sleep 60'): void => {
+export const writeStoppedSystemctl = (
+  folder: string,
+  changes: Properties = {},
+  command = '/bin/sleep 60',
+): void => {
   const unit = 'client.service';
   const host = new MemoryHost(() => {
     throw new Error('nothing starts here');
