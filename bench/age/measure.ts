@@ -35,13 +35,11 @@ export interface AgeOptions {
 const daysPerYear = 365;
 const minDutiesOnFirstDay = 2_000;
 const dutiesPerTerm = 10;
-/** Fast polls, so that 300 moves take little time. */
-const timing = { pollMs: 100, movingPollMs: 50 };
 
 export const measureAgeing = async (client: Client, options: AgeOptions): Promise<Ageing> => {
   const { moves, lastTerm } = options;
   const stack = await startStack(client);
-  const guard = new GuardProcess({ ...options, client, stack, timing });
+  const guard = new GuardProcess({ ...options, client, stack });
   let signed = 0;
   const sign = async (duties: number): Promise<void> => {
     for (let duty = 0; duty < duties; duty += 1) await waitFor('a signature', () => client.sign());

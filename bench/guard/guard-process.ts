@@ -18,12 +18,12 @@ interface GuardOptions {
   /** The bundled guard.mjs. */
   readonly program: string;
   readonly folder: string;
-  readonly client: Pick<Client, 'chain' | 'settings'>;
-  /** The ExecStart of the client's unit. */
-  readonly command?: string;
-  readonly timing: object;
+  readonly client: Client;
   readonly stack: Stack;
 }
+
+/** Fast polls, so that 300 moves take little time. */
+const timing = { pollMs: 100, movingPollMs: 50 };
 
 /** A real guard, with all its files in one folder. */
 export class GuardProcess {
@@ -32,7 +32,7 @@ export class GuardProcess {
   #child: ChildProcess;
 
   constructor(options: GuardOptions) {
-    const { folder, client, stack, timing, command } = options;
+    const { folder, client, stack } = options;
     this.#options = options;
     this.#paths = { keyDir: join(folder, 'keys'), stateDir: join(folder, 'state') };
     for (const path of Object.values(this.#paths)) mkdirSync(path, { mode: 0o700 });
@@ -46,12 +46,8 @@ export class GuardProcess {
       build: 'bench',
     };
     writeFileSync(join(folder, 'guard.json'), JSON.stringify(config), { mode: 0o600 });
-    writeStoppedSystemctl(folder, {}, command);
+    writeStoppedSystemctl(folder);
     this.#child = this.#spawn();
-  }
-
-  get pid(): number {
-    return Number(this.#child.pid);
   }
 
   #spawn(): ChildProcess {

@@ -1,63 +1,105 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
+import { systemClock as clock } from '../../adapters/os/clock.ts';
+import { toAddress } from '../../chains/cometbft/protocol/identity.ts';
 import { estimateWatermark } from '../../core/safety/watermark.ts';
+import { bundleGuard } from '../../infra/build/bundle-guard.ts';
 import { listen } from '../../local/loopback.ts';
-import { hubKey } from '../../test/support/core.ts';
+import { PlainCometbft } from '../../test/support/chains/plain-cometbft.ts';
+import { hubKey, v } from '../../test/support/core.ts';
+import { RigMachine } from '../../test/system/rig/machine.ts';
+import { removeGroup } from '../../test/system/rig/node.ts';
+import { rootfs } from '../../test/system/rig/rootfs.ts';
 import { chainId } from '../failover/guard-socket.ts';
-import { GuardProcess } from '../guard/guard-process.ts';
 import { startStack, waitFor } from '../guard/stack.ts';
 import { getSocketPath, type RunningSigner } from './signers.ts';
 
-/** The shipped guard at its default timing, with as much other work as it ever has. */
-
-export const searchedFiles = 2_000;
+/** The installed guard under a real systemd, at its default timing, with all its other work. */
 
 export interface BusyGuard extends RunningSigner {
   /** Removes the copy of the key, so that the guard searches only every ten minutes again. */
   readonly calmDown: () => Promise<void>;
 }
 
-/** @returns a copy of the key, because of which the guard repeats its search as often as it may. */
-const writeHome = (home: string, socket: string): string => {
-  for (const name of ['config', 'data', 'backup']) mkdirSync(join(home, name), { recursive: true });
-  writeFileSync(join(home, 'config', 'config.toml'), `priv_validator_laddr = "${socket}"\n`);
+const searchedFiles = 2_000;
+/** Where the machine sees the guard's folder. */
+const home = '/srv/gaia';
+const socket = getSocketPath(home);
+/** Because of it, the guard repeats its search as often as it may. */
+const keyCopy = 'backup/priv_validator_key.json';
+const unit = 'gaiad.service';
+
+const writeHome = (folder: string): void => {
+  for (const name of ['config', 'data', 'backup', 'state']) mkdirSync(join(folder, name));
+  writeFileSync(join(folder, 'config/config.toml'), `priv_validator_laddr = "unix://${socket}"\n`);
   for (let index = 0; index < searchedFiles; index += 1) {
     const peers = Array.from({ length: 50 }, (_, peer) => ({ id: `${index}-${peer}` }));
-    writeFileSync(join(home, 'backup', `addrbook-${index}.json`), JSON.stringify({ peers }));
+    writeFileSync(join(folder, `backup/addrbook-${index}.json`), JSON.stringify({ peers }));
   }
-  const copy = join(home, 'backup', 'priv_validator_key.json');
-  writeFileSync(copy, hubKey.file);
-  return copy;
+  writeFileSync(join(folder, keyCopy), hubKey.file);
 };
 
-export const startGuard = async (
-  { folder, program }: { readonly folder: string; readonly program: string },
-  getHeight: () => number,
-): Promise<BusyGuard> => {
-  const socket = `unix://${getSocketPath(folder)}`;
-  const home = join(folder, 'home');
-  const copy = writeHome(home, socket);
-  const rpc = createServer((request, response) => {
-    const result = { sync_info: { latest_block_height: String(getHeight()), catching_up: false } };
-    response.writeHead(request.url === '/status' ? 200 : 404).end(JSON.stringify({ result }));
-  });
-  const client = {
-    chain: { kind: 'cometbft', chainId, publicKey: hubKey.publicKey },
-    settings: { socket, rpc: await listen(rpc) },
-    key: Buffer.from(hubKey.seed),
+/** The node's RPC, from which the guard reads commits of the Cosmos Hub's size. Its head is above every vote. */
+const startRpc = (): Promise<string> => {
+  const chain = new PlainCometbft(clock, { chainId, size: 180 });
+  Object.assign(chain.members[0] ?? {}, { address: toAddress(hubKey.publicKey) });
+  return listen(createServer(chain.handle));
+};
+
+/** The unit only shows the guard where the home is, because the benchmark requests the votes. */
+const buildInstallScript = (environment: Record<string, string>): string => `set -e
+  systemctl set-environment ${Object.entries(environment)
+    .map((pair) => pair.join('='))
+    .join(' ')}
+  echo 'setInterval(() => {}, 1e9)' >/opt/gaiad.mjs
+  printf '[Service]\\nExecStart=/usr/bin/node /opt/gaiad.mjs --home ${home}\\n' >/etc/systemd/system/${unit}
+  sh ${home}/release/install.sh --validator ${v} --config ${home}/guard.json --unit ${unit} --socket ${socket} --home ${home}
+  systemctl start ${unit}`;
+
+/** Its id outside the machine. */
+const findGuardPid = ({ initPid }: RigMachine): number => {
+  const services = readFileSync(`/proc/${initPid}/task/${initPid}/children`, 'utf8').match(/\d+/g);
+  return Number(
+    services?.find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('guard.mjs')),
+  );
+};
+
+export const startGuard = async (folder: string): Promise<BusyGuard> => {
+  writeHome(folder);
+  await bundleGuard({ outdir: join(folder, 'release') });
+  const chain = { kind: 'cometbft', chainId, publicKey: hubKey.publicKey };
+  const stack = await startStack({ chain, key: Buffer.from(hubKey.seed) });
+  const config = {
+    ...stack.settings,
+    chain: { ...chain, socket: `unix://${socket}`, rpc: await startRpc() },
+    unit,
+    paths: { keyDir: `/run/baton/${v}`, stateDir: `/var/lib/baton/${v}` },
+    onControlPlaneLoss: 'hold',
+    build: 'bench',
   };
-  const stack = await startStack(client);
-  const command = `/usr/local/bin/gaiad start --home ${home}`;
-  const guard = new GuardProcess({ program, folder, client, stack, timing: {}, command });
+  writeFileSync(join(folder, 'guard.json'), JSON.stringify(config));
+  const group = basename(folder);
+  const machine = await RigMachine.boot({
+    rootfs: rootfs(),
+    name: group,
+    clock,
+    sharedIn: group,
+    binds: [`${process.execPath}:/usr/bin/node`],
+    writableBinds: [`${folder}:${home}`, `${join(folder, 'state')}:/var/lib/baton`],
+  });
+  process.on('exit', () => void machine.powerOff());
+  const installed = await machine.run(buildInstallScript(stack.environment), {}, 120_000);
+  if (installed.exitCode !== 0) throw new Error(`The installer failed: ${installed.stderr}`);
   await stack.enrol(estimateWatermark(1, { kind: 'consensus' }));
-  const seesCopy = async (): Promise<boolean> => (await stack.listKeyFiles()).includes(copy);
+  const seesCopy = async (): Promise<boolean> =>
+    (await stack.listKeyFiles()).includes(join(home, keyCopy));
   await waitFor('a search that finds the copy', seesCopy);
   return {
-    pid: guard.pid,
-    stop: () => guard.kill(),
+    pid: findGuardPid(machine),
+    stop: () => machine.powerOff().then(() => removeGroup(group)),
     calmDown: async () => {
-      rmSync(copy);
+      rmSync(join(folder, keyCopy));
       await waitFor('a search without the copy', async () => !(await seesCopy()));
     },
   };

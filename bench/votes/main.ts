@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { systemClock as clock } from '../../adapters/os/clock.ts';
-import { bundleGuard } from '../../infra/build/bundle-guard.ts';
+import { findMissingRequirement } from '../../test/system/rig/rootfs.ts';
 import { percentile } from '../figures.ts';
 import { waitFor } from '../guard/stack.ts';
 import { describeMachine, writeSection } from '../page.ts';
@@ -24,32 +24,48 @@ const rows = {
 
 const flag = { type: 'boolean', default: false } as const;
 const { values } = parseArgs({ options: { quick: flag, write: flag } });
-const warmUp: Phase = { lengthMs: 3_000, pauseMs: 1 };
+const warmUp: Phase = { lengthMs: 3_000, pauseMs: 5 };
 const busy: Phase = { lengthMs: values.quick ? 20_000 : 120_000, pauseMs: 10 };
 const idle: Phase = { lengthMs: values.quick ? 10_000 : 60_000, pauseMs: 250 };
+
+const listProcesses = (pid: number): number[] => {
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
+  return [pid, ...children.map(Number)];
+};
+
+/** Sums a figure from /proc over a signer and its children, of which one may just have ended. */
+const sumFigure = (pid: number, file: string, parse: (text: string) => number): number =>
+  listProcesses(pid).reduce((sum, id) => {
+    try {
+      return sum + parse(readFileSync(`/proc/${id}/${file}`, 'utf8'));
+    } catch {
+      return sum;
+    }
+  }, 0);
 
 const msPerTick = 10;
 
 /** Includes the programs that it has run. */
-const readCpuMs = (pid: number): number => {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
-  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * msPerTick, 0);
-};
+const readCpuMs = (pid: number): number =>
+  sumFigure(pid, 'stat', (text) => {
+    const fields = text.split(') ').at(-1)?.split(' ') ?? [];
+    return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * msPerTick, 0);
+  });
 
 const readResidentMb = (pid: number): number =>
-  (Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1_024) / 1e6;
+  sumFigure(pid, 'status', (text) => (Number(/VmRSS:\s+(\d+)/.exec(text)?.[1] ?? 0) * 1_024) / 1e6);
 
-// Apart from each other, or the guard's search would find the others' keys.
+const missing = findMissingRequirement();
+if (missing !== null) throw new Error(`The benchmark cannot run: ${missing}`);
+
 const createFolder = (): string => mkdtempSync(join(tmpdir(), 'baton-votes-'));
 const folders = { guard: createFolder(), tmkms: createFolder(), keyFile: createFolder() };
 const ownFolder = createFolder();
-const height = new Int32Array(new SharedArrayBuffer(4));
 const workerData: NodeOptions = {
   sockets: Object.fromEntries(
     Object.entries(folders).map(([name, folder]) => [name, getSocketPath(folder)]),
   ),
   floorFolder: ownFolder,
-  height,
 };
 const node = new Worker(join(import.meta.dirname, 'node.ts'), { workerData });
 
@@ -71,12 +87,10 @@ const measure = async (phase: Phase): Promise<Timings> => {
 };
 
 console.error(`If the run fails, the logs stay in ${Object.values(folders).join(', ')}.`);
-await bundleGuard({ outdir: join(ownFolder, 'bundle') });
-const program = join(ownFolder, 'bundle', 'guard.mjs');
 const signers = {
   tmkms: await startTmkms(folders.tmkms),
-  guard: await startGuard({ folder: folders.guard, program }, () => Atomics.load(height, 0)),
   keyFile: await startKeyFile(folders.keyFile),
+  guard: await startGuard(folders.guard),
 };
 const timings = await measure(busy);
 await signers.guard.calmDown();

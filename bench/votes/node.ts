@@ -13,8 +13,6 @@ export interface NodeOptions {
   /** By signer. */
   readonly sockets: Readonly<Record<string, string>>;
   readonly floorFolder: string;
-  /** Its only element is shared with the fake RPC. */
-  readonly height: Int32Array;
 }
 
 export interface Phase {
@@ -42,23 +40,25 @@ const createFloor = (folder: string): Vote => {
   };
 };
 
-const { sockets, floorFolder, height } = workerData as NodeOptions;
+const { sockets, floorFolder } = workerData as NodeOptions;
 const voters = Object.entries(sockets).map(([name, path]): [string, Vote] => {
   const socket = new GuardSocket(path, 'amber');
   return [name, (next) => socket.sign(next)];
 });
 voters.push(['floor', createFloor(floorFolder)]);
 
+let height = 0;
+
 const runPhase = async ({ lengthMs, pauseMs }: Phase): Promise<Timings> => {
   const timings: Timings = {};
   const endMs = clock.monotonicMs() + lengthMs;
   while (clock.monotonicMs() < endMs) {
-    const next = Atomics.add(height, 0, 1) + 1;
+    height += 1;
     // A sync also flushes what the signer before it has left, so the order varies.
-    for (const [name, vote] of next % 2 === 0 ? voters : voters.toReversed()) {
+    for (const [name, vote] of height % 2 === 0 ? voters : voters.toReversed()) {
       await clock.sleep(durationMs(pauseMs));
       const startedMs = clock.monotonicMs();
-      const isSigned = await vote(next);
+      const isSigned = await vote(height);
       const tookMs = clock.monotonicMs() - startedMs;
       (timings[name] ??= []).push(isSigned ? tookMs : Number.NaN);
     }

@@ -26,6 +26,7 @@ export class RigMachine {
     name: string;
     clock: Clock;
     binds?: readonly string[];
+    writableBinds?: readonly string[];
     /** Shares the host's loopback, and boots in this cgroup so that others can run alongside. */
     sharedIn?: string;
     /** It may run containers, boots in this cgroup, and writes to `rootfs` itself. */
@@ -35,6 +36,7 @@ export class RigMachine {
     const group = sharedIn ?? containersIn;
     const argv = [
       ...(containersIn ? forContainers.flags : ['--volatile=overlay']),
+      ...(options.writableBinds ?? []).map((bind) => `--bind=${bind}`),
       ...bootArgv({
         name,
         root: rootfs,
