@@ -10,8 +10,11 @@ import { Testnet } from '../local/testnet/testnet.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { percentile } from './figures.ts';
 import { waitForSigners } from './gate/wait-for-signers.ts';
-import { faults, listPhases, type Phase } from './gate/faults.ts';
-import { names, nodeUnit, startWorld, type World } from './gate/world.ts';
+import { faults, listPhases } from './gate/faults.ts';
+import { names, nodeUnit } from './gate/cluster.ts';
+import { compareWithHorcrux } from './gate/compare.ts';
+import { log, runPhase, type Row } from './gate/run-phase.ts';
+import { startWorld } from './gate/world.ts';
 
 /**
  * Active-active on a real CometBFT chain: one validator on three nodes with three guards, and an
@@ -23,117 +26,14 @@ import { names, nodeUnit, startWorld, type World } from './gate/world.ts';
  *
  * `--quick` is shorter, and fails only on a double signature. `--kms` keeps the key in the local
  * KMS, which takes `--kms-ms` per signature. `--control` runs the nodes unguarded with the key on
- * each disk, and must find slashing evidence.
+ * each disk, and must find slashing evidence. If HORCRUX names horcrux's program, the run compares
+ * the two instead, and `--write` updates the manual.
  */
 
 const clock = systemClock;
 const startedMs = clock.monotonicMs();
-const log = (line: string): void => {
-  process.stderr.write(
-    `${(elapsedMs(startedMs, clock.monotonicMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
-  );
-};
-
-/** How many blocks it takes for a timely vote to land. */
-const settleBlocks = 3;
 
 const round = (value: number): number => Math.round(value * 10) / 10;
-
-interface Row {
-  readonly fault: string;
-  readonly blocks: number;
-  readonly missed: number;
-  /**
-   * The most blocks that another validator missed in the same range. Those have no fault, so their
-   * misses come from the host's load.
-   */
-  readonly othersMissed: number;
-  readonly spared: boolean;
-  readonly refused: number;
-}
-
-/** The signing requests for a missed height, in order, for debugging. */
-const describeMiss = ({ recorder }: World, height: number): string[] => {
-  const requests = recorder.answers
-    .filter((request) => request.height === height)
-    .toSorted((a, b) => a.atMs - b.atMs);
-  const first = requests[0]?.atMs ?? clock.monotonicMs();
-  return [
-    `missed ${height}:`,
-    ...requests.map(({ name, duty, atMs, tookMs, signature, reason }) => {
-      const result = signature === null ? reason : `signed ${signature.slice(0, 8)}`;
-      return `${Math.round(elapsedMs(first, atMs))} ms ${name}: ${duty}: ${result} (${Math.round(tookMs)} ms)`;
-    }),
-  ];
-};
-
-const findMissed = async (
-  { net }: World,
-  from: number,
-  to: number,
-): Promise<{ missed: number[]; othersMissed: number }> => {
-  const missed: number[] = [];
-  const others = new Map<string, number>();
-  for (let height = from; height <= to; height += 1) {
-    const signers = await net.signersAt(height);
-    if (!signers.includes(net.address)) missed.push(height);
-    for (const signer of signers)
-      if (signer !== net.address) others.set(signer, (others.get(signer) ?? 0) + 1);
-  }
-  return { missed, othersMissed: to - from + 1 - Math.min(...others.values()) };
-};
-
-const runPhase = async (world: World, phase: Phase): Promise<Row> => {
-  const { net, nodes, recorder } = world;
-  const before = recorder.answers.length;
-  const apply = (step: 'begin' | 'end'): Promise<unknown> =>
-    Promise.all(phase.hits.map(([part, name]) => faults[part][step](nodes[name], world, name)));
-  const { counts } = await runFault({
-    clock,
-    witness: {
-      head: () => net.head(),
-      settle: (height) => net.waitHeight(height + settleBlocks),
-      count: async ({ from }) => {
-        const to = (await net.head()) - 1;
-        const refusals = recorder.answers
-          .slice(before)
-          .filter(({ signature }) => signature === null);
-        return {
-          blocks: to - from,
-          refused: refusals.length,
-          ...(await findMissed(world, from + 1, to)),
-        };
-      },
-    },
-    inject: () => apply('begin'),
-    // No node takes over here: the others sign on, and the run waits for the broken ones to return.
-    untilTakeover: async ({ from }) => {
-      await net.waitHeight(from + phase.blocks);
-      await apply('end');
-      await waitForSigners(
-        clock,
-        world,
-        phase.hits.map(([, name]) => name),
-        await net.head(),
-      );
-      return null;
-    },
-  });
-  const { blocks, refused, missed, othersMissed } = counts;
-  const row = {
-    fault: phase.name,
-    blocks,
-    missed: missed.length,
-    othersMissed,
-    spared: phase.spared,
-    refused,
-  };
-  log(
-    `${row.fault}: ${row.blocks} blocks, ${row.missed} missed (${row.othersMissed} by another validator), ${row.refused} requests refused`,
-  );
-  for (const height of missed) for (const line of describeMiss(world, height)) log(`    ${line}`);
-  return row;
-};
 
 /** Counts refused requests by reason. */
 const countRefusals = (reasons: readonly string[]): Record<string, number> => {
@@ -164,7 +64,7 @@ const formatTable = (rows: readonly Row[]): string =>
   ].join('\n');
 
 const activeActive = async (quick: boolean, signMs: number | null): Promise<boolean> => {
-  const world = await startWorld(clock, log, signMs);
+  const world = await startWorld(clock, log, { signMs });
   try {
     const { net, recorder } = world;
     await waitForSigners(clock, world, names, await net.head());
@@ -175,7 +75,13 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
     const readsBefore = world.reads();
     const signedBefore = world.signatures();
     const rows: Row[] = [];
-    for (const phase of listPhases(quick)) rows.push(await runPhase(world, phase));
+    for (const phase of listPhases(quick)) {
+      const apply = (step: 'begin' | 'end'): Promise<unknown> =>
+        Promise.all(
+          phase.hits.map(([part, name]) => faults[part][step](world.nodes[name], world, name)),
+        );
+      rows.push(await runPhase(world, phase, apply));
+    }
     const to = (await net.head()) - 1;
     const answers = recorder.answers.slice(answersBefore);
     const durations = answers
@@ -286,10 +192,16 @@ const { values } = parseArgs({
     quick: flag,
     control: flag,
     kms: flag,
+    write: flag,
     'kms-ms': { type: 'string', default: assumedSignMs },
   },
 });
 const signMs = values.kms ? durationMs(Number(values['kms-ms'])) : null;
-process.exitCode = (await (values.control ? control() : activeActive(values.quick, signMs)))
-  ? 0
-  : 1;
+const horcrux = process.env['HORCRUX'];
+
+const run = (): Promise<boolean> => {
+  if (values.control) return control();
+  if (horcrux && !values.kms) return compareWithHorcrux(horcrux, values);
+  return activeActive(values.quick, signMs);
+};
+process.exitCode = (await run()) ? 0 : 1;

@@ -13,7 +13,8 @@ import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { Testnet } from '../../local/testnet/testnet.ts';
 import { waitForSigners } from '../gate/wait-for-signers.ts';
 import { faults } from '../gate/faults.ts';
-import { names, nodeUnit, startWorld } from '../gate/world.ts';
+import { names, nodeUnit } from '../gate/cluster.ts';
+import { startWorld } from '../gate/world.ts';
 import type { Sample } from './report.ts';
 
 /**

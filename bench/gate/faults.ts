@@ -2,7 +2,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { gate } from '../../cli/operations/gate/gate.ts';
 import type { NodeSandbox } from '../../local/node/sandbox.ts';
-import { guardUnit, id, names, nodeUnit, type Name, type World } from './world.ts';
+import { id, names, nodeUnit, signerUnit, type Name } from './cluster.ts';
+import type { World } from './world.ts';
 
 /** The faults injected into a node while the chain runs, and how each is undone. */
 
@@ -13,7 +14,10 @@ interface Fault {
   readonly end: (sandbox: NodeSandbox, world: World, name: Name) => Promise<unknown>;
 }
 
-const broken = (markerFile: string, unit: string): Fault => ({
+const broken = (
+  markerFile: string,
+  unit: string,
+): Record<keyof Fault, (sandbox: NodeSandbox) => Promise<unknown>> => ({
   begin: (sandbox) => {
     sandbox.write(markerFile, '');
     return sandbox.killUnit(unit);
@@ -23,9 +27,11 @@ const broken = (markerFile: string, unit: string): Fault => ({
   },
 });
 
+/** The signer is killed and stays down. */
+export const deadSigner = broken('broken-signer', signerUnit);
+
 export const faults: Readonly<Record<Part, Fault>> = {
-  /** The guard is killed and stays down. */
-  signer: broken('broken-guard', guardUnit),
+  signer: deadSigner,
   /** CometBFT is killed and stays down. */
   node: broken('broken-node', nodeUnit),
   /**
@@ -51,7 +57,7 @@ export interface Phase {
   readonly spared: boolean;
 }
 
-const single = (part: Part, name: Name, blocks: number): Phase => ({
+export const single = (part: Part, name: Name, blocks: number): Phase => ({
   name: `${part} of ${name}`,
   hits: [[part, name]],
   blocks,

@@ -1,5 +1,5 @@
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import type { Name, World } from './world.ts';
+import type { Cluster, Name } from './cluster.ts';
 
 const timeoutMs = 90_000;
 const pollMs = durationMs(100);
@@ -10,7 +10,7 @@ const pollMs = durationMs(100);
  */
 export const waitForSigners = async (
   clock: Clock,
-  { recorder }: World,
+  { recorder }: Cluster,
   signers: readonly Name[],
   height: number,
 ): Promise<void> => {

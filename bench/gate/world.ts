@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { createLocalContext } from '../../cli/operations/sandbox/context.ts';
@@ -8,7 +7,7 @@ import { apply } from '../../cli/operations/apply/apply.ts';
 import { gate } from '../../cli/operations/gate/gate.ts';
 import { seal } from '../../cli/operations/seal/seal.ts';
 import type { Context } from '../../cli/operations/context.ts';
-import { nodeId, validatorId, type NodeId } from '../../core/safety/ids.ts';
+import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { loadLocalDeployment } from '../../infra/build/artifacts.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
@@ -21,31 +20,28 @@ import { drillTiming, createSilentOutput } from '../../cli/operations/sandbox/en
 import { startDynamo } from '../../local/dynamo.ts';
 import { bundleGuard } from '../../infra/build/bundle-guard.ts';
 import { formatFacts } from '../../core/guard/installed-facts.ts';
-import { NodeSandbox } from '../../local/node/sandbox.ts';
-import { cometbftBinary } from '../../local/testnet/binary.ts';
-import { Testnet } from '../../local/testnet/testnet.ts';
-import { Recorder } from './recorder.ts';
+import type { Testnet } from '../../local/testnet/testnet.ts';
+import {
+  id,
+  names,
+  nodeUnit,
+  startCluster,
+  startMachines,
+  type Cluster,
+  type Machine,
+  type Name,
+} from './cluster.ts';
+import { delayResponses } from './latency.ts';
 
-/**
- * One active-active validator on three nodes, three other validators, and a local table and KMS. It
- * is enrolled with an operator's commands.
- */
+/** A cluster of active-active guards, with a local table and KMS, enrolled with an operator's commands. */
 
-export const id = validatorId.parse('bench');
-export const names = ['amber', 'birch', 'cedar'] as const;
-export type Name = (typeof names)[number];
 const ids: Readonly<Record<Name, NodeId>> = {
   amber: nodeId.parse('i-0a11ce0000000001'),
   birch: nodeId.parse('i-0b0b000000000002'),
   cedar: nodeId.parse('i-0ceda00000000003'),
 };
-export const nodeUnit = 'cometbft.service';
-export const guardUnit = `baton-guard@${id}.service`;
 
-export interface World {
-  readonly net: Testnet;
-  readonly recorder: Recorder;
-  readonly nodes: Readonly<Record<Name, NodeSandbox>>;
+export interface World extends Cluster {
   /** The number of writes to the arbiter. */
   readonly writes: () => number;
   /** The number of reads of the arbiter and of memberships. */
@@ -53,7 +49,6 @@ export interface World {
   /** The number of signatures made by KMS. 0 with a sealed key. */
   readonly signatures: () => number;
   readonly context: Context;
-  close(): Promise<void>;
 }
 
 const custodianActions = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey'];
@@ -86,6 +81,7 @@ const startServices = async (clock: Clock, deployment: Deployment, signMs: numbe
   return {
     aws,
     endpoints: buildEndpoints(dynamo.endpoint, aws),
+    tablePort: Number(new URL(dynamo.endpoint).port),
     writes: () => writes,
     reads: () => reads,
     signing,
@@ -93,31 +89,12 @@ const startServices = async (clock: Clock, deployment: Deployment, signMs: numbe
   };
 };
 
-const setUpNode = async (options: {
-  sandbox: NodeSandbox;
-  net: Testnet;
-  home: number;
-  name: Name;
-  near: string;
-  guard: string;
-  deployment: Deployment;
-}): Promise<void> => {
-  const { sandbox, net, home, name, near, guard, deployment } = options;
-  await sandbox.prepare();
-  // CometBFT leaves its socket behind when it is killed, and does not start while that file exists.
-  // The marker file keeps a broken unit from restarting.
-  const wrapped = (markerFile: string, before: string, argv: readonly string[]): string[] => [
-    'sh',
-    '-c',
-    `${before} test ! -e ${join(sandbox.root, markerFile)} && exec "$@"`,
-    markerFile,
-    ...argv,
-  ];
-  sandbox.unit(nodeUnit, {
-    argv: wrapped('broken-node', `rm -f ${net.homes[home]?.socket ?? ''};`, net.getArgv(home)),
-    restart: 'always',
-  });
-  await sandbox.powerOn();
+/** @returns the guard's file. */
+const writeGuardFiles = (
+  { sandbox, name, socket, rpc }: Machine,
+  net: Testnet,
+  deployment: Deployment,
+): string => {
   const keyDir = join(sandbox.root, 'run', 'baton', id);
   const stateDir = join(sandbox.root, 'var', 'lib', 'baton', id);
   for (const folder of [keyDir, stateDir]) mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -134,8 +111,8 @@ const setUpNode = async (options: {
         kind: 'cometbft',
         chainId,
         publicKey,
-        socket: `unix://${near}`,
-        rpc: net.homes[home]?.rpc ?? '',
+        socket: `unix://${socket}`,
+        rpc,
       },
       unit: nodeUnit,
       timing: drillTiming,
@@ -148,15 +125,7 @@ const setUpNode = async (options: {
     `etc/baton/${id}.env`,
     formatFacts({ validator: id, unit: nodeUnit, standbyRuns: true }),
   );
-  sandbox.unit(guardUnit, {
-    argv: wrapped('broken-guard', '', [process.execPath, guard, '--config', config]),
-    restart: 'always',
-    stopMs: 4_000,
-  });
-  // Start the guard first: a node that gets no public key from its signer exits after three
-  // seconds.
-  await sandbox.systemctl('start', guardUnit);
-  await sandbox.systemctl('start', nodeUnit);
+  return config;
 };
 
 const nodeActions = ['GetPublicKey', 'Sign'];
@@ -213,106 +182,50 @@ const enrol = async (world: {
   }
 };
 
-/**
- * @param signMs how long KMS takes per signature if the key is in KMS, or null for a sealed key.
- */
-export const startWorld = async (
+interface WorldOptions {
+  /** How long KMS takes per signature if the key is in KMS, or null for a sealed key. */
+  readonly signMs?: number | null;
+  /** The least time that the table takes for a guard's request. */
+  readonly tableMs?: number;
+}
+
+export const startWorld = (
   clock: Clock,
   progress: (line: string) => void,
-  signMs: number | null = null,
-): Promise<World> => {
-  const dir = mkdtempSync(join(tmpdir(), 'gate-'));
-  const cleanups: (() => Promise<void>)[] = [
-    async () => {
-      rmSync(dir, { recursive: true, force: true });
-    },
-  ];
-  const close = async (): Promise<void> => {
-    for (const cleanup of cleanups.splice(0).toReversed()) {
-      await cleanup().catch((error: unknown) => {
-        progress(`while cleaning up: ${String(error)}`);
-      });
-    }
-  };
-  try {
-    const net = new Testnet({
-      dir: join(dir, 'c'),
-      binary: await cometbftBinary(progress),
-      clock,
-      standbys: 2,
-    });
-    await net.prepare({ guarded: true });
-    cleanups.push(() => net.close());
+  { signMs = null, tableMs }: WorldOptions = {},
+): Promise<World> =>
+  startCluster(clock, progress, async (site) => {
+    const { dir, net, cleanups } = site;
     // Bundled as for an installation, so that a starting guard does not take CPU time from the
     // others.
     await bundleGuard({ outdir: join(dir, 'guard') });
+    const guard = [process.execPath, join(dir, 'guard', 'guard.mjs')];
     const deployment = loadLocalDeployment();
-    const services = await startServices(clock, deployment, signMs ?? 0);
-    cleanups.push(() => services.close());
-    const recorder = new Recorder(clock);
-    cleanups.push(() => recorder.close());
-    const createSandbox = (name: Name): NodeSandbox => {
-      const { accessKeyId, secretAccessKey } = services.aws.principal(nodePrincipal(ids[name]));
-      const env = {
-        AWS_ACCESS_KEY_ID: accessKeyId,
-        AWS_SECRET_ACCESS_KEY: secretAccessKey,
-        AWS_REGION: 'us-east-1',
-      };
-      const sandbox = new NodeSandbox({
-        root: join(dir, name),
-        clock,
-        endpoints: services.endpoints,
-        env,
-      });
-      cleanups.push(() => sandbox.close());
-      return sandbox;
-    };
-    const nodes = {
-      amber: createSandbox('amber'),
-      birch: createSandbox('birch'),
-      cedar: createSandbox('cedar'),
-    };
-    net.startPeers();
-    for (const [index, name] of names.entries()) {
-      const home = net.own[index] ?? 0;
-      const near = join(dir, `${name}.s`);
-      recorder.stand({ name, near, far: net.homes[home]?.socket ?? '' });
-      await setUpNode({
-        sandbox: nodes[name],
-        net,
-        home,
-        name,
-        near,
-        guard: join(dir, 'guard', 'guard.mjs'),
-        deployment,
-      });
-    }
-    await net.waitHeight(2);
-    const custodian = services.aws.principal(operatorArns.custodian);
-    const context = createLocalContext(services.endpoints, custodian, {
+    const { aws, endpoints, tablePort, signing, writes, reads, close } = await startServices(
+      clock,
       deployment,
-      approvalsUrl: services.endpoints['AWS_ENDPOINT_URL_STS'] ?? '',
+      signMs ?? 0,
+    );
+    cleanups.push(close);
+    const port = tableMs === undefined ? tablePort : await delayResponses(site, tablePort, tableMs);
+    const nodes = await startMachines(site, {
+      endpoints: buildEndpoints(`http://127.0.0.1:${port}`, aws),
+      getEnv: (name) => {
+        const { accessKeyId, secretAccessKey } = aws.principal(nodePrincipal(ids[name]));
+        return {
+          AWS_ACCESS_KEY_ID: accessKeyId,
+          AWS_SECRET_ACCESS_KEY: secretAccessKey,
+          AWS_REGION: 'us-east-1',
+        };
+      },
+      install: (machine) => [...guard, '--config', writeGuardFiles(machine, net, deployment)],
+    });
+    const context = createLocalContext(endpoints, aws.principal(operatorArns.custodian), {
+      deployment,
+      approvalsUrl: endpoints['AWS_ENDPOINT_URL_STS'] ?? '',
       clock,
       output: createSilentOutput(progress),
     });
-    await enrol({
-      context,
-      net,
-      dir,
-      kmsKey: signMs === null ? null : importKey(net, services.signing),
-    });
-    return {
-      net,
-      recorder,
-      nodes,
-      writes: services.writes,
-      reads: services.reads,
-      signatures: () => services.signing.signed,
-      context,
-      close,
-    };
-  } catch (error) {
-    await close();
-    throw error;
-  }
-};
+    await enrol({ context, net, dir, kmsKey: signMs === null ? null : importKey(net, signing) });
+    return { nodes, writes, reads, signatures: () => signing.signed, context };
+  });

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { basename, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { BatonError } from '../../../core/errors.ts';
 import { root } from '../../../adapters/os/installation.ts';
@@ -9,7 +9,7 @@ interface GoModule {
   readonly name: string;
   readonly module: string;
   readonly version: string;
-  /** The programs' folders within the module. */
+  /** The programs' folders within the module, or the absolute paths of our own that use it. */
   readonly programs: readonly string[];
   readonly tags?: string;
   /** Extra lines for go.mod. */
@@ -27,10 +27,15 @@ export const buildGoPrograms = async (
 ): Promise<string> => {
   const cwd = join(root, '.cache', 'clients', `${name}-${version}`);
   const bin = join(cwd, 'bin');
-  const packages = programs.map((program) => join(module, program));
+  const packages = programs.map((program) =>
+    isAbsolute(program) ? `./${basename(program)}` : join(module, program),
+  );
   if (packages.every((item) => existsSync(join(bin, basename(item))))) return bin;
   progress(`Building ${name} ${version} with Go; this takes some minutes, once.`);
   mkdirSync(cwd, { recursive: true });
+  for (const folder of programs.filter(isAbsolute)) {
+    cpSync(folder, join(cwd, basename(folder)), { recursive: true });
+  }
   writeFileSync(
     join(cwd, 'go.mod'),
     `module client\ngo 1.22\nrequire ${module} ${version}\n${lines.join('\n')}\n`,
