@@ -418,6 +418,7 @@ export const requestParts: readonly CiPart[] = [
       alone(npm('bench:gate-chain', '--quick --kms')),
       alone(npm('bench:gate-chain', '--control')),
       alone(npm('bench:gate', '--quick')),
+      alone(npm('bench:votes', '--quick')),
       alone(npm('bench:age', '--moves 30')),
       alone(npm('bench:lambda', '--runs 4 --check')),
       alone(npm('bench:history', '--days 2')),

@@ -88,7 +88,6 @@ describe('scripts that the documents name', () => {
     snapshots: 'vitest.config.ts',
     baton: 'test/repo/docs/run.slow.test.ts',
     'bench:chain': 'test/repo/bench/chain.test.ts',
-    'bench:console': 'bench/console.ts',
     'bench:warm': 'bench/lambda/warm.ts',
   };
   const named = [
