@@ -38,7 +38,7 @@ import { approveAction, attestAction, encodeButtonValue, denyAction } from './re
 /** A section takes 3,000 characters, including its label. */
 const maxLineLength = 2_900;
 /** The characters that fit above the deadline and the buttons on a phone's first screen. */
-const summaryLength = 520;
+const summaryLength = 540;
 /** A line also needs room for its label, and leaves part of its last row empty. */
 const lineOverhead = 40;
 const continued = ' (more below)';
