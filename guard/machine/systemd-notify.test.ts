@@ -49,3 +49,18 @@ test('READY is repeated with every watchdog message between READY and STOPPING, 
     await systemClock.sleep(durationMs(100));
   }
 });
+
+test.each([
+  ['fails', 'exit 1'],
+  ['hangs', 'exec sleep 60'],
+  ['loses its shell', 'kill -9 "$(cut -d " " -f 4 /proc/$PPID/stat)"'],
+])('the watchdog is fed again after a systemd-notify that %s', async (_, fault) => {
+  const script = `#!/bin/sh\ncd "${dir}"\nif mkdir failed; then ${fault}; else echo "$*" >told; fi\n`;
+  writeFileSync(join(dir, 'systemd-notify'), script);
+  const notify = new ServiceNotify();
+  const feed = (): void => {
+    notify.send('WATCHDOG=1');
+    expect(readFileSync(join(dir, 'told'), 'utf8')).toBe(`--pid=${process.pid} WATCHDOG=1\n`);
+  };
+  await vi.waitFor(feed, { timeout: 10_000, interval: 200 });
+});
