@@ -30,7 +30,7 @@ const startIncident = async (
 
 const held = 'amber, in term 1';
 const fencing = 'nobody yet; Baton is making sure that amber has stopped';
-const attesting = (): string[] => ['off', 'I pulled its plug and saw it dark.', 'amber'];
+const attesting = (): string[] => ['off', 'amber'];
 
 test('crash: an operator and Watch both request a failover; a stranger responds, then an approver twice', async (context) => {
   const at = await startIncident('crash', context);
