@@ -19,7 +19,7 @@ const listSlots = (folder: string): string[] =>
   Array.from({ length: spareCount }, (_, index) => join(folder, `.spare-${index}`));
 
 /** A second link belongs to a backup, or to a file whose replacement was interrupted. */
-const isSpare = (stats: EntryStats | undefined): stats is EntryStats =>
+export const isSpare = (stats: EntryStats | undefined): stats is EntryStats =>
   stats !== undefined && stats.isFile() && stats.nlink === 1 && stats.size > 0;
 
 /** A reader may still have the latest one open. */

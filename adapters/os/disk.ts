@@ -18,6 +18,7 @@ export interface DurableDisk extends SyncingDisk {
   readonly lstatSync: (path: string) => EntryStats | undefined;
   readonly linkSync: (file: string, name: string) => void;
   readonly ftruncateSync: (fd: number, bytes: number) => void;
+  readonly fdatasyncSync: (fd: number) => void;
   readonly rmSync: typeof rmSync;
 }
 

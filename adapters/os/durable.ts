@@ -1,5 +1,6 @@
 import {
   closeSync,
+  fdatasyncSync,
   fsyncSync,
   ftruncateSync,
   linkSync,
@@ -12,6 +13,7 @@ import {
 import { dirname } from 'node:path';
 import { keepAsSpare, takeSpare } from './disk-reserve.ts';
 import { syncAfter, writeWhole, type Content, type DurableDisk, type SyncingDisk } from './disk.ts';
+import type { Recycler } from './recycler.ts';
 import type { Tag } from './tag.ts';
 
 export const durableDisk: DurableDisk = {
@@ -23,6 +25,7 @@ export const durableDisk: DurableDisk = {
   lstatSync: (path) => lstatSync(path, { throwIfNoEntry: false }),
   linkSync,
   ftruncateSync,
+  fdatasyncSync,
   rmSync,
 };
 
@@ -36,6 +39,8 @@ export interface Replacement extends Content {
   readonly temporary: string;
   /** A tag to write beside the file, and its new label. */
   readonly tag?: { readonly writer: Tag; readonly label: string };
+  /** For a file that is replaced often, and in a hurry. */
+  readonly recycler?: Recycler | undefined;
 }
 
 /** @returns true if the disk is full, and the file has come from its folder's reserve. */
@@ -61,18 +66,23 @@ const writeTemporary = (
  * @throws if a write fails.
  */
 export const replaceDurably = (replacement: Replacement, disk: DurableDisk = durableDisk): void => {
-  const { file, temporary, tag } = replacement;
+  const { file, temporary, tag, recycler } = replacement;
   const isFirstTag = tag !== undefined && !tag.writer.exists;
+  const recycled = recycler?.take(replacement) ?? null;
   // A first tag needs space of its own, so each attempt would waste a spare.
-  const isReserved = writeTemporary(replacement, disk, !isFirstTag);
+  const isReserved = recycled === null && writeTemporary(replacement, disk, !isFirstTag);
   // Write the first tag before the file, so that no power cut leaves a file that claims a tag but
   // has none.
   if (isFirstTag) {
     tag.writer.write(tag.label);
     syncFolder(dirname(file), disk);
   }
+  const replace = (): void => {
+    disk.renameSync(recycled ?? temporary, file);
+    if (!isFirstTag) tag?.writer.write(tag.label);
+    syncFolder(dirname(file), disk);
+  };
   if (isReserved) keepAsSpare(file, disk);
-  disk.renameSync(temporary, file);
-  if (!isFirstTag) tag?.writer.write(tag.label);
-  syncFolder(dirname(file), disk);
+  if (recycler && !isReserved) recycler.keepThrough(recycled, replace);
+  else replace();
 };

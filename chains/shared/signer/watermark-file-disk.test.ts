@@ -7,6 +7,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -280,4 +281,65 @@ describe('a power cut', () => {
       }
     },
   );
+});
+
+describe('a signer that reuses the space of its watermark', () => {
+  /** The text grows and shrinks with the timestamp. */
+  const voteAt = (height: number): SignState => {
+    const { watermark, detail } = stateAt(height);
+    return { watermark, detail: detail && { ...detail, nanos: 10 ** (height % 9) } };
+  };
+
+  test('alternates between two files, and leaves no more behind with each restart', () => {
+    for (const first of [1, 21, 42]) {
+      const file = new StateFile(filePath());
+      const inodes = new Set<number>();
+      for (let height = first; height < first + 15; height += 1) {
+        file.save(voteAt(height));
+        inodes.add(statSync(filePath()).ino);
+        expect(new StateFile(filePath()).load()).toEqual(voteAt(height));
+        expect(readFileSync(filePath(), 'utf8').split('\n').slice(2)).toEqual(['tagged', '']);
+      }
+      expect(inodes.size).toBe(2);
+      expect(readdirSync(dir)).toHaveLength(3);
+    }
+  });
+
+  test('leaves a backup that is a hard link as it was', () => {
+    const file = new StateFile(filePath());
+    for (const height of [1, 2, 3]) file.save(voteAt(height));
+    const backup = join(dir, 'backup');
+    linkSync(filePath(), backup);
+    for (const height of [4, 5, 6]) file.save(voteAt(height));
+    expect(new StateFile(backup).loadPossiblyStale()).toEqual(voteAt(3));
+  });
+
+  test('can repeat its last signature after any series of crashes, power cuts and full disks', () => {
+    const path = '/v/watermark.json';
+    for (let seed = 0; seed < 300; seed += 1) {
+      const random = new Prng(seed);
+      const disk = new SimDisk({ random, onTear: () => undefined, onDurable: () => undefined });
+      fillReserve('/v', disk.asDisk());
+      new StateFile(path, disk.asDisk()).save(voteAt(1));
+      let released = 1;
+      let height = 1;
+      for (let run = 0; run < 12; run += 1) {
+        const file = new StateFile(path, disk.asDisk());
+        disk.tearAfter = 1 + random.int(30);
+        expect(() => {
+          for (;;) {
+            height += 1;
+            disk.full = random.chance(0.1);
+            file.save(voteAt(height));
+            released = height;
+          }
+        }).toThrow('EIO');
+        // Otherwise only the process has ended, and its last changes are still unsynced.
+        if (random.chance(0.5)) disk.crash();
+        const found = new StateFile(path, disk.asDisk()).load();
+        expect(getHeight(found), `seed ${seed}`).toBeGreaterThanOrEqual(released);
+        if (getHeight(found) === released) expect(found).toEqual(voteAt(released));
+      }
+    }
+  });
 });

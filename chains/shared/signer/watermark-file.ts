@@ -5,6 +5,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { covers, maxWatermark, watermark, type Watermark } from '../../../core/safety/watermark.ts';
 import type { DurableDisk } from '../../../adapters/os/disk.ts';
 import { durableDisk, replaceDurably, syncFolder } from '../../../adapters/os/durable.ts';
+import { Recycler } from '../../../adapters/os/recycler.ts';
 import { Tag, tagDisk, type TagDisk } from '../../../adapters/os/tag.ts';
 import { highestTagged, parseTag, formatTag } from './watermark-tag.ts';
 
@@ -97,11 +98,13 @@ export class StateFile {
   readonly #file: string;
   readonly #disk: Disk;
   readonly #tag: Tag;
+  readonly #recycler: Recycler;
 
   constructor(file: string, disk: Disk = realDisk) {
     this.#file = file;
     this.#disk = disk;
     this.#tag = new Tag(file, disk);
+    this.#recycler = new Recycler(file, disk);
     disk.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   }
 
@@ -160,8 +163,10 @@ export class StateFile {
     const temporary = join(dirname(this.#file), `.${String(process.pid)}.tmp`);
     const text = `${JSON.stringify(withCanonicalKeyOrder(position))}\n${JSON.stringify(detail)}\n${taggedMarker}\n`;
     const tag = { writer: this.#tag, label: formatTag(position, detail?.content ?? null) };
+    // Only the running guard saves signatures, and a vote waits for each.
+    const recycler = detail === null ? undefined : this.#recycler;
     replaceDurably(
-      { file: this.#file, temporary, text, description: 'the watermark', tag },
+      { file: this.#file, temporary, text, description: 'the watermark', tag, recycler },
       this.#disk,
     );
   }
@@ -170,6 +175,7 @@ export class StateFile {
   remove(): void {
     this.#disk.rmSync(this.#file, { force: true });
     this.#tag.remove();
+    this.#recycler.clear();
     syncFolder(dirname(this.#file), this.#disk);
   }
 }

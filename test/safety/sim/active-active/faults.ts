@@ -69,7 +69,7 @@ export const injectMemberFault = (
     crash: () => down(() => member.crash()),
     kill: () => down(() => member.kill()),
     tear: () =>
-      down(() => void (member.disk.tearAfter = 1 + random.int(member.disk.full ? 14 : 8))),
+      down(() => void (member.disk.tearAfter = 1 + random.int(member.disk.full ? 14 : 9))),
     pause: () => member.pause(lengthMs),
     cut: () => cut(true, true),
     cutOut: () => cut(true, false),

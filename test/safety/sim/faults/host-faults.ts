@@ -73,7 +73,7 @@ const injectors: Record<HostFault, (machine: Machine, lengthMs: number) => void>
   },
   diskTear: (machine) => {
     // A write through the reserve takes more calls.
-    machine.disk.tearAfter = 1 + machine.options.random.int(machine.disk.full ? 14 : 6);
+    machine.disk.tearAfter = 1 + machine.options.random.int(machine.disk.full ? 14 : 9);
   },
   putBack: (machine) => {
     machine.disk.restoreFile(watermarkFile);

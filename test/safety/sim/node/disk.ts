@@ -241,6 +241,10 @@ export class SimDisk {
         for (const [name, pending] of this.#unsynced) this.#settle(name, pending);
         this.#unsynced.clear();
       },
+      fdatasyncSync: (fd: number): void => {
+        step();
+        this.#syncFile(this.#findOpen(fd));
+      },
       closeSync: (fd: number): void => {
         this.#handles.delete(fd);
       },
