@@ -103,7 +103,7 @@ const { bytes, hashing, opening, votes } = result;
 const section = [
   "## The Ethereum signer's history",
   '',
-  `With 1,000 keys the file reaches ${(votes.largestBytes / 1e6).toFixed(1)} MB. Saving a vote takes ${votes.usualMs?.toFixed(1)} ms, and ${votes.compactingMs?.toFixed(1)} ms for the one vote in four epochs that also compacts the file (medians).`,
+  `With 1,000 keys the file reaches ${(votes.largestBytes / 1e6).toFixed(1)} MB. Saving a vote takes ${votes.usualMs?.toFixed(1)} ms, and ${votes.compactingMs?.toFixed(1)} ms together with a compaction (medians). So the guard compacts in a pause after a slot's votes, and within a vote only if two epochs have had no pause.`,
   '',
   `After ${days} days, a guard of release 0.4 leaves ${(bytes / 1e9).toFixed(1)} GB. Compacting that takes ${(opening.cpuSeconds / hashing.cpuSeconds).toFixed(1)} times the CPU time of hashing it. The file is in the page cache; a slow disk adds its reading time.`,
   '',

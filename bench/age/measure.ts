@@ -46,8 +46,9 @@ export const measureAgeing = async (client: Client, options: AgeOptions): Promis
     signed += duties;
   };
   const takeSample = async (): Promise<Sample> => {
-    const { residentBytes, heapBytes } = await guard.readUsage();
+    // At once, because the guard compacts its store in a pause.
     const disk = guard.readDisk();
+    const { residentBytes, heapBytes } = await guard.readUsage();
     const killedMs = systemClock.monotonicMs();
     await guard.restart();
     await sign(1);

@@ -134,3 +134,28 @@ test('a disk with room for votes, but not for a compaction, refuses no vote', ()
   expect(store.load()?.get(first)).toEqual(store.get(first));
   expect(disk.openFiles).toBe(1);
 });
+
+test('with a pause after each slot, no vote waits for a compaction', () => {
+  const disk = new HistoryDisk(new Prng(1), { hasJournal: true });
+  const store = createStore(disk);
+  store.open({ keys, floor, unknown: floor });
+  for (let slot = 0; slot < getAppendLimit(keys.length); slot += 1) {
+    for (const key of keys) {
+      const { usedBytes } = disk;
+      vote(store, key);
+      store.compactIfQuiet();
+      expect(disk.usedBytes).toBeGreaterThan(usedBytes);
+    }
+    store.compactIfQuiet();
+  }
+  disk.reboot();
+  expect(createStore(disk).load()?.get(second)).toEqual(store.get(second));
+});
+
+test('a pause does not open a closed store', () => {
+  const store = openFullStore(new HistoryDisk(new Prng(1), { hasJournal: true }));
+  store.close();
+  store.compactIfQuiet();
+  store.compactIfQuiet();
+  expect(store.get(first)).toBeUndefined();
+});

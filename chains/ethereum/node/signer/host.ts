@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { logAndReturn } from '../../../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../../../adapters/os/failure-log.ts';
 import type { Distress } from '../../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../../core/safety/time.ts';
 import { untilAborted, type Health, type DriverOptions } from '../../../interface/node/driver.ts';
@@ -189,6 +189,16 @@ export class SignerHost {
     this.#isServing = false;
   }
 
+  #compactHistory(): void {
+    try {
+      this.store.compactIfQuiet();
+    } catch (error) {
+      // The state on disk is now unknown, so sign nothing until the keys are loaded again.
+      this.signer.unload();
+      logFailure('Compacting the signing history', error);
+    }
+  }
+
   /**
    * @param status.isActivated whether keys should be loaded.
    * @param status.fault another reason why it cannot sign, reported if there is no worse one.
@@ -198,6 +208,7 @@ export class SignerHost {
     signal: AbortSignal,
   ): Promise<Health> {
     this.#callers.refresh();
+    this.#compactHistory();
     const { synced, height, isReachable } = await checkBeaconHealth(this.#chain.beacon, signal);
     this.#horizon.recordHead(height);
     if (!status.isActivated) this.#refusedVotes.clear();

@@ -61,7 +61,7 @@ const pieceBytes = 512 * 1024;
 /** Twice what 1,000 keys can reach. Releases up to 0.4 compacted only when they opened the file. */
 export const oversizedBytes = 4 * 1024 * 1024;
 
-/** The lines between two compactions. The constant keeps them rare with few keys. */
+/** The most lines between two compactions. The constant keeps them rare with few keys. */
 export const getAppendLimit = (keyCount: number): number => 4 * keyCount + 64;
 
 const unreadableError = (file: string, cause: unknown): BatonError =>
@@ -95,6 +95,8 @@ export class HistoryStore {
   #fd: number | null = null;
   /** Since the last attempt to compact. */
   #appendedLines = 0;
+  /** No line has been appended since the last call of `compactIfQuiet`. */
+  #isQuiet = false;
   /** Spares reading an oversized file again, if it is damaged or the disk is full. */
   #lastRead: { stats: FileStats; result: ParsedHistory | DamagedHistoryError } | null = null;
 
@@ -281,11 +283,22 @@ export class HistoryStore {
       this.#write(fd, line, this.#hash.update(line));
       this.#histories.set(key, mergeHistories(this.#histories.get(key) ?? noHistory, history));
       this.#appendedLines += 1;
+      this.#isQuiet = false;
       if (this.#appendedLines >= getAppendLimit(this.#histories.size)) this.#tryCompact();
     } catch (error) {
       this.close();
       throw error;
     }
+  }
+
+  /**
+   * Call it regularly. It compacts early, in a pause between votes, so that no vote has to.
+   * @throws like `advance`.
+   */
+  compactIfQuiet(): void {
+    const isDue = this.#appendedLines >= getAppendLimit(this.#histories.size) / 2;
+    if (this.#fd !== null && this.#isQuiet && isDue) this.#tryCompact();
+    this.#isQuiet = true;
   }
 
   /** A failure that leaves the old file in place costs no vote. */
@@ -294,7 +307,10 @@ export class HistoryStore {
       this.#compact();
     } catch (error) {
       // After EIO, POSIX leaves open whether a rename has happened.
-      if (this.#fd === null || (error as NodeJS.ErrnoException).code === 'EIO') throw error;
+      if (this.#fd === null || (error as NodeJS.ErrnoException).code === 'EIO') {
+        this.close();
+        throw error;
+      }
       logFailure('Compacting the signing history', error);
     }
   }
