@@ -20,6 +20,10 @@ export const parseDistressCode = (report: Report): string | null =>
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
   parseDistressCode(report) === code;
 
+/** The state Reassess gives this reason if Verify has seen the new holder fail. */
+export const followsKnownFailure = (reason: string): boolean =>
+  reason.endsWith('the new holder reported a failure or fell silent.');
+
 /** An unsupported request needs an operator, and no move can cure it. The others are the operator's own doing. */
 const faultlessCodes: readonly DistressCode[] = [
   'RequestUnsupported',

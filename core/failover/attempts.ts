@@ -23,7 +23,7 @@ export const attempt = z.object({
   reason: z.string().overwrite(toOneLine),
   /** Set for a switchover, which counts towards no limit. */
   planned: z.boolean().optional(),
-  /** The holder, if its guard reported an interruption before the move was planned. */
+  /** The holder, if its guard reported an interruption when Watch started the execution. */
   interrupted: nodeId.optional(),
   /** Absent if Assess made no plan. */
   move: z
@@ -194,19 +194,12 @@ const insertAttempt = (attempts: readonly Attempt[], entry: Attempt): Attempt[] 
  * that Watch observed never replaces the one that the execution recorded.
  */
 export const upsertAttempt = (attempts: readonly Attempt[], update: Attempt): Attempt[] => {
-  const { execution, move, end, interrupted } = update;
+  const { execution, move, end } = update;
   const known = attempts.find((entry) => entry.execution === execution);
   if (known?.end && end?.observed) return [...attempts];
   const updated = known
     ? attempts.map((entry) =>
-        entry === known
-          ? {
-              ...known,
-              ...(move && { move }),
-              ...(end && { end }),
-              ...(interrupted && { interrupted }),
-            }
-          : entry,
+        entry === known ? { ...known, ...(move && { move }), ...(end && { end }) } : entry,
       )
     : insertAttempt(attempts, update);
   return evictOldest(foldRetries(updated, execution));

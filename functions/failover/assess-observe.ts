@@ -31,8 +31,7 @@ import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 import { getChainFacts } from '../../chains/registries/chains.ts';
-import { reportsInterruption, reportsUnitDead } from '../../core/compat/down-kind.ts';
-import type { NodeReport } from '../../core/safety/report.ts';
+import { reportsUnitDead } from '../../core/compat/down-kind.ts';
 
 /** Gathers what Assess decides on. */
 
@@ -49,26 +48,21 @@ const readWindow = async (
         cancelled: !isStillPlanned(await records.readPlanned(validator, signal), execution),
       };
 
-type Request = z.output<typeof contract.input>;
-
-/** Watch or Verify has just seen the holder fail. */
-const followsFailure = ({ cause, onward }: Request, lease: Lease): boolean =>
-  !isMidMove(lease) &&
-  (onward !== undefined || (cause.kind === 'verdict' && lease.phase === 'HELD'));
-
 /**
  * The states of the first probe that confirm a failure. Watch has just seen missed duties, so one
  * more miss is enough. If the holder's guard reports that the validator is dead, `healthy` counts
  * too, because the probe may show its last signature. A new holder that reports its failure may not
  * have had a duty yet.
  */
-const getConfirmingStates = (
-  input: Request,
+const getConfirmingStates = async (
+  { records }: Pick<Deps, 'records'>,
+  { cause, onward }: z.output<typeof contract.input>,
   { config, lease }: Pick<AssessInput, 'config' | 'lease'>,
-  report: NodeReport | undefined,
-): VerdictState[] => {
-  if (!lease || !followsFailure(input, lease)) return [];
-  if (input.onward) {
+  signal: AbortSignal,
+): Promise<VerdictState[]> => {
+  if (!lease || (!onward && (cause.kind !== 'verdict' || lease.phase !== 'HELD'))) return [];
+  const report = await records.readReport(lease.validator, lease.holder, signal);
+  if (onward) {
     const cannotSign = !report?.signing && reportsFailedTerm(report, lease, getChainFacts(config));
     return cannotSign ? ['failing', 'healthy', 'unobservable'] : [];
   }
@@ -157,10 +151,10 @@ export type AssessDeps =
 
 /** Probes the chain and reads the stored state. */
 export const observe = async (
-  input: Request,
+  input: z.output<typeof contract.input>,
   deps: Pick<Deps, AssessDeps>,
   signal: AbortSignal,
-): Promise<AssessInput & Pick<Request, 'interrupted'>> => {
+): Promise<AssessInput> => {
   const [{ config, hash }, lease, watchRecord, drains, approved] = await Promise.all([
     requireConfig(deps, input.validator, signal),
     input.onward
@@ -189,24 +183,15 @@ export const observe = async (
   const minMisses =
     maySettle && watchRecord?.state !== 'failing' ? config.policy.verdict.failing : 1;
   const halted = watchRecord?.state === 'halted';
-  const firstReport =
-    lease && followsFailure(input, lease)
-      ? deps.records.readReport(lease.validator, lease.holder, signal)
-      : Promise.resolve(undefined);
   // Probe the chain and wait for the standbys' reports in parallel, because the validator is down
   // meanwhile.
   const [neighbours, verdict, guardStatus] = await Promise.all([
     lease && listSigningNeighbours(deps, config, lease.holder, signal),
     lease && isMidMove(lease)
       ? probeMidMove(deps, config, signal)
-      : firstReport.then((report) => {
-          const confirms = getConfirmingStates(input, { config, lease }, report);
-          return probeUntilVerdict(
-            deps,
-            { config, requireNewBlock, halted, confirms, minMisses },
-            signal,
-          );
-        }),
+      : getConfirmingStates(deps, input, { config, lease }, signal).then((confirms) =>
+          probeUntilVerdict(deps, { config, requireNewBlock, halted, confirms, minMisses }, signal),
+        ),
     waitForCandidates(
       deps,
       {
@@ -246,7 +231,6 @@ export const observe = async (
 
   return {
     ...state,
-    interrupted: reportsInterruption(await firstReport) ? lease?.holder : input.interrupted,
     configHash: hash,
     neighbours: neighbours ?? [],
     silent: partial

@@ -119,7 +119,7 @@ export const assess: Task<typeof contract, AssessDeps> = async (input, deps, sig
   const attempt = {
     ...createAttempt(input, startedMs),
     ...(plan.kind === 'switchover' && { planned: true }),
-    ...(state.interrupted && { interrupted: state.interrupted }),
+    ...(input.interrupted && { interrupted: input.interrupted }),
     move,
   };
   const [missed] = await Promise.all([

@@ -36,7 +36,7 @@ export const recordFault = async (
     records.journal
       .readSilence(config.id, homeVantage, withTimeout())
       .catch(logAndReturn("Reading the holder's silence", undefined)),
-    (runsOnlyWithKey || plan.phase === 'RELEASED') && report?.signing
+    runsOnlyWithKey && report?.signing
       ? records.journal
           .readAttempts(config.id, withTimeout())
           .catch(logAndReturn('Reading the attempts', undefined))

@@ -40,20 +40,6 @@ describe("the holder's fault", () => {
     );
 
   test.each([
-    [true, 'visible'],
-    [false, 'unexplained'],
-  ])(
-    'of a new holder that reports signing, with wasInterrupted %s, is %s',
-    (wasInterrupted, kind) => {
-      const report = makeReport({ signing: true });
-      for (const runsOnlyWithKey of [true, false]) {
-        const holder = { report, runsOnlyWithKey, isSilent: false, wasInterrupted };
-        expect(findHolderFault({ ...failover, phase: 'RELEASED' }, holder)?.kind).toBe(kind);
-      }
-    },
-  );
-
-  test.each([
     [{}, null, 'visible'],
     [{ phase: 'RELEASED' }, null, 'visible'],
     [{}, 'BlockNotApplied: old', 'hidden'],

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { reportsDistress } from '../../compat/legacy-text.ts';
+import { followsKnownFailure, reportsDistress } from '../../compat/legacy-text.ts';
 import { evidenceKinds } from '../../safety/evidence.ts';
 import { term } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -81,7 +81,7 @@ export const findHolderFault = (
     readonly report: NodeReport | undefined;
     readonly runsOnlyWithKey: boolean;
     readonly isSilent: boolean;
-    /** Its guard reported an interruption before this move was planned. */
+    /** Its guard reported an interruption when Watch started this failover. */
     readonly wasInterrupted: boolean;
   },
 ): Omit<HolderFault, 'term'> | null => {
@@ -97,14 +97,16 @@ export const findHolderFault = (
   if (plan.cause.kind === 'operator' && plan.phase !== 'RELEASED') return null;
   // A lost machine explains the failure, even if it returns in time to relinquish.
   if (isSilent) return { kind: 'visible', message: 'its guard was silent' };
-  // So does an interruption that has ended just before the fence.
-  if (report.signing && wasInterrupted) return { kind: 'visible', message: 'it stopped signing' };
   if (plan.phase === 'RELEASED') {
     const message = 'it got the key but was never seen signing';
-    return { kind: report.signing || runsOnlyWithKey ? 'unexplained' : 'visible', message };
+    // Its client may have recovered since Verify saw the failure.
+    const isExplained = !report.signing || followsKnownFailure(plan.cause.reason);
+    return { kind: isExplained && !runsOnlyWithKey ? 'visible' : 'unexplained', message };
   }
   // A guard that is restarting a broken daemon has not reported the failure yet.
-  return { kind: runsOnlyWithKey ? 'unexplained' : 'visible', message: 'it stopped signing' };
+  const hasRecovered = report.signing && wasInterrupted;
+  const kind = runsOnlyWithKey && !hasRecovered ? 'unexplained' : 'visible';
+  return { kind, message: 'it stopped signing' };
 };
 
 /** The recorded fault, unless the node has held a term since. */

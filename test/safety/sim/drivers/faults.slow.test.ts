@@ -100,12 +100,15 @@ test('a daemon whose machine returns from a power cut in time to relinquish need
   expect(proofs).toEqual(['relinquished']);
 });
 
-test('a new holder whose client is back just before its fence needs no readmission', async () => {
-  expect(await simulateDriver(drawPlan(models.solana, 270_102_007))).toMatchObject({
-    findings: [],
-    exemption: null,
-  });
-});
+test.each([270_102_007, 270_102_083])(
+  'a new holder whose client is back just before its fence needs no readmission: seed %i',
+  async (seed) => {
+    expect(await simulateDriver(drawPlan(models.solana, seed))).toMatchObject({
+      findings: [],
+      exemption: null,
+    });
+  },
+);
 
 describe('a run that needs an operator', () => {
   const holderLost = step('machine-lost');
