@@ -147,7 +147,7 @@ const formatSection = (rows: readonly LoadRow[], lengthMs: number): string => `
 
 ${formatTable(rows)}
 
-For a NEAR validator with nodes, the stack reads the counters in every probe; see [how NEAR is probed](../guides/other-chains.md#duty-health-on-near).
+For a NEAR validator with nodes, the stack reads the counters in every probe; see [how NEAR is probed](../reference/duty-health.md#near).
 
 *npm run bench:watch -- --only load --write*`;
 

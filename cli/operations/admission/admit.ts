@@ -31,7 +31,7 @@ import { installKey, isMatch, selectKey, warnUnused, type SelectedKey } from './
 
 /**
  * The admission check. Every command that can lead a key to a node, revive a lease or take a key out
- * of the stack goes through these steps (docs/operations/keys.md lists the commands):
+ * of the stack goes through these steps (see docs/reference/key-checks.md):
  *
  *     checkAdmission ──▶ confirm ──▶ requireSilentKeys ──▶ withClaims(write)
  *     table, key, owners             the chain             owners again, conditional writes
