@@ -41,7 +41,10 @@ export const createRecoveryWriter = (
       throw new BatonError(
         'InputInvalid',
         `recipient ${index + 1} of --recovery is not an age public key (age1…)`,
-        { field: '--recovery', fix: 'age-keygen -o identity.txt   (it prints the public key)' },
+        {
+          field: '--recovery',
+          fix: 'age-keygen -o identity.txt   (it prints the public key; for an identity that you have: age-keygen -y FILE)',
+        },
       );
     }
   }
