@@ -323,7 +323,7 @@ const listNodeFindings = (
     const waitMs = getTakeoverWait(snapshot.reports[node.id])?.remainingMs;
     const text = waitMs
       ? `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Only if it stays silent, on ${name}:`
-      : `The guard of ${name} is silent. On ${name}:`;
+      : `The guard of ${name} is silent. Start the machine if it is down, and otherwise run on ${name}:`;
     return [warn('missing a guard', text, `sudo systemctl restart ${unit}`)];
   }
   if (!current) return [];
