@@ -56,7 +56,11 @@ test.each([
   ['another key and counter', 'dropped', [a, url], [b]],
   ['another counter', 'none', [url], [counter('other')]],
 ])('an owner that has %s: %s', (_, hold, keys, listed) => {
-  expect(getHold({ ...conflict, keys }, listed)).toBe(hold);
+  expect(getHold({ ...conflict, keys }, listed, [])).toBe(hold);
+});
+
+test('an owner holds a removed key for as long as one of its boxes does', () => {
+  expect(getHold({ ...conflict, keys: [claimed(old, true)] }, [b], [a])).toBe('boxed');
 });
 
 test.each([
@@ -68,6 +72,7 @@ test.each([
   ['that is reclaimed', null, 'listed', [a], { reclaim: [old] }],
   ['that came back earlier', null, 'listed', [claimed(third)], {}],
   ['that is in service here', null, 'listed', [a], { isInService: true }],
+  ['that was removed, but still in a box', 'KeyInUse', 'boxed', [a], {}],
   ['that was dropped before', null, 'dropped', [a], {}],
 ] as const)('an exported validator’s key %s: %s', (_, code, hold, keys, change) => {
   const exported = { id: old, keys, query: { ...query, ...change } };
@@ -78,6 +83,7 @@ test.each([
   ['dropped', 'of a set', null, keySet('B')],
   ['listed', 'of a set', 'KeyInUse', keySet('A')],
   ['claimed', 'of a set', 'KeyInUse', keySet('B')],
+  ['boxed', 'of a set', 'KeyInUse', keySet('B')],
   ['dropped', 'without a lane', 'KeyInUse', oneKey],
 ] as const)('a %s key %s under an open arbiter: %s', (hold, _, code, owner) => {
   expectRefusal(() => requireClosableLanes(conflict, hold, owner), code);
@@ -117,6 +123,7 @@ test.each([
   ['listed', 'is being restored', undefined, ended],
   ['listed', 'is in service', undefined, makeLease()],
   ['claimed', 'is in service', undefined, makeLease()],
+  ['boxed', 'is in service', undefined, makeLease()],
   ['dropped', 'is in service', undefined, makeLease()],
 ] as const)('a %s key stays with an owner that %s', (hold, _, retirement, lease) => {
   const refusal = expectRefusal(() => requireEnded(conflict, hold, retirement, lease), 'KeyInUse');

@@ -88,7 +88,7 @@ export type Hold = 'listed' | 'claimed' | 'boxed' | 'dropped';
 export const getHold = (
   { id, keys }: Conflict,
   listed: readonly ChainKey[],
-  boxed: readonly ChainKey[] = [],
+  boxed: readonly ChainKey[],
 ): Hold | 'none' => {
   if (withoutPublicKeys(keys, listed).length < keys.length) return 'listed';
   if (withoutPublicKeys(keys, boxed).length < keys.length) return 'boxed';

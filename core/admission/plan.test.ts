@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { counter, daemon, key, keySet } from '../../test/support/admission.ts';
 import { v } from '../../test/support/core.ts';
-import { areSameKeys, classifyChange, planAllKeys, planChangedKeys } from './plan.ts';
+import {
+  areSameKeys,
+  classifyChange,
+  planAllKeys,
+  planChangedKeys,
+  withBoxedKeys,
+} from './plan.ts';
 
 const a = key('A');
 const b = key('B');
@@ -73,4 +79,13 @@ test.each([
 ])('%s', (_, maySignHere, isStaged, mustBeSilent) => {
   const request = { config: set, purpose: 'restore', maySignHere } as const;
   expect(planAllKeys(request, { ...change, isStaged }).mustBeSilent).toEqual(mustBeSilent);
+});
+
+test('a key that is still in a box is checked for other owners, and counts as removed once', () => {
+  const plan = planChangedKeys(set, { before: [a, b], keys: [c], reclaim, isRotated: false });
+  expect(withBoxedKeys(plan, [b])).toEqual({
+    ...plan,
+    query: { ...plan.query, keys: [c, b] },
+    removed: [a, b],
+  });
 });

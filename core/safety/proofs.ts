@@ -146,6 +146,7 @@ export const proveStopped = (
     return noProof('the output is about another validator, term or nonce');
   }
   const { report } = command;
+  // Stryker disable next-line ArrayDeclaration: equivalent because an entry without a writer matches no report that has one
   const takeovers = fenceDetails.safeParse(command.details).data?.takeovers ?? [];
   if (report?.writer !== undefined && !isWritersDisk(report, { writer: data.writer, takeovers })) {
     return noProof(

@@ -16,6 +16,7 @@ import { proveLapsed, proveRelinquished } from './proofs.ts';
 import {
   maySign,
   createHoldState,
+  onAdopted,
   onDeadline,
   onRead,
   onRelinquished,
@@ -269,4 +270,12 @@ test('two guards may never sign at the same time, with relinquished and lapsed a
     }),
     { numRuns: 3_000 },
   );
+});
+
+test('an adopted term gives an armed guard no right, and the next read keeps or ends it', () => {
+  const nowMs = monotonicMs(1_000);
+  const adopted = onAdopted(fresh(), t(1), nowMs);
+  const read = (lease: Lease) => onRead(adopted, { sentMs: nowMs, lease }, timing).action;
+  expect(maySign(adopted, nowMs)).toBe(false);
+  expect([read(makeLease()), read(fencing())]).toEqual(['keep', 'close']);
 });

@@ -101,3 +101,11 @@ test('a disk whose guards never reported keeps the last eight takeovers', () => 
     attempts.slice(1),
   );
 });
+
+test('a guard that died before its first reply outlasts any number of attempts to replace it', () => {
+  let records = withTakeover({ last: null, takeovers: [] }, record);
+  for (let attempt = 0; attempt < 30; attempt += 1) {
+    records = withTakeover(records, { ...record, writer: String(attempt) }, writer);
+  }
+  expect(findWriterRecord(records, writer)).toEqual(record);
+});

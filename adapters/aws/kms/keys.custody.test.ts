@@ -1,10 +1,10 @@
 import { KMSClient } from '@aws-sdk/client-kms';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { BatonError, type ErrorCode } from '../../../core/errors.ts';
 import { birch, robin, t, v } from '../../../test/support/core.ts';
 import { expectRejection } from '../../../test/support/aws/failure.ts';
 import { Refusal, createWire, type FakeResponse } from '../../../test/support/chains/wire.ts';
-import { Keys, isKmsOutage } from './keys.ts';
+import { Keys, isKeyUnusable, isKmsOutage } from './keys.ts';
 
 const toArn = (id: string): string => `arn:aws:kms:us-east-1:123456789012:key/${id}`;
 const stored = { vault: { box: 'Ym94', dataKey: 'b2xk' }, validator: v };
@@ -101,9 +101,13 @@ describe('a further box', () => {
     const sealed = { ...first, node: birch, term: t(2), box: `@id.${secret}`, grantToken: 'token' };
     const item = { term: 2, id: '@id', box: first.box, further, keys: {} };
     const request = { sealed, validator: v };
+    const { mock } = vi.spyOn(keys, 'open');
     expect(String(await keys.openAll(request, item))).toBe('one\ntwo');
     expect(sent.at(-1)?.input).toMatchObject(reEncrypted);
     expect(String(await keys.openAll(request, { ...item, further: [] }))).toBe('one');
+    // The caller wipes what it gets, so no other plain copy may remain.
+    const opened = mock.settledResults.map(({ value }) => String(value));
+    expect(opened).toEqual(['\0\0\0', '\0\0\0', 'one']);
   });
   test.each([new Refusal('DisabledException'), {}])(
     'is not released after %j',
@@ -111,6 +115,31 @@ describe('a further box', () => {
       await expectRejection(keysWith(response).keys.releaseFurther(release, secret), {
         code: 'KeyServiceFailed',
       });
+    },
+  );
+});
+
+describe('the custody key', () => {
+  test.each([
+    ['DisabledException', true],
+    ['KMSInvalidStateException', true],
+    ['AccessDeniedException', false],
+  ])('is unusable after %s: %s', async (name, isUnusable) => {
+    const { keys } = keysWith(new Refusal(name));
+    expect(await keys.releaseTo(release).catch(isKeyUnusable)).toBe(isUnusable);
+  });
+  test.each([
+    ['PendingDeletion', { KeyMetadata: { KeyState: 'PendingDeletion' } }],
+    [null, new Refusal('NotFoundException')],
+  ])('can have the state %s', async (state, response) => {
+    const { keys, sent } = keysWith(response);
+    expect(await keys.readState()).toBe(state);
+    expect(sent).toMatchObject([{ input: { KeyId: keys.keyId } }]);
+  });
+  test.each([new Refusal('AccessDeniedException'), {}])(
+    'has no known state after %j',
+    async (response) => {
+      await expect(keysWith(response).keys.readState()).rejects.toThrowErrorMatchingSnapshot();
     },
   );
 });
