@@ -19,6 +19,7 @@ import type {
   KmsKeyFacts,
 } from '../stack/stack-reader.ts';
 import { toUnobserved } from './finding.ts';
+import { withoutComments } from '../stack/document-text.ts';
 
 /** Reads the facts that check-stack.ts checks. */
 
@@ -49,13 +50,16 @@ const compareDocuments = (reader: StackReader, signal: AbortSignal): Promise<Doc
   Promise.all(
     documentNames.map(async (name) => {
       const file = join(root, 'infra', 'documents', `${name}.yaml`);
-      const local = parseYaml(await readFile(file, 'utf8'), file);
+      const text = await readFile(file, 'utf8');
+      const current = [text, withoutComments(text)].map((form) =>
+        toComparable(parseYaml(form, file)),
+      );
       const fullName = `${reader.stack}-${name}`;
       const deployed = await reader.document(fullName, signal);
       return {
         name: fullName,
         missing: deployed === null,
-        same: toComparable(deployed) === toComparable(local),
+        same: current.includes(toComparable(deployed)),
       };
     }),
   );

@@ -11,6 +11,7 @@ import { sha256Hex } from '../../../adapters/aws/deployment/install-bucket.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { version } from '../../../adapters/os/installation.ts';
 import { describeFailure, setupFailed } from './step.ts';
+import { withoutComments } from '../stack/document-text.ts';
 
 export const smallTemplates = ['reach', 'documents', 'machines', 'node'] as const;
 export type TemplateName = (typeof smallTemplates)[number];
@@ -34,7 +35,7 @@ export const loadTemplate = (folder: string, name: TemplateName): string => {
     (_, file: string) =>
       name === 'reach' && !file.endsWith('/fence.yaml')
         ? placeholder
-        : JSON.stringify(parse(read(file).replaceAll(/^ *# .*\n/gm, ''))),
+        : JSON.stringify(parse(withoutComments(read(file)))),
   );
 };
 

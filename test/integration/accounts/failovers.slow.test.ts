@@ -246,7 +246,8 @@ test('fence tests, doctor, fences and rejoin reach each site', async () => {
   const found = (await runChecks(requester, validator, { vault: false })).filter(({ check }) =>
     ['agent', 'machine', 'reach'].includes(check),
   );
-  expect(found.map(({ state }) => state)).toEqual(Array<string>(8).fill('ok'));
+  expect(found.filter(({ state }) => state !== 'ok')).toEqual([]);
+  expect(found).toHaveLength(8);
 
   // Negative control: the home site does not know these machines.
   await configure(
