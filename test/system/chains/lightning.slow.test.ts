@@ -257,8 +257,12 @@ describe('the page', () => {
       /^ {3}/gm,
       '',
     );
-  test('has a valid validators.yaml', () => {
-    const [item] = parseValidatorsFile(parse(block('yaml')), registry).validators;
+  test('has a valid validators.yaml, once Baton has added the nodes', () => {
+    const added = block('yaml').replaceAll(
+      /id: (i-\w+)/g,
+      "$&, principal: 'arn:aws:iam::123456789012:role/baton-node-$1'",
+    );
+    const [item] = parseValidatorsFile(parse(added), registry).validators;
     expect(item).toMatchObject({
       id: 'ln-1',
       custody: 'release',
