@@ -316,7 +316,7 @@ describe('a signer that reuses the space of its watermark', () => {
 
   test('can repeat its last signature after any series of crashes, power cuts and full disks', () => {
     const path = '/v/watermark.json';
-    for (let seed = 0; seed < 300; seed += 1) {
+    for (let seed = 0; seed < 1_000; seed += 1) {
       const random = new Prng(seed);
       const disk = new SimDisk({ random, onTear: () => undefined, onDurable: () => undefined });
       fillReserve('/v', disk.asDisk());
@@ -325,7 +325,8 @@ describe('a signer that reuses the space of its watermark', () => {
       let height = 1;
       for (let run = 0; run < 12; run += 1) {
         const file = new StateFile(path, disk.asDisk());
-        disk.tearAfter = 1 + random.int(30);
+        // Often at once, while it could still harm what its predecessor has left unsynced.
+        disk.tearAfter = 1 + random.int(random.pick([4, 30]));
         expect(() => {
           for (;;) {
             height += 1;
