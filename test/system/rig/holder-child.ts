@@ -28,13 +28,13 @@ const resizeDisk = (size: string): void =>
   void execFileSync('mount', ['-o', `remount,size=${size}`, join(values.dir, 'amber/disk')]);
 
 const rebootWithFullDisk = async (amber: ValidatorMachine): Promise<string> => {
-  resizeDisk('64m');
+  resizeDisk('256m');
   await amber.sh('cat /dev/zero >/var/tmp/full');
   await sleep(patienceMs);
   // The guard stops first, because the rest of the shutdown may free some space.
   await amber.sh("systemctl stop 'baton-guard@*'; systemctl poweroff");
   await waitFor('the shutdown', async () => !amber.isUp());
-  resizeDisk('256m');
+  resizeDisk('512m');
   await amber.boot();
   const before = amber.listDuties().length;
   return waitFor('a signature', async () => {
