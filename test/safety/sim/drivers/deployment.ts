@@ -288,10 +288,14 @@ export class Deployment {
   moveTo(to: ClientMachine, kind: 'switchover' | 'failover', repeats = maxRepeats): void {
     if (this.holder === to) return;
     this.world.startByOperator(kind, 0);
-    if (repeats > 0) this.after(repeatAfterMs, () => this.moveTo(to, kind, repeats - 1));
-    if (this.#approvers.length > 0) return;
-    this.#approvers.push('honest');
-    this.after(approveAfterMs, () => this.#approvers.pop());
+    const callsApprover = this.#approvers.length === 0;
+    if (callsApprover) this.#approvers.push('honest');
+    if (!callsApprover && repeats === 0) return;
+    // The approver stays between two tries, because the next one joins any request of Watch.
+    this.after(repeats > 0 ? repeatAfterMs : approveAfterMs, () => {
+      if (callsApprover) this.#approvers.pop();
+      if (repeats > 0) this.moveTo(to, kind, repeats - 1);
+    });
   }
 
   #findNodeFault(machine: ClientMachine): string | null {
