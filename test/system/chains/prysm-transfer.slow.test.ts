@@ -113,10 +113,15 @@ test('the way back lists each epoch once, because Prysm bans a key for a repeate
   const { ino, mode } = statSync(database);
   for (const epoch of [9, 12, 12, 5]) expect(await restore(writeState(epoch))).toBe(null);
   runPrysm('export', `--slashing-protection-export-dir=${folder}`);
-  const votes = ['9', '10', '11', '12'].map((epoch) => ({ target_epoch: epoch }));
-  expect(JSON.parse(readFileSync(join(folder, 'slashing_protection.json'), 'utf8'))).toMatchObject({
-    data: publicKeys.map((pubkey) => ({ pubkey, signed_attestations: votes })),
-  });
+  const { data: exported } = JSON.parse(
+    readFileSync(join(folder, 'slashing_protection.json'), 'utf8'),
+  );
+  expect(exported.map(({ pubkey }) => pubkey)).toEqual(publicKeys);
+  for (const { signed_attestations: votes } of exported) {
+    // Prysm does not sort the votes that share a source.
+    const targets = votes.map((vote) => Number(vote.target_epoch)).toSorted((a, b) => a - b);
+    expect(targets).toEqual([9, 10, 11, 12]);
+  }
   expect(statSync(database)).toMatchObject({ ino, mode });
 });
 
