@@ -115,7 +115,7 @@ test('the way back lists each epoch once, because Prysm bans a key for a repeate
   runPrysm('export', `--slashing-protection-export-dir=${folder}`);
   const { data: exported } = JSON.parse(
     readFileSync(join(folder, 'slashing_protection.json'), 'utf8'),
-  );
+  ) as { data: { pubkey: string; signed_attestations: { target_epoch: string }[] }[] };
   expect(exported.map(({ pubkey }) => pubkey)).toEqual(publicKeys);
   for (const { signed_attestations: votes } of exported) {
     // Prysm does not sort the votes that share a source.
