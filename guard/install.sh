@@ -95,6 +95,9 @@ needrestart_file="/etc/needrestart/conf.d/baton-$validator.conf"
 fence_file=/opt/baton/fence.sh
 # Holds "NEW OLD" from the start of a switch between releases until its end.
 switch_file="$home/.switch"
+# Only folders with a release's name are deleted from $home, because an operator may keep others there.
+hex='[0-9a-f][0-9a-f][0-9a-f][0-9a-f]'
+any_release=$hex$hex$hex
 state_dir="/var/lib/baton/$validator"
 # While this file exists the validator is not bound to its guard (guard/state/marker.ts).
 marker="$state_dir/own-key"
@@ -169,6 +172,17 @@ remove_guard_files() {
   rm -rf "/run/baton-guard/$validator"
   rmdir "$guard_file.d" 2>/dev/null || true
   [ -e /etc/needrestart/needrestart.conf ] || rmdir /etc/needrestart/conf.d /etc/needrestart 2>/dev/null || true
+}
+
+remove_releases() {
+  rm -f "$switch_file"
+  # The install document's mark of the client's settings (infra/scripts/install.sh).
+  [ ! -f "$home/client" ] || rm -f "$home/client"
+  for entry in current current.new previous previous.new; do
+    [ ! -L "$home/$entry" ] || rm -f "$home/$entry"
+  done
+  for entry in "$home"/$any_release "$home"/.$any_release.new; do rm -rf "$entry"; done
+  [ ! -d "$home" ] || rmdir "$home" 2>/dev/null || log "Warning: $home has files that Baton did not install, so it was kept."
 }
 
 # Makes a harmless admin call to the client, from a temporary unit with the settings of the guard's
@@ -362,7 +376,8 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   had_key=yes
   ! grep -qsx unbound "$marker" || had_key=no
   rmdir "/run/baton/$validator" 2>/dev/null || true
-  rm -rf "$home" "$marker" "$state_dir/own-setup.json" "$state_dir/key-places.json" "$state_dir/start-blocked"
+  remove_releases
+  rm -f "$marker" "$state_dir/own-setup.json" "$state_dir/key-places.json" "$state_dir/start-blocked"
   systemctl daemon-reload
   log "Removed the guard of $validator."
   if [ "$is_released" = yes ]; then
@@ -422,7 +437,8 @@ if [ "$act" = uninstall ]; then
   for companion in $(list_companions); do systemctl stop --no-block "$companion" || log "Warning: $companion may still run. Stop it yourself."; done
   remove_guard_files
   rmdir "/run/baton/$validator" 2>/dev/null || true
-  rm -rf "/run/baton-companions/$validator" "$home"
+  rm -rf "/run/baton-companions/$validator"
+  remove_releases
   systemctl daemon-reload
   log "Removed the guard of $validator. $unit is stopped and masked."
   case "$held" in
@@ -579,9 +595,6 @@ if [ "$(planned checksUpgrade)" = true ]; then
 fi
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
-# Only folders with a release's name are deleted, because an operator may keep others here.
-hex='[0-9a-f][0-9a-f][0-9a-f][0-9a-f]'
-any_release=$hex$hex$hex
 # What interrupted installations have left.
 for entry in "$home"/.$any_release.new; do rm -rf "$entry"; done
 install -d -m 0755 "$stage/systemd" "$stage/installed"

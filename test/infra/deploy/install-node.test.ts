@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /**
@@ -14,11 +14,12 @@ const home = 'opt/baton/hub-1';
 const target = '--validator hub-1 --unit gaiad.service';
 /** The PATH has only these, so that it has no other Node. */
 const tools =
-  'awk basename cat chmod cut dirname find flock grep head install ln ls mkdir mv readlink rm sed sh sha256sum stat tr uname';
+  'awk basename cat chmod cut dirname find flock grep head install ln ls mkdir mv readlink rm rmdir sed sh sha256sum stat tr uname';
 
 const guard = `case "$1" in
   --write-units) for name in guard.service validator.conf facts.env; do printf '%s\\n' "$4" VALIDATOR_UNIT=gaiad.service >"$2/installed/$name"; done ;;
   --check-unit) ;;
+  --config) [ "$4" != release ] ;;
   *) printf '%s\\n' validator=hub-1 unit=gaiad.service kind=cometbft client=guard "keyDir=$ROOT/run/baton/hub-1" "stateDir=$ROOT/var/lib/baton/hub-1" ;;
 esac`;
 
@@ -27,7 +28,8 @@ const systemctl = `case "$1:$3" in
   stop:) echo inactive >"$ROOT/state" ;;
   restart:) $(head -n 1 "$ROOT/usr/local/lib/systemd/system/$2") >/dev/null && echo active >"$ROOT/state" ;;
   show:ActiveState) cat "$ROOT/state" ;;
-  show:LoadState) echo loaded ;;
+  mask:) : >"$ROOT/masked" ;;
+  show:LoadState) if [ -e "$ROOT/masked" ]; then echo masked; else echo loaded; fi ;;
   show:Type) echo notify ;;
   show:RuntimeDirectoryPreserve) echo no ;;
   show:FragmentPath) echo "$ROOT/usr/local/lib/systemd/system/$5" ;;
@@ -96,6 +98,33 @@ test("an operator's files beside the releases are kept", () => {
   install(2);
   install(3);
   expect(sh(`cd ${home}; cat .key.new .keys.new/key keys/key`)).toBe('a\nb\nc');
+});
+
+describe.each([
+  ['is bound to its guard', ':'],
+  ['has its own key', ': >var/lib/baton/hub-1/own-key'],
+])('uninstalling from a validator that %s', (_, prepare) => {
+  const uninstall = (): string => sh(`${home}/current/install.sh ${target} --uninstall`);
+  const setUp = (): void => {
+    install(1);
+    install(2);
+    sh(`echo 0a >${home}/client; mkdir -p var/lib/baton/hub-1; ${prepare}`);
+    // What interrupted installations leave.
+    sh(`cd ${home}; mkdir .0123456789ab.new; ln -s 0123456789ab current.new; : >.switch`);
+  };
+
+  test('removes its folder', () => {
+    setUp();
+    uninstall();
+    sh(`test ! -e ${home}`);
+  });
+
+  test("keeps an operator's files, and names their folder", () => {
+    setUp();
+    sh(`cd ${home}; mkdir keys; echo a >.key; echo b >keys/key`);
+    expect(uninstall()).toContain(home);
+    expect(sh(`cd ${home}; ls -A; cat .key keys/key`)).toBe('.key\nkeys\na\nb');
+  });
 });
 
 test('installing again takes a newer Node, and a rollback returns to the older one', () => {
