@@ -1,6 +1,6 @@
 import aslValidator from 'asl-validator';
 import { afterAll, describe, expect, test } from 'vitest';
-import { parseEnding } from '../../../core/compat/legacy-text.ts';
+import { followsKnownFailure, parseEnding } from '../../../core/compat/legacy-text.ts';
 import { throwawayPrefix } from '../../../core/self-test/ids.ts';
 import { signerUnknown } from '../../../core/view/signing-status.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
@@ -574,6 +574,15 @@ describe('a new holder that does not sign', () => {
     })),
     Verify: [late, ...happy['Verify']!],
     RejoinFirst: happy['Rejoin']!,
+  });
+
+  test.each([
+    [false, late],
+    [true, { ...late, state: 'pending', failure: 'its client is down.' }],
+  ])('is known to Assess as having failed: %s', async (hasFailed, verdict) => {
+    const { calls } = await execute({ ...onTo(cedar), Verify: [verdict, ...happy['Verify']!] });
+    const [{ cause }] = sentTo(calls, 'Reassess') as [{ cause: { reason: string } }];
+    expect(followsKnownFailure(cause.reason)).toBe(hasFailed);
   });
 
   test('is fenced with a fresh deadline after a new approval, and the next node signs', async () => {
