@@ -18,6 +18,8 @@ export const getRange = (values: readonly number[]): Range | null => {
   return { min, median: (lower + upper) / 2, max };
 };
 
-/** The value below which this share of the sorted values falls, or 0 if there are none. */
-export const percentile = (sorted: readonly number[], share: number): number =>
-  sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
+/** The value below which this share of the values falls, or 0 if there are none. */
+export const percentile = (values: readonly number[], share: number): number =>
+  values.toSorted((a, b) => a - b)[
+    Math.min(values.length - 1, Math.floor(values.length * share))
+  ] ?? 0;

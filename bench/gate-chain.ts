@@ -84,9 +84,9 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
     }
     const to = (await net.head()) - 1;
     const answers = recorder.answers.slice(answersBefore);
-    const durations = answers
-      .flatMap(({ signature, tookMs }) => (signature === null ? [] : [tookMs]))
-      .toSorted((a, b) => a - b);
+    const durations = answers.flatMap(({ signature, tookMs }) =>
+      signature === null ? [] : [tookMs],
+    );
     const evidence = await net.evidence(1, to);
     const conflicts = recorder.conflicts();
     const missed = (spared: boolean): number =>
@@ -108,7 +108,7 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
       signingMs: {
         p50: round(percentile(durations, 0.5)),
         p99: round(percentile(durations, 0.99)),
-        max: round(durations.at(-1) ?? 0),
+        max: round(percentile(durations, 1)),
       },
       writesPerBlock: round((world.writes() - writesBefore) / Math.max(1, to - from)),
       readsPerBlock: round((world.reads() - readsBefore) / Math.max(1, to - from)),

@@ -31,14 +31,11 @@ interface Result {
   readonly doubleSignatures: number;
 }
 
-const summarize = (timesMs: readonly number[]): Times => {
-  const sorted = timesMs.toSorted((a, b) => a - b);
-  return {
-    count: sorted.length,
-    medianMs: percentile(sorted, 0.5),
-    p99Ms: percentile(sorted, 0.99),
-  };
-};
+const summarize = (timesMs: readonly number[]): Times => ({
+  count: timesMs.length,
+  medianMs: percentile(timesMs, 0.5),
+  p99Ms: percentile(timesMs, 0.99),
+});
 
 const isSigned = ({ signature }: RecordedResponse): boolean => signature !== null;
 

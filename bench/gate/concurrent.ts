@@ -67,7 +67,6 @@ export const measureTogether = async (options: {
     }
     for (const signer of team) signer.unload();
     const { writes, reads } = await arbiter.counted();
-    const sorted = tookMs.toSorted((a, b) => a - b);
     return {
       ...{
         signers,
@@ -77,7 +76,8 @@ export const measureTogether = async (options: {
         writesPerDuty: writes / duties,
         readsPerDuty: reads / duties,
       },
-      ...{ p50Ms: percentile(sorted, 0.5), p99Ms: percentile(sorted, 0.99) },
+      p50Ms: percentile(tookMs, 0.5),
+      p99Ms: percentile(tookMs, 0.99),
     };
   } finally {
     await arbiter.close();

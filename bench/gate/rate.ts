@@ -21,18 +21,13 @@ export const summarizeRound = (
   tookMs: readonly number[],
   totalMs: number,
   refused: Readonly<Record<string, number>> = {},
-): Round => {
-  const sorted = tookMs.toSorted((a, b) => a - b);
-  return {
-    perSecond: totalMs > 0 ? (tookMs.length / totalMs) * 1_000 : 0,
-    ...{
-      p50Ms: percentile(sorted, 0.5),
-      p99Ms: percentile(sorted, 0.99),
-      signatures: tookMs.length,
-      refused,
-    },
-  };
-};
+): Round => ({
+  perSecond: totalMs > 0 ? (tookMs.length / totalMs) * 1_000 : 0,
+  p50Ms: percentile(tookMs, 0.5),
+  p99Ms: percentile(tookMs, 0.99),
+  signatures: tookMs.length,
+  refused,
+});
 
 export interface Load {
   /**

@@ -10,6 +10,7 @@ import { PlainCometbft } from '../../test/support/chains/plain-cometbft.ts';
 import { hubKey, v } from '../../test/support/core.ts';
 import { RigMachine } from '../../test/system/rig/machine.ts';
 import { removeGroup } from '../../test/system/rig/node.ts';
+import { listChildPids } from '../../test/system/rig/nspawn.ts';
 import { rootfs } from '../../test/system/rig/rootfs.ts';
 import { chainId } from '../failover/guard-socket.ts';
 import { startStack, waitFor } from '../guard/stack.ts';
@@ -58,12 +59,12 @@ const buildInstallScript = (environment: Record<string, string>): string => `set
   systemctl start ${unit}`;
 
 /** Its id outside the machine. */
-const findGuardPid = ({ initPid }: RigMachine): number => {
-  const services = readFileSync(`/proc/${initPid}/task/${initPid}/children`, 'utf8').match(/\d+/g);
-  return Number(
-    services?.find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('guard.mjs')),
+const findGuardPid = ({ initPid }: RigMachine): number =>
+  Number(
+    listChildPids(initPid).find((pid) =>
+      readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('guard.mjs'),
+    ),
   );
-};
 
 export const startGuard = async (folder: string): Promise<BusyGuard> => {
   writeHome(folder);

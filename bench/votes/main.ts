@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { systemClock as clock } from '../../adapters/os/clock.ts';
+import { listChildPids } from '../../test/system/rig/nspawn.ts';
 import { findMissingRequirement } from '../../test/system/rig/rootfs.ts';
 import { percentile } from '../figures.ts';
 import { waitFor } from '../guard/stack.ts';
@@ -28,14 +29,9 @@ const warmUp: Phase = { lengthMs: 3_000, pauseMs: 5 };
 const busy: Phase = { lengthMs: values.quick ? 20_000 : 120_000, pauseMs: 10 };
 const idle: Phase = { lengthMs: values.quick ? 10_000 : 60_000, pauseMs: 250 };
 
-const listProcesses = (pid: number): number[] => {
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
-  return [pid, ...children.map(Number)];
-};
-
 /** Sums a figure from /proc over a signer and its children, of which one may just have ended. */
 const sumFigure = (pid: number, file: string, parse: (text: string) => number): number =>
-  listProcesses(pid).reduce((sum, id) => {
+  [pid, ...listChildPids(pid)].reduce((sum, id) => {
     try {
       return sum + parse(readFileSync(`/proc/${id}/${file}`, 'utf8'));
     } catch {
@@ -114,7 +110,7 @@ for (const { stop } of Object.values(signers)) await stop();
 for (const folder of [...Object.values(folders), ownFolder]) rmSync(folder, { recursive: true });
 
 const getPercentile = (name: string, share: number): number =>
-  percentile(timings[name]?.toSorted((a, b) => a - b) ?? [], share);
+  percentile(timings[name] ?? [], share);
 
 const results = Object.entries(rows).map(([name, row]) => ({
   ...row,

@@ -37,11 +37,13 @@ export const bootArgv = (options: {
   ...options.binds.map((bind) => `--bind-ro=${bind}`),
 ];
 
-/** The machine's init is the only child of nspawn. Returns 0 while there is none. */
-export const findInitPid = ({ pid = 0 }: ChildProcess): number => {
+export const listChildPids = (pid: number): number[] => {
   const file = `/proc/${pid}/task/${pid}/children`;
-  return existsSync(file) ? Number(readFileSync(file, 'utf8').trim().split(' ')[0] ?? 0) : 0;
+  return existsSync(file) ? (readFileSync(file, 'utf8').match(/\d+/g) ?? []).map(Number) : [];
 };
+
+/** The machine's init is the only child of nspawn. Returns 0 while there is none. */
+export const findInitPid = ({ pid = 0 }: ChildProcess): number => listChildPids(pid)[0] ?? 0;
 
 /** Runs a script as root in the machine with this init, as the SSM agent would. */
 export const runIn = (
