@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeReport } from '../../test/support/core.ts';
-import { DistressError, formatDistress, toDistress, unitDead } from '../guard/distress.ts';
+import { DistressError, formatDistress, toDistress } from '../guard/distress.ts';
 import { reportsUnitDead } from './down-kind.ts';
 import {
   findVoidNodes,
@@ -11,6 +11,7 @@ import {
   parseFailedMove,
   parsePlanNodes,
   reportsDistress,
+  unitDead,
 } from './legacy-text.ts';
 
 // The texts are literals on purpose: released guards and workflows write exactly these.

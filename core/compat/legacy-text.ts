@@ -1,5 +1,5 @@
 import type { ClientInfo } from '../guard/client.ts';
-import type { DistressCode } from '../guard/distress.ts';
+import { formatDistress, type Distress, type DistressCode } from '../guard/distress.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
 import type { DownKind, NodeReport } from '../safety/report.ts';
@@ -48,7 +48,12 @@ export const findVoidNodes = (
   );
 
 /** Releases up to 0.4.0 write exactly this for the kind `dead`, and recognise nothing else. */
-export const releasedUnitDead = 'ValidatorDown: systemd cannot keep the node running.';
+export const unitDead: Distress = {
+  code: 'ValidatorDown',
+  kind: 'dead',
+  message: 'systemd cannot keep the node running.',
+};
+export const releasedUnitDead = formatDistress(unitDead);
 
 const releasedCrashLoop = /^ValidatorDown: \S+ (has crashed( again)?,|keeps (crashing|restarting))/;
 const releasedInterruption =

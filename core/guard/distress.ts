@@ -95,12 +95,6 @@ export const validatorDown = (rpc: string, error: unknown): Distress => ({
   message: `the request to ${formatAddress(rpc)} (chain.rpc) failed: ${(error as Error).message.slice(0, 200)}`,
 });
 
-export const unitDead: Distress = {
-  code: 'ValidatorDown',
-  kind: 'dead',
-  message: 'systemd cannot keep the node running.',
-};
-
 export const starting = (unit: string, detail: string): Distress => ({
   code: 'Starting',
   message: `${unit} is starting: ${detail}`,

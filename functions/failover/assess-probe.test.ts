@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { formatDistress, unitDead } from '../../core/guard/distress.ts';
+import { releasedUnitDead } from '../../core/compat/legacy-text.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, makeReport, robin, run } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
@@ -74,7 +74,7 @@ test.each(['failover', 'switchover'] as const)(
 
 describe('a first probe', () => {
   const dead = (world: FakeWorld): void => {
-    world.reports.set(amber, makeReport({ distress: formatDistress(unitDead) }));
+    world.reports.set(amber, makeReport({ distress: releasedUnitDead }));
   };
   const quickly = (change: (world: FakeWorld) => void) => (world: FakeWorld) => {
     // The chain has no new block for a minute.

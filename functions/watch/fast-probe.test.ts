@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatDistress, unitDead } from '../../core/guard/distress.ts';
+import { releasedUnitDead } from '../../core/compat/legacy-text.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, birch, makeConfig, fencing, makeReport, v } from '../../test/support/core.ts';
@@ -46,7 +46,7 @@ const reports = (report: Partial<NodeReport>) => (world: FakeWorld) => {
 
 test.each<[string, (world: FakeWorld) => void, number]>([
   ['is silent', () => undefined, 3_450],
-  ['knows its node dead', reports({ distress: formatDistress(unitDead) }), 250],
+  ['knows its node dead', reports({ distress: releasedUnitDead }), 250],
   ['reports distress', reports({ distress: 'DiskFull: x' }), 1_150],
   ['is not signing', reports({ signing: false }), 1_150],
   ['is well', reports({}), 14_900],
@@ -100,7 +100,7 @@ test.each([
 
 test('a dead holder is failing before the commit without its signature is final', async () => {
   const { afterMs, states } = await failing((world) => {
-    reports({ distress: formatDistress(unitDead) })(world);
+    reports({ distress: releasedUnitDead })(world);
     world.observe = () => (world.clock.monotonicMs() < faultMs + 11_000 ? 'signing' : 'failing');
   });
   expect(afterMs).toBe(250);
@@ -150,7 +150,7 @@ test.each<[string, (world: FakeWorld) => void]>([
   ],
 ])('a wake-up signal and a dead holder start nothing when %s', async (name, change) => {
   const { world } = await failing((own) => {
-    reports({ distress: formatDistress(unitDead) })(own);
+    reports({ distress: releasedUnitDead })(own);
     change(own);
   });
   expect([name, world.started]).toEqual([name, []]);

@@ -1,4 +1,5 @@
-import { signerStopped, unitDead } from '../../../core/guard/distress.ts';
+import { unitDead } from '../../../core/compat/legacy-text.ts';
+import { signerStopped } from '../../../core/guard/distress.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { isSameWatermark, type Watermark } from '../../../core/safety/watermark.ts';
 import type {
