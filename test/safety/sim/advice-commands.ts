@@ -111,7 +111,7 @@ const runBaton = (desk: Desk, { command, text }: Step): Promise<CommandResult> |
 };
 
 const runOnNode = (desk: Desk, { command, text }: Step): void => {
-  const name = [...`${text} ${command}`.matchAll(/\b[Oo]n ([\w-]+):/g)].at(-1)?.[1];
+  const name = [...`${text} ${command}`.matchAll(/\bon ([\w-]+):/gi)].at(-1)?.[1];
   const machine = findMachine(desk, name);
   if (!machine?.up) return;
   // It is true, because no copy of a machine runs once the faults have ended.
@@ -129,7 +129,7 @@ export const runStep = async (desk: Desk, step: Step): Promise<readonly string[]
     if (record) desk.operators.attest(record);
     return [];
   }
-  const full = findMachine(desk, /off ([\w-]+) .* raise its capacity/.exec(step.command)?.[1]);
+  const full = findMachine(desk, /off ([\w-]+) .* capacity/.exec(step.command)?.[1]);
   if (full) return listLines(await raiseCapacity(desk, full));
   if (step.command.startsWith('baton ')) {
     const result = await runBaton(desk, step);

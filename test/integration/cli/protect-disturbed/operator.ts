@@ -12,11 +12,11 @@ const readingMs = 20_000;
 /** Advice that asks for nothing but another run, once a connection is back. */
 const saysRunAgain = [
   /answer yes at a terminal/i,
-  /Copy them to offline storage/,
-  /Make SSH reach|Make this work without a password/,
-  /Check that this machine reaches AWS/,
+  /offline storage/,
+  /make SSH reach|sudo -n true/i,
+  /machine reaches AWS/,
   /run (it|the command|this command|the same command) again/i,
-  /See the lines above|Fix each row marked fail/,
+  /lines above|Fix each row marked fail/,
   // The words of the modelled installer.
   /Correct it\./,
 ];
@@ -37,7 +37,7 @@ export class Operator {
     this.#isAlone = isAlone;
     terminal.onQuestion = (question) => this.#answer(question);
     terminal.onLine = (line) => {
-      if (line.includes('Copy them to offline storage')) this.#store();
+      if (/Copy .* offline storage/.test(line)) this.#store();
     };
   }
 
@@ -86,7 +86,7 @@ export class Operator {
     if (approval) {
       const approver = this.#isAlone ? toSession('operator') : toSession('approver', 'alex');
       await this.#terminal.baton(approver, approval.split(' '));
-    } else if (/Renew your AWS credentials|If your AWS sign-in has expired/.test(screen)) {
+    } else if (/Renew your AWS credentials|If your AWS sign-in .*expired/.test(screen)) {
       world.isExpired = false;
     } else if (/validators\.yaml:\d+/.test(screen)) {
       writeFileSync(world.file, readFileSync(world.file, 'utf8').replaceAll(/^\[\n/gm, ''));

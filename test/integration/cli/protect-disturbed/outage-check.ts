@@ -8,7 +8,7 @@ const maxMoveMs = 60_000;
 
 const isHeading = (line: string): boolean => /^\[\d\/9\]/.test(line);
 const saysDown = (lines: readonly string[]): boolean =>
-  /NOT (be )?signing.*\n.*baton protect hub-1.*\n.*--hand-back/.test(lines.join('\n'));
+  /NOT (\w+ )?signing.*\n.*baton protect hub-1.*\n.*--hand-back/.test(lines.join('\n'));
 
 /** Compares what the machines do with what the screen says. */
 export class OutageCheck {

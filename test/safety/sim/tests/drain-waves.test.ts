@@ -149,7 +149,7 @@ describe('a drain', () => {
     await sendRequest(world, first);
     const opposite = sendRequest(world, planDrain(world, birch, amber));
     await expect(opposite).rejects.toMatchObject({ code: 'PlanChanged' });
-    await expect(opposite).rejects.toThrow(/hub-[34] is out of date: amber is drained/);
+    await expect(opposite).rejects.toThrow(/hub-[34] .* amber .*drained/);
     const second = { ...planDrain(world, birch, amber), moves: [] };
     await sendRequest(world, second);
     await advance(world, 40_000);
