@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 
 /** Runs one shell command and decides whether it passed. */
 
@@ -94,6 +94,7 @@ export const runJob = async (job: CiJob, options: JobOptions): Promise<JobResult
   if (typeof retry === 'string') {
     const second = await execute(retry, job, options);
     output += `\n${error}; second attempt: ${retry}\n${second.output}`;
+    writeFileSync(`${options.path}.log`, output);
     exitCode = second.exitCode;
     error = findError(job, exitCode, second.output);
   }

@@ -89,6 +89,11 @@ test('a control that finds its violation passes, and so does a second attempt', 
   expect([ok, counts]).toEqual([true, '2 passed, 0 failed']);
 });
 
+test('the log has both attempts', async () => {
+  await run({ part: [{ command: 'echo one; false', retry: () => 'echo two' }] });
+  expect(readFileSync(join(folder, 'part-1.log'), 'utf8')).toMatch(/^one$.*^two$/ms);
+});
+
 test('the report of an earlier run does not count', async () => {
   await run({ part: [vitestJob(['passed'])] });
   expect((await run({ part: [{ command: 'true', vitest: true }] })).ok).toBe(false);
