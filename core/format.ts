@@ -16,6 +16,9 @@ export const formatDuration = (ms: number): string => {
 
 export const endWithPeriod = (text: string): string => (/[.?!…]$/.test(text) ? text : `${text}.`);
 
+/** For a message that becomes part of a longer sentence. */
+export const dropPeriod = (text: string): string => text.replace(/\.$/, '');
+
 /**
  * The line of a terminal that says what to do about the line above it.
  * @param options.qualifier who does it, or when, such as `as custodian`.

@@ -1,4 +1,5 @@
 import { BatonError } from '../errors.ts';
+import { endWithPeriod } from '../format.ts';
 import { failed, type CheckOutcome } from './check.ts';
 
 /** Turns an error into a failed check that quotes AWS's own message. */
@@ -28,7 +29,7 @@ export const isAccessDenied = (error: unknown): boolean =>
 /** The messages of the error and its causes. The last one is usually AWS's own. */
 export const describeCauses = (error: unknown): string =>
   listCauses(error)
-    .map(({ name, message }) => `${name}: ${message.replace(/\.$/, '')}.`)
+    .map(({ name, message }) => `${name}: ${endWithPeriod(message)}`)
     .join(' Caused by ') || String(error);
 
 export const explainError = (error: unknown): CheckOutcome => {

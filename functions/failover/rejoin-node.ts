@@ -10,6 +10,7 @@ import {
   type Quarantine,
 } from '../../core/failover/fencing/quarantine.ts';
 import { estimateHead, explainNotReady, moveKinds } from '../../core/failover/readiness/standby.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
@@ -242,7 +243,7 @@ export const tryEndQuarantine = async (
     return obstacle;
   };
   const retryLater = (reason: string): Promise<string> =>
-    stay(`${reason.replace(/\.$/, '')}. Baton checks it again every minute`);
+    stay(`${endWithPeriod(reason)} Baton checks it again every minute`);
 
   // Without the other nodes' heights: an idle standby reports rarely, so it would always seem behind.
   const unfit = explainUnfit(attempt, { [node]: report });

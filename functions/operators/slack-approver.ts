@@ -1,6 +1,7 @@
 import type { SlackSettings } from '../../adapters/aws/secrets/slack-settings.ts';
 import { findSlackApprover } from '../../core/config/slack-names.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import { getPrincipalName, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { escapeSlackText } from '../../core/slack/message.ts';
 import type { SlackInteraction } from '../../core/slack/request.ts';
@@ -27,7 +28,10 @@ export const formatFailure = (failure: BatonError): string => {
   const prefix = isRefusal(failure)
     ? 'Not counted'
     : 'Your answer may not have been counted. Send it again; it counts only once';
-  return escapeSlackText(`${prefix}: ${failure.message}. ${failure.fix}`, maxReplyLength);
+  return escapeSlackText(
+    `${prefix}: ${endWithPeriod(failure.message)} ${failure.fix}`,
+    maxReplyLength,
+  );
 };
 
 /** Returns a BatonError and rethrows anything else. */

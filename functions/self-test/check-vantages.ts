@@ -5,6 +5,7 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { chainLabel, type MonitoredConfig, type Vantage } from '../../core/config/config.ts';
 import { getQueryMs, listDistinct, redactUrl } from '../../core/config/vantage.ts';
+import { dropPeriod } from '../../core/format.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   failed,
@@ -135,7 +136,7 @@ const probeTarget = async (
     const { result } = await chains.probe(config, vantage.name, null, timeout);
     if (result.head !== null) return passed(`${label} shows height ${result.head}.`);
     if (deadline.aborted) return late;
-    problem = result.sentence.replace(/\.$/, '');
+    problem = dropPeriod(result.sentence);
   }
   return explainFailure(deps, vantage, `Lambda cannot use ${label}: ${problem}.`);
 };

@@ -7,6 +7,7 @@ import { getActivePause } from '../../../core/failover/limits/pause.ts';
 import { findUnavailability } from '../../../core/failover/placement/placement.ts';
 import { explainNotReady, moveKinds } from '../../../core/failover/readiness/standby.ts';
 import { findSilentNodes } from '../../../core/fleet/survey.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { isPending } from '../../../core/approvals/decision.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../../core/safety/ids.ts';
@@ -356,7 +357,7 @@ const runBothLegs = async (
   });
   if (current instanceof BatonError) {
     return drill.buildResult(
-      `The move back did not start: ${current.message.replace(/\.?$/, '.')}`,
+      `The move back did not start: ${endWithPeriod(current.message)}`,
       `${current.fix}   (then: ${backCommand})`,
     );
   }

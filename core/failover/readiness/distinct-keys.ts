@@ -1,5 +1,6 @@
 import { reportsDistress } from '../../compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../config/config.ts';
+import { dropPeriod } from '../../format.ts';
 import { checksSessionKeys } from '../../guard/builds.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -37,7 +38,9 @@ const inactiveKeys =
  */
 export const explainInactiveKeys = (report: NodeReport): string | null => {
   if (!checksSessionKeys(report.build) || reportsActiveKeys(report)) return null;
-  return report.distress === null ? inactiveKeys : `its guard reports: ${report.distress}`;
+  return report.distress === null
+    ? inactiveKeys
+    : `its guard reports: ${dropPeriod(report.distress)}`;
 };
 
 /** What operators must know of a standby that has the active keys, or null for any other. */

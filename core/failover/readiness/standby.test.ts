@@ -78,6 +78,10 @@ test("a holder's lost record and quarantine are faults, but no obstacle to its n
 const explain = (change: Change) =>
   getReadiness(makeAssessInput(change), birch, moveKinds.outage).reason;
 
+test("a guard's message becomes a reason that fits into a sentence", () => {
+  expect(explain(reporting(recordLost))).toMatch(/RecordLost: it is gone$/);
+});
+
 test.each<Change>([{ silent: [birch] }, { quarantined: [birch] }])(
   'an old report is not given as the reason (%#)',
   (change) => {

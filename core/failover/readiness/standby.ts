@@ -1,3 +1,4 @@
+import { dropPeriod } from '../../format.ts';
 import { areBuildsCompatible, formatBuild } from '../../guard/builds.ts';
 import {
   describeDifferentSettings,
@@ -139,7 +140,7 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
       gate: 'distress',
       seen: distress ?? misconfigured ?? 'none',
       required: 'none',
-      why: distress === null ? misconfigured : `its guard reports: ${distress}`,
+      why: distress === null ? misconfigured : `its guard reports: ${dropPeriod(distress)}`,
     },
     {
       gate: 'synced',
