@@ -96,7 +96,9 @@ describe('from the tarball, globally, on Node 22', () => {
       ),
     ).toEqual([]);
     expect((await user.run('baton eject out')).code).toBe(2);
-    expect((await user.run('baton eject bin --force')).code).toBe(2);
+    await user.runOrThrow('mkdir other && echo mine >other/template.yaml');
+    expect((await user.run('baton eject other --force')).code).toBe(2);
+    expect(await user.runOrThrow('cat other/*')).toBe('mine\n');
     expect(
       await user.runOrThrow(
         'echo mine >out/samconfig.toml && baton eject out --force >/dev/null && cat out/samconfig.toml',
