@@ -176,8 +176,8 @@ remove_guard_files() {
 
 remove_releases() {
   rm -f "$switch_file"
-  # The install document's mark of the client's settings (infra/scripts/install.sh).
-  [ ! -f "$home/client" ] || rm -f "$home/client"
+  # The install document's checksum of the client (infra/scripts/install.sh).
+  if [ -f "$home/client" ] && [ "$(grep -acvxE '[0-9a-f]{64}' "$home/client")" = 0 ]; then rm -f "$home/client"; fi
   for entry in current current.new previous previous.new; do
     [ ! -L "$home/$entry" ] || rm -f "$home/$entry"
   done

@@ -71,7 +71,11 @@ install_guard() {
   done
 }
 
+# The checksum of the installed client. Anything else of that name is the operator's.
+has_client_mark() { [ -f "$home/client" ] && [ "$(grep -acvxE '[0-9a-f]{64}' "$home/client")" = 0 ]; }
+
 install_client() {
+  [ ! -e "$home/client" ] || has_client_mark || refuse "Baton did not create $home/client, and needs that name: move it elsewhere"
   package=$(job clientPackage)
   [ -n "$package" ] || fetch client
   spare_holder
@@ -130,7 +134,7 @@ fi
 version='' mark='' settings=''
 [ "$(job settings)" != yes ] || settings=$("$home/current/run" --config "$config" --hash-settings 2>/dev/null | tr -cd '[:alnum:].:,')
 [ -z "$client" ] || version=$(client_version)
-[ ! -f "$home/client" ] || mark=$(tr -cd 'a-f0-9' <"$home/client")
+! has_client_mark || mark=$(tr -cd 'a-f0-9' <"$home/client")
 printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"isNodeShared":%s,"release":"%s","config":"%s","settings":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","warning":"%s","ok":true}\n' \
   "$SSM_Nonce" "$(uname -m)" "$has_node" "$is_shared" "$release" "$(sum_of "$config")" "$settings" \
   "$(state_of "baton-guard@$SSM_Validator.service")" "$(state_of "$unit")" "$version" "$mark" "$warning"

@@ -108,7 +108,7 @@ describe.each([
   const setUp = (): void => {
     install(1);
     install(2);
-    sh(`echo 0a >${home}/client; mkdir -p var/lib/baton/hub-1; ${prepare}`);
+    sh(`echo ${'0a'.repeat(32)} >${home}/client; mkdir -p var/lib/baton/hub-1; ${prepare}`);
     // What interrupted installations leave.
     sh(`cd ${home}; mkdir .0123456789ab.new; ln -s 0123456789ab current.new; : >.switch`);
   };
@@ -121,9 +121,9 @@ describe.each([
 
   test("keeps an operator's files, and names their folder", () => {
     setUp();
-    sh(`cd ${home}; mkdir keys; echo a >.key; echo b >keys/key`);
+    sh(`cd ${home}; mkdir keys; echo a >.key; echo b >keys/key; echo c >client`);
     expect(uninstall()).toContain(home);
-    expect(sh(`cd ${home}; ls -A; cat .key keys/key`)).toBe('.key\nkeys\na\nb');
+    expect(sh(`cd ${home}; ls -A; cat .key keys/key client`)).toBe('.key\nclient\nkeys\na\nb\nc');
   });
 });
 

@@ -268,6 +268,18 @@ test('an interrupted upgrade gives a canary the new guard and client, and then t
   expect(parameters()).toMatchObject({ DryRun: 'false', CanaryValidators: 'none' });
 });
 
+test("an upgrade of the client keeps an operator's file that has the name of its mark", async () => {
+  const file = '/opt/baton/hub-1/client';
+  await on('birch', `mv ${file} /root/mark; echo secret >${file}`);
+  const output = await must(
+    'baton upgrade hub-1 --skip-stack --profiles other --client-path /usr/local/bin/tickd --client-binary tickd --yes',
+    {},
+    6,
+  );
+  expect(output).toContain(file);
+  expect(await on('birch', `cat ${file}; mv /root/mark ${file}`)).toBe('secret');
+});
+
 test('an older client from a package reaches the standby, and nothing moves onto it', async () => {
   await on(
     'birch',
